@@ -36,6 +36,6 @@ pub(crate) fn run(args: &ReadmitArgs) -> Result<(), Failure> {
     if !args.yes {
         return Err(Failure::Failed(format!("nothing was changed, because {RISK}. To go on, add --yes")));
     }
-    let node = data.readmit().map_err(of_node)?;
-    output::line(&format!("Start node {node} now. When it is ready, run `holdfast verify`."))
+    let node = holdfast_raft::readmit(&data).map_err(of_node)?;
+    output::line(&format!("Start node {node} now. That causes one election. When the node is ready, run `holdfast verify`."))
 }

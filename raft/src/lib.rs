@@ -28,7 +28,7 @@
 //! | `members` | founding a cluster and joining one, identifying and admitting members, refusing copies of their disks |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
-//! | `replay`, `scrub` | checks a stopped node's directory; removes erased texts from its order log |
+//! | `replay`, `scrub`, `readmit` | checks a stopped node's directory; removes erased texts from its order log; overrules its refusal |
 //! | `backup` | backup files, and the directories of a new cluster from one |
 //! | `retention`, `machine`, `ahead` | how much log is kept; applying entries; hashing their orders before that |
 //! | `elections` | when a node starts an election, and why there is no leader |
@@ -77,6 +77,7 @@ mod pings;
 pub mod planted;
 #[cfg(not(feature = "simulation"))]
 mod platform;
+mod readmit;
 mod replay;
 mod replica;
 mod retention;
@@ -113,6 +114,7 @@ pub use machine::APPLY_TIME;
 pub use net::PeerListener;
 pub use node::RaftNode;
 pub use observer::*;
+pub use readmit::readmit;
 pub use replay::{History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
 pub use runtime::CONSENSUS_TIME;
 pub use scrub::{ScrubError, Scrubbed, scrub};

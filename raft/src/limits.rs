@@ -197,6 +197,9 @@ pub const STEADY_MS: u64 = 1_000;
 /// Time that a new leader has for its first commit, before a lack of progress counts against it.
 pub const FIRST_ANSWERS_MS: u64 = 3_000;
 
+/// Longest time without progress for which a leader is excused because a voter catches up, perhaps by a snapshot.
+pub const CATCH_UP_EXCUSES_MS: u64 = SNAPSHOT_INSTALL_MS;
+
 /// Longest wait of the leader until a majority has confirmed it for a read.
 pub const READ_INDEX_MS: u64 = 1_000;
 
@@ -214,6 +217,12 @@ pub const CALL_BACK_MS: u64 = 3_000;
 
 /// Shortest interval between two checks of a caller's claim that this node must stop.
 pub const CLAIM_CHECK_EVERY_MS: u64 = 250;
+
+/// A claim that could not be checked is an alarm for this long. Its caller repeats it far more often.
+pub const CLAIM_ALARM_MS: u64 = 30_000;
+
+/// A readmission raises the term of a directory by this much. No copy has had so many elections.
+pub const READMISSION_TERMS: u64 = 1_000_000;
 
 /// A look of the election timer that is delayed by this much is late.
 pub const LATE_TIMER_MS: u64 = 25;

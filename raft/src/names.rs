@@ -65,7 +65,7 @@ impl Names {
             let addresses = if known.is_empty() { source.into_iter().collect() } else { known.clone() };
             if addresses.is_empty() {
                 let cause = error.unwrap_or_else(|| "the resolver does not answer".into());
-                return Err(io::Error::other(format!("cannot resolve its host name: {cause}")));
+                return Err(io::Error::new(io::ErrorKind::NotFound, format!("cannot resolve its host name: {cause}")));
             }
             tokio::select! {
                 biased;

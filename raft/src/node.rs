@@ -274,11 +274,12 @@ impl RaftNode {
         self.voters().explain()
     }
 
-    /// Advice if this node is short of processor time, or the network is too slow for the configured timeouts. Only a leader says the latter:
-    /// the measurements of a follower are old.
-    pub fn timing_alarms(&self) -> Vec<String> {
+    /// Advice if a caller doubts this node's disk, if this node is short of processor time, or if the network is too slow for the configured
+    /// timeouts. Only a leader says the last: the measurements of a follower are old.
+    pub fn alarms(&self) -> Vec<String> {
         let leads = self.0.leader.borrow().is_self;
-        self.0.starvation.alarm(leads).into_iter().chain(self.voters().too_far().filter(|_| leads)).collect()
+        let alarms = [self.0.dialer.gate.vetting.alarm(), self.0.starvation.alarm(leads), self.voters().too_far().filter(|_| leads)];
+        alarms.into_iter().flatten().collect()
     }
 
     /// Which cluster this one replaces and which one has replaced it, and notice of changes.

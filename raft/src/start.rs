@@ -63,12 +63,10 @@ async fn start(
     stamps: Arc<dyn StampSource>,
 ) -> Result<RaftNode, StartError> {
     check(&config, &data)?;
-    let last_known = data.members()?;
-    let roll = Arc::new(Roll::default());
+    let (last_known, roll, alarm) = (data.members()?, Arc::new(Roll::default()), Alarm::new());
     if let Some(known) = &last_known {
         roll.publish(known.into());
     }
-    let alarm = Alarm::new();
     let (mut identity, mut stores) = Stores::open(&data, config.node).await?;
     stores.alarm_on_fault(&alarm);
     let vetting = Vetting::new(Some(stores.content()?).filter(|_| !is_readmission(identity.incarnation)), config.timing);
@@ -83,19 +81,11 @@ async fn start(
     let serving = AbortOnDropHandle::new(tokio::spawn(server::serve(listener, Arc::clone(&host))));
 
     let is_first_start = identity.cluster.is_none();
-    match config.join {
-        _ if !is_first_start => {}
-        None => found_cluster(&config, &data, &mut identity, &dialer, &host).await?,
-        Some(wanted) => {
-            let admitted = until_refused(&host, join::join(&config, wanted, &dialer)).await?;
-            enter(&config, &data, &mut identity, &host, &roll, admitted)?;
-        }
+    if is_first_start {
+        become_member(&config, &data, &mut identity, &dialer, &host, &roll).await?;
     }
     inquire(&dialer).await;
-    if let Some(Fatal::Refused(reason)) = alarm.raised() {
-        data.forget_start(&identity)?;
-        return Err(StartError::RefusedDisk(reason));
-    }
+    unless_refused(&alarm).inspect_err(|_| drop(data.forget_start(&identity)))?;
     let levels = Arc::clone(host.gate.levels());
     let replica = Replica::new(&stores, observer, Arc::clone(&levels), Arc::clone(&roll), alarm.clone(), config.snapshots);
     let machine = Machine::new(replica.clone(), stores.loaded.take());
@@ -113,14 +103,12 @@ async fn start(
     if !is_first_start {
         Box::pin(pings.check_own_disk()).await;
     }
-    if let Some(Fatal::Refused(reason)) = host.alarm.raised() {
-        return Err(StartError::RefusedDisk(reason));
-    }
+    unless_refused(&host.alarm)?;
     host.open(Running { consensus: consensus.clone(), syncs: replica.log.syncs.clone(), timing: config.timing, pings: Arc::clone(&pings) });
     initialize(&config, &identity, &consensus).await?;
 
     let calls = Arc::new(Calls::new(spares.clone()));
-    let starvation = Starvation::default();
+    let (starvation, tenure) = (Starvation::default(), Arc::new(Tenure::default()));
     let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &pings, spares, starvation.clone());
     let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers };
     tasks.push(AbortOnDropHandle::new(tokio::spawn(trimmer.run(Cleaner::open(data.clone(), replica.clone())))));
@@ -132,7 +120,6 @@ async fn start(
     let keeper = Keeper { data, gate: Arc::clone(&host.gate), known: roll.watch(), own: own.subscribe(), alarm: replica.alarm.clone() };
     tasks.push(AbortOnDropHandle::new(tokio::spawn(keeper.run())));
     tasks.push(AbortOnDropHandle::new(tokio::spawn(keep::look_out(dialer.clone(), config.node.0, leader.clone(), roll.watch()))));
-    let tenure = Arc::new(Tenure::default());
     tasks.push(AbortOnDropHandle::new(tokio::spawn(Arc::clone(&tenure).follow(leader.clone()))));
     let node = RaftNode::new(Handle {
         own: config.node,
@@ -165,12 +152,12 @@ async fn start(
         tasks: Mutex::new(tasks),
     });
     host.members.get_or_init(|| Box::new(NodeMembers(node.downgrade())));
-    node.add_task(tokio::spawn(steward::run(node.downgrade(), node.leader(), node.0.roll.watch())));
-    node.add_task(tokio::spawn(stuck::hand_over_when_stuck(node.downgrade(), config.timing)));
     if !has_recorded && !is_first_start && config.join.is_none() {
         node.add_task(tokio::spawn(keep::tell_first_addresses(node.downgrade(), configured.clone())));
     }
     node.add_task(tokio::spawn(keep::tell_addresses(node.downgrade(), configured, own)));
+    node.add_task(tokio::spawn(steward::run(node.downgrade(), node.leader(), node.0.roll.watch())));
+    node.add_task(tokio::spawn(stuck::hand_over_when_stuck(node.downgrade(), config.timing)));
     node.add_task(tokio::spawn(founding::run(node.downgrade(), node.leader(), config.params, config.founding_level)));
     Ok(node)
 }
@@ -203,17 +190,26 @@ fn check(config: &RaftConfig, data: &DataDir) -> Result<(), StartError> {
     }
 }
 
-/// Founds a cluster with the other members. The roster is durable here when this returns.
-async fn found_cluster(
+/// Founds a cluster with the other members, or joins one. The roster is durable here when this returns.
+async fn become_member(
     config: &RaftConfig,
     data: &DataDir,
     identity: &mut Identity,
     dialer: &Dialer,
     host: &Host,
+    roll: &Roll,
 ) -> Result<(), StartError> {
+    if let Some(wanted) = config.join {
+        let admitted = until_refused(host, join::join(config, wanted, dialer)).await?;
+        return enter(config, data, identity, host, roll, admitted);
+    }
     let founders = Founders { name: &config.cluster_name, own: config.node.0, disk: host.gate.disk(), members: &config.members };
     let roster = until_refused(host, bootstrap::gather(&founders, dialer)).await?;
     settle(data, identity, host, &roster)
+}
+
+fn unless_refused(alarm: &Alarm) -> Result<(), StartError> {
+    if let Some(Fatal::Refused(reason)) = alarm.raised() { Err(StartError::RefusedDisk(reason)) } else { Ok(()) }
 }
 
 /// Runs `work` until it is done or a fault stops this node.

@@ -68,13 +68,8 @@ impl Stores {
 
     /// The term of the stored vote, and the last entry in the log or the snapshot.
     pub(crate) fn content(&self) -> Result<Confirmed, StartError> {
-        let vote = self.log.vote().map(|bytes| from_disk::<VoteV1>(&bytes)).transpose();
-        let vote = vote.map_err(|error| StartError::Raft(format!("cannot read the stored vote: {error}")))?;
         let last = self.log.bounds().last.map_or_else(|| last_purged(&self.log), |(last, _)| LogIndex(last + 1));
-        Ok(Confirmed {
-            term: vote.map_or(0, |vote| Vote::from(vote).leader_id.term),
-            index: last.max(self.snapshot().unwrap_or_default()).0,
-        })
+        Ok(Confirmed { term: stored_term(&self.log)?, index: last.max(self.snapshot().unwrap_or_default()).0 })
     }
 
     /// A snapshot file that somebody copied from another cluster would replace this cluster's state, and the log before it.
@@ -112,4 +107,11 @@ pub(crate) fn refuse_gap(log: &LogStore, snapshots: &Snapshots, data: &DataDir) 
 pub(crate) fn last_purged(log: &LogStore) -> LogIndex {
     // The log counts from 0, Holdfast from 1.
     LogIndex(log.bounds().purged.map_or(0, |(purged, _)| purged + 1))
+}
+
+/// The term of the stored vote; 0 if there is none.
+pub(crate) fn stored_term(log: &LogStore) -> Result<u64, StartError> {
+    let vote = log.vote().map(|bytes| from_disk::<VoteV1>(&bytes)).transpose();
+    let vote = vote.map_err(|error| StartError::Raft(format!("cannot read the stored vote: {error}")))?;
+    Ok(vote.map_or(0, |vote| Vote::from(vote).leader_id.term))
 }

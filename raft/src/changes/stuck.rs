@@ -5,7 +5,13 @@
 //! voter that [would lead well](RaftNode::that_lead_well). The transfer also ends its heartbeats, so an election follows even if that voter
 //! never gets the request.
 //!
-//! If no voter would lead well, as when all disks stall or a majority is down, the leader stays.
+//! The leader stays if no voter would lead well, as when all disks stall or a majority is down. It waits longer where its successor might
+//! fare no better:
+//!
+//! * While a voter catches up, because the successor would have to begin that again.
+//! * If no voter has received the first waiting entry. That may be a large one on thin links, which an election would only discard.
+
+use std::time::Duration;
 
 use holdfast_inventory::{LogIndex, NodeId};
 use tokio::time::sleep;
@@ -14,10 +20,7 @@ use crate::node::WeakNode;
 use crate::planted::{self, Planted};
 use crate::{MemberStatus, RaftStatus, Timing, limits};
 
-/// Six leases, at two looks a lease.
-const LOOKS_WITHOUT_PROGRESS: u32 = 12;
-
-/// Counts looks and not time, so that a pause of this process does not count.
+/// Adds up the planned time between looks, so that a pause of this process does not count.
 #[derive(Debug, Default)]
 struct Watch {
     /// The last entry that is both committed and on this leader's disk.
@@ -25,21 +28,32 @@ struct Watch {
     stuck_looks: u32,
 }
 
+/// Six leases, at two looks a lease.
+const LOOKS_BEFORE_HAND_OVER: u32 = 12;
+
 impl Watch {
-    /// Takes a look. Returns true when it is time to hand over, and then counts anew.
-    fn is_stuck(&mut self, own: NodeId, status: &RaftStatus, timing: Timing) -> bool {
+    /// Takes a look, and returns the voters to which this leader may hand over now.
+    fn successors(&mut self, own: NodeId, status: &RaftStatus, timing: Timing) -> Vec<NodeId> {
         let written = status.members.get(&own).and_then(|member| member.matched).unwrap_or(status.committed);
         let is_recent = |ms: Option<u64>| ms.is_some_and(|ms| ms < timing.silence_ms());
-        // A commit may need a voter that is far behind. Another leader would have to begin its catch-up again.
-        let catches_up =
-            |member: &MemberStatus| member.voter && is_recent(member.last_heard_ms) && member.lag > Some(limits::LEVEL_ENTRIES);
-        let entries_wait = status.committed < status.last_log && !status.members.values().any(catches_up);
-        let work_waits = entries_wait || written < status.committed || !is_recent(status.last_quorum_ack_ms);
-
+        let is_at_fault = written < status.committed || !is_recent(status.last_quorum_ack_ms);
         let done = written.min(status.committed);
         let has_progressed = std::mem::replace(&mut self.done, done) != done;
-        self.stuck_looks = if work_waits && !has_progressed { self.stuck_looks + 1 } else { 0 };
-        self.stuck_looks > 0 && self.stuck_looks.is_multiple_of(LOOKS_WITHOUT_PROGRESS)
+        self.stuck_looks = if !has_progressed && (is_at_fault || done < status.last_log) { self.stuck_looks + 1 } else { 0 };
+        if self.stuck_looks == 0 || !self.stuck_looks.is_multiple_of(LOOKS_BEFORE_HAND_OVER) {
+            return Vec::new();
+        }
+
+        let voters = || status.members.iter().filter(|(node, member)| **node != own && member.voter);
+        let one_catches_up = voters().any(|(_, voter)| is_recent(voter.last_heard_ms) && voter.lag > Some(limits::LEVEL_ENTRIES));
+        let patience_ms = |voter: &MemberStatus| match () {
+            () if is_at_fault => 0,
+            () if one_catches_up => limits::CATCH_UP_EXCUSES_MS,
+            () if voter.matched > Some(status.committed) => 0,
+            () => limits::APPEND_RESPONSE_MS,
+        };
+        let waited = timing.lease() / 2 * self.stuck_looks;
+        voters().filter(|(_, voter)| waited >= Duration::from_millis(patience_ms(voter))).map(|(node, _)| *node).collect()
     }
 }
 
@@ -54,14 +68,13 @@ pub(crate) async fn hand_over_when_stuck(node: WeakNode, timing: Timing) {
             watch = Watch::default();
             continue;
         }
-        if watch.is_stuck(node.0.own, &node.status(), timing) {
-            let records = node.current_records();
-            let voters = records.membership().voters().to_vec();
-            if let Some(next) = node.best_next_leader(records, &voters, false).await {
-                tracing::warn!(next = next.0, "alarm: this leader makes no progress, and another voter can");
-                // The next looks show whether it has worked.
-                drop(node.transfer_to(next).await);
-            }
+        let successors = watch.successors(node.0.own, &node.status(), timing);
+        if !successors.is_empty()
+            && let Some(next) = node.best_next_leader(node.current_records(), &successors, false).await
+        {
+            tracing::warn!(next = next.0, "alarm: this leader makes no progress, and another voter can");
+            // The next looks show whether it has worked.
+            drop(node.transfer_to(next).await);
         }
     }
 }
@@ -95,23 +108,28 @@ mod tests {
         }
     }
 
-    /// The looks among 30 at which the leader would hand over.
-    fn hand_overs(status: impl Fn(u64) -> RaftStatus) -> Vec<u64> {
+    /// The milliseconds after which the leader would first hand over, within five minutes.
+    fn hands_over_after(status: impl Fn(u64) -> RaftStatus) -> Option<u64> {
         let mut watch = Watch::default();
-        (0..30).filter(|look| watch.is_stuck(NodeId(1), &status(*look), Timing::default())).collect()
+        (0..2_400).find(|look| !watch.successors(NodeId(1), &status(*look), Timing::default()).is_empty()).map(|look| look * 125)
     }
 
     #[test]
-    fn a_leader_hands_over_if_entries_its_own_disk_or_a_majority_keep_it_waiting() {
-        assert_eq!(hand_overs(|_| status(500, 490, 490)), [12, 24]);
-        assert_eq!(hand_overs(|look| status(300, 400 + look, 500)), [12, 24]);
-        assert_eq!(hand_overs(|_| RaftStatus { last_quorum_ack_ms: Some(500), ..status(500, 500, 500) }), [12, 24]);
+    fn a_leader_hands_over_soon_if_a_majority_or_its_own_disk_keeps_it_waiting() {
+        assert_eq!(hands_over_after(|_| status(500, 490, 500)), Some(1_500));
+        assert_eq!(hands_over_after(|look| status(300, (400 + look).min(500), 20)), Some(1_500));
+        assert_eq!(hands_over_after(|_| RaftStatus { last_quorum_ack_ms: Some(500), ..status(500, 500, 500) }), Some(1_500));
     }
 
     #[test]
-    fn a_leader_stays_while_it_is_idle_slow_or_brings_a_voter_up_to_date() {
-        assert_eq!(hand_overs(|_| status(500, 500, 500)), [0; 0]);
-        assert_eq!(hand_overs(|look| status(500, 450 + look / 11, 450)), [0; 0]);
-        assert_eq!(hand_overs(|_| status(500, 490, 20)), [0; 0]);
+    fn it_waits_longer_for_a_large_entry_and_for_a_voter_that_catches_up_but_not_for_ever() {
+        assert_eq!(hands_over_after(|_| status(500, 499, 499)), Some(10_500));
+        assert_eq!(hands_over_after(|_| status(500, 490, 20)), Some(120_000));
+    }
+
+    #[test]
+    fn a_leader_that_is_idle_or_slow_stays() {
+        assert_eq!(hands_over_after(|_| status(500, 500, 500)), None);
+        assert_eq!(hands_over_after(|look| status(500, 200 + look / 11, 500)), None);
     }
 }

@@ -97,7 +97,7 @@ impl Dialer {
         self.is_moving.store(is_moving, Ordering::Relaxed);
     }
 
-    fn addresses(&self, to: u64, fallback: &str) -> Vec<String> {
+    pub(super) fn addresses(&self, to: u64, fallback: &str) -> Vec<String> {
         // A configuration that names no other member would leave nobody to ask.
         if self.is_moving.load(Ordering::Relaxed) && self.others().iter().any(|other| self.configured.contains_key(other)) {
             return Vec::from_iter(self.configured.get(&to).cloned());

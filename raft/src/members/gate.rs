@@ -196,10 +196,11 @@ impl Gate {
     }
 
     /// Records what an admitted peer knows, and sets when its connection ends. One without admission is short, and outlasts no start.
-    pub(super) fn admitted(&self, connection: &mut Connection, peer: &NodeIdentity, protocol: u16, purpose: Purpose) {
+    /// `is_member` says whether the peer is known to be the member, and no copy.
+    pub(super) fn admitted(&self, connection: &mut Connection, peer: &NodeIdentity, protocol: u16, purpose: Purpose, is_member: bool) {
         if let Some(level) = level_of(protocol) {
-            // A start without admission may be a copy's, and must not outrank the member's next one.
-            self.levels.record(peer.node, if purpose.needs_admission() { peer.incarnation } else { 0 }, level);
+            // The start of a copy must not outrank the member's next one.
+            self.levels.record(peer.node, if is_member { peer.incarnation } else { 0 }, level);
         }
         if purpose.needs_admission() {
             connection.get_mut().end_with(self.peer_starts.record(peer.node, peer.incarnation));

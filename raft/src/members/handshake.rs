@@ -165,7 +165,7 @@ pub(crate) async fn initiate(connection: &mut Connection, gate: &Arc<Gate>, call
         return Err(HandshakeError::Rejected(refusal));
     }
     admit(connection, gate.sequences([CLIENT_FRAMES, SERVER_FRAMES], peer_key, &transcript));
-    gate.admitted(connection, &welcome.from, welcome.protocol, purpose);
+    gate.admitted(connection, &welcome.from, welcome.protocol, purpose, true);
     Ok(Peer { node: to, start: welcome.from.start(), purpose })
 }
 
@@ -221,7 +221,7 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
         return Err(HandshakeError::Rejected(refusal));
     }
     admit(connection, gate.sequences([SERVER_FRAMES, CLIENT_FRAMES], peer_key, &transcript));
-    gate.admitted(connection, &hello.from, hello.protocol, hello.purpose);
+    gate.admitted(connection, &hello.from, hello.protocol, hello.purpose, hello.purpose.needs_admission());
     Ok(Peer { node: hello.from.node, start: hello.from.start(), purpose: hello.purpose })
 }
 

@@ -8,11 +8,13 @@
 //! * The peer says what it knows of this node's own disk. An older copy stops at that point, so no peer records it, and the real disk can
 //!   return.
 //!
-//! A caller may also claim that this node's disk is an older copy. The node checks that by an inquiry too.
-//!
 //! **If nothing answers at the address**, the caller may be a copy, or a member that has moved or joined while this node was away. A node
 //! with a working leader knows every member's address, so it refuses the caller until the address answers. A node without one admits the
-//! caller, whose vote or log it may need. A caller's claim then stops this node, because an older copy that goes on can lose orders.
+//! caller, whose vote or log it may need. So does a node that cannot resolve the address.
+//!
+//! **A caller may claim that this node's disk is an older copy.** This node then makes an inquiry too, and stops only if the member at the
+//! caller's address says the same. If nothing answers there, it raises an alarm. If it knows no address of the caller, it stops: old images
+//! do not know the members that joined after they were made.
 //!
 //! Limits:
 //!
@@ -22,14 +24,11 @@
 //! * A peer of release 0.4.0 or earlier says in an inquiry only which start it has seen. `pings::rollback` asks it for the rest, which it
 //!   records as a start.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use holdfast_inventory::Incarnation;
-use holdfast_storage::is_readmission;
-use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
 use super::dial::Dialer;
@@ -46,8 +45,6 @@ pub(crate) struct Vetting {
     own_disk: Option<Confirmed>,
     /// How long after its last contact with a working leader this node still relies on the addresses that it knows.
     informed_for: Duration,
-    /// Peers that an operator has readmitted, until consensus has taken note.
-    pub(crate) readmitted: watch::Sender<BTreeSet<u64>>,
     state: Mutex<State>,
 }
 
@@ -59,6 +56,8 @@ struct State {
     leader_at: Instant,
     /// When a claim was last checked.
     claim_at: Option<Instant>,
+    /// The last caller whose claim could not be checked, and when.
+    unchecked: Option<(u64, Instant)>,
 }
 
 /// Which process answers at a caller's address.
@@ -68,12 +67,14 @@ enum Answer {
     /// Another start of the caller's disk.
     OtherStart,
     Nobody,
+    /// This node has never been able to resolve the host name.
+    Unresolved,
 }
 
 impl Vetting {
     pub(crate) fn new(own_disk: Option<Confirmed>, timing: Timing) -> Self {
-        let state = State { passed: BTreeMap::new(), leader_at: Instant::now(), claim_at: None };
-        Self { own_disk, informed_for: timing.lasting(), readmitted: watch::Sender::default(), state: Mutex::new(state) }
+        let state = State { passed: BTreeMap::new(), leader_at: Instant::now(), claim_at: None, unchecked: None };
+        Self { own_disk, informed_for: timing.lasting(), state: Mutex::new(state) }
     }
 
     /// Records a contact with a leader that a majority follows.
@@ -93,10 +94,16 @@ impl Vetting {
     }
 
     pub(super) fn pass(&self, peer: u64, start: SeenStart) {
-        let is_new = self.lock().passed.insert(peer, start) != Some(start);
-        if is_new && is_readmission(Incarnation(start.incarnation)) {
-            self.readmitted.send_modify(|peers| peers.extend([peer]));
-        }
+        self.lock().passed.insert(peer, start);
+    }
+
+    /// What to tell an operator if a claim could not be checked lately.
+    pub(crate) fn alarm(&self) -> Option<String> {
+        let (caller, _) = self.lock().unchecked.filter(|(_, at)| at.elapsed() < Duration::from_millis(limits::CLAIM_ALARM_MS))?;
+        Some(format!(
+            "a caller that claims to be node {caller} refuses this node's data directory, but does not answer at the address of node {caller}: \
+             if it is a copy, stop it; if it is the real node {caller}, stop this node, which runs on an older copy"
+        ))
     }
 
     /// The reason to stop, if this node started with less than `peer` remembers. Once the two have talked, the peer remembers this run too.
@@ -149,6 +156,7 @@ impl Dialer {
         match inquiry.await {
             Ok(Ok(found)) if found == start => Answer::Caller,
             Ok(Ok(found)) if found.disk == start.disk => Answer::OtherStart,
+            Ok(Err(HandshakeError::Wire(WireError::Io(error)))) if error.kind() == ErrorKind::NotFound => Answer::Unresolved,
             _ => Answer::Nobody,
         }
     }
@@ -159,16 +167,16 @@ impl Dialer {
         if vetting.passed(caller) == Some(start) {
             return None;
         }
-        let answer = if planted::is(Planted::AdmitAnyCaller) { Answer::Nobody } else { self.call_back(caller, start).await };
+        let answer = if planted::is(Planted::AdmitAnyCaller) { Answer::Unresolved } else { self.call_back(caller, start).await };
         match answer {
             _ if self.gate.is_stopped() => Some(Refusal::NotReady),
             Answer::Caller => None,
             Answer::OtherStart => Some(Refusal::OlderCopy),
-            Answer::Nobody if is_recorded || !vetting.is_informed() || planted::is(Planted::AdmitAnyCaller) => {
+            Answer::Nobody if !is_recorded && vetting.is_informed() => Some(Refusal::WrongNode),
+            Answer::Nobody | Answer::Unresolved => {
                 vetting.pass(caller, start);
                 None
             }
-            Answer::Nobody => Some(Refusal::WrongNode),
         }
     }
 
@@ -179,8 +187,15 @@ impl Dialer {
     }
 
     /// A caller has refused this node's disk. If the member at the caller's address does so too, the inquiry stops this node. Returns whether
-    /// nothing answers there, so that the claim cannot be checked.
+    /// the caller's own word counts.
     pub(super) async fn check_claim(&self, caller: u64, start: SeenStart) -> bool {
-        planted::is(Planted::ObeyAnyCaller) || self.gate.vetting.may_check_claim() && self.call_back(caller, start).await == Answer::Nobody
+        if self.addresses(caller, "").is_empty() || planted::is(Planted::ObeyAnyCaller) {
+            return true;
+        }
+        let vetting = &self.gate.vetting;
+        if vetting.may_check_claim() && matches!(self.call_back(caller, start).await, Answer::Nobody | Answer::Unresolved) {
+            vetting.lock().unchecked = Some((caller, Instant::now()));
+        }
+        false
     }
 }

@@ -56,7 +56,6 @@ impl Pings {
     pub(crate) async fn run(self: Arc<Self>) {
         let (mut following, mut followed) = (FuturesUnordered::new(), Vec::new());
         let mut deposing = pin!(self.depose_bad_leaders());
-        let mut readmitting = pin!(self.follow_readmissions());
         loop {
             for peer in self.targets() {
                 if !followed.contains(&peer) {
@@ -68,7 +67,6 @@ impl Pings {
                 biased;
                 Some(done) = following.next() => followed.retain(|peer| *peer != done),
                 () = &mut deposing => return,
-                () = &mut readmitting => return,
                 () = sleep(Duration::from_millis(limits::PING_EVERY_MS)) => {}
             }
         }

@@ -8,7 +8,6 @@
 //! The memory is not on disk. An image is recognised as long as one member that saw the later state is running: the leader knows of every
 //! commit, and the others of those until the last ping.
 
-use std::collections::BTreeSet;
 use std::sync::PoisonError;
 use std::time::Duration;
 
@@ -40,21 +39,6 @@ impl Pings {
             read_core(&self.consensus, |state| Confirmed { term: state.vote_ref().leader_id.term, index: index(state.log_ids.last()) });
         if let Some(reason) = has.await.filter(|_| gate.vetting.checks_own_disk()).and_then(|has| has.lack(pong.yours)) {
             gate.stop(peer, &reason);
-        }
-    }
-
-    /// A readmitted member may lack entries that its copy has acknowledged. Makes a leader send them again. Runs until consensus stops.
-    pub(super) async fn follow_readmissions(&self) {
-        let readmitted = &self.spares.dialer.gate.vetting.readmitted;
-        let mut waiting = readmitted.subscribe();
-        while waiting.wait_for(|peers| !peers.is_empty()).await.is_ok() {
-            for peer in readmitted.send_replace(BTreeSet::new()) {
-                tracing::warn!(peer, "an operator has readmitted this member, which may lack votes and entries");
-                // A node that does not lead has nothing to reset.
-                if self.consensus.trigger().allow_next_revert(&peer, true).await.is_err() {
-                    return;
-                }
-            }
         }
     }
 

@@ -78,6 +78,12 @@ async fn a_copy_that_has_seen_a_later_start_stops_no_member() {
     let has_claimed = || stray.node.why_no_leader().contains("its data directory is an older copy");
     harness::eventually("the stray's claim", || has_claimed().then_some(())).await;
     all_agree(&cluster, "meanwhile").await;
+
+    // Without the original, nothing refutes the claim.
+    cluster.stop(NodeId(1)).await;
+    let is_doubt = |alarm: &String| alarm.contains("a caller that claims to be node 1");
+    let has_noticed = || cluster.node(2).alarms().iter().any(is_doubt) || cluster.node(2).fatal().borrow().is_some();
+    harness::eventually("the alarm of node 2", || has_noticed().then_some(())).await;
     test.stop(NodeId(1)).await;
     is_unharmed(&mut cluster).await;
 }
@@ -133,7 +139,7 @@ async fn a_readmitted_disk_catches_up_with_what_its_copy_acknowledged_and_the_co
     cluster.stop(NodeId(3)).await;
     assert!(refused(cluster.config(NodeId(3), false), &real).await.contains("older copy"));
 
-    assert_eq!(harness::opened(real.path()).await.readmit().unwrap(), NodeId(3));
+    assert_eq!(holdfast_raft::readmit(&harness::opened(real.path()).await).unwrap(), NodeId(3));
     let copy = cluster.dirs.insert(NodeId(3), real).unwrap();
     cluster.try_start(NodeId(3), false).await.unwrap();
     all_agree(&cluster, "with-the-real-disk").await;

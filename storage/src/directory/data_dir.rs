@@ -124,14 +124,13 @@ impl DataDir {
         self.write_starts(&identity.starts.without_latest())
     }
 
-    /// Makes the peers accept the next start, whichever starts of this disk they have seen. Returns the node that the directory belongs to.
-    pub fn readmit(&self) -> Result<NodeId, OpenError> {
+    /// Makes the peers accept the next start, whichever starts of this disk they have seen.
+    pub fn readmit(&self) -> Result<(), OpenError> {
         let mut stored = self.read_identity()?.ok_or_else(|| OpenError::NoData(self.path.clone()))?;
         stored.identity.incarnation = before_readmission(stored.identity.incarnation);
         // The count first: after a power cut in between, the list still makes the peers refuse the disk.
         self.write_identity(&stored).map_err(OpenError::io(self.identity_file().path()))?;
-        self.write_starts(&OwnStarts::default())?;
-        Ok(stored.identity.node)
+        self.write_starts(&OwnStarts::default())
     }
 
     fn write_starts(&self, starts: &OwnStarts) -> Result<(), OpenError> {

@@ -40,9 +40,9 @@ impl OwnStarts {
         self.0.drain(..forgotten);
     }
 
-    /// The starts before the latest one.
+    /// The starts before the latest one. The only one stays, because an empty list has every start.
     pub(super) fn without_latest(&self) -> Self {
-        Self(self.0[..self.0.len().saturating_sub(1)].to_vec())
+        Self(self.0.iter().copied().take(self.0.len().saturating_sub(1).max(1)).collect())
     }
 
     /// Whether this disk had that start. Any start before the oldest kept one counts as its own: a peer that was away for that long must
@@ -71,6 +71,11 @@ mod tests {
         assert!(!copy.has(Incarnation(2), 20) && !copy.has(Incarnation(3), 30));
         assert!(copy.has(Incarnation(1), 10), "a peer that knows only their common starts can't tell them apart");
         assert!(!disk.has(Incarnation(4), 97), "the later start was the copy's");
+    }
+
+    #[test]
+    fn a_forgotten_start_never_empties_the_list() {
+        assert_eq!(started(&[(1, 10), (2, 20)]).without_latest().without_latest(), started(&[(1, 10)]));
     }
 
     #[test]

@@ -163,7 +163,7 @@ impl Runtime {
             }
             (true, true) if is_due => {
                 warned.at = Instant::now();
-                for advice in raft.timing_alarms().into_iter().chain(self.link_alarms(raft)) {
+                for advice in raft.alarms().into_iter().chain(self.link_alarms(raft)) {
                     tracing::warn!("alarm: {advice}");
                 }
             }

@@ -58,7 +58,7 @@ impl Runtime {
 
     /// What an operator should look at, of the things that only this node knows.
     async fn own_alarms(&self, raft: &RaftNode) -> Vec<String> {
-        let mut alarms = raft.timing_alarms();
+        let mut alarms = raft.alarms();
         alarms.extend(meeting_alarm(raft).into_iter().chain(self.link_alarms(raft)));
         // Simulated disks are not in the file system.
         if !cfg!(feature = "simulation") {

@@ -1,0 +1,27 @@
+//! Makes the cluster accept the directory of a stopped node that it refuses as an older copy.
+//!
+//! The copy may have voted, or led, in terms that this directory does not know. If the node won one of those terms again, it would write other
+//! entries under the same ids, and replicas would differ unnoticed. So its term leaps past all of them. That also causes one election, after
+//! which no leader counts on entries that only the copy has acknowledged.
+
+use std::sync::mpsc;
+
+use holdfast_inventory::NodeId;
+use holdfast_storage::{DataDir, OpenError};
+
+use crate::mirror::{VoteV1, to_disk};
+use crate::stores::stored_term;
+use crate::types::Vote;
+use crate::{StartError, limits};
+
+/// Returns the node that the directory belongs to. Blocks. If it is interrupted, the directory is still refused.
+pub fn readmit(data: &DataDir) -> Result<NodeId, StartError> {
+    let node = data.peek()?.ok_or_else(|| OpenError::NoData(data.path().to_owned()))?.node;
+    let (log, (done, saved)) = (data.log()?, mpsc::channel());
+    let vote = Vote::new(stored_term(&log)? + limits::READMISSION_TERMS, node.0);
+    log.save_vote(to_disk(&VoteV1::from(&vote)), Box::new(move |result| drop(done.send(result))));
+    let saved = saved.recv().map_err(std::io::Error::other).flatten();
+    saved.map_err(|error| StartError::Raft(format!("cannot store the vote: {error}")))?;
+    data.readmit()?;
+    Ok(node)
+}
