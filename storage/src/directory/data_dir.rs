@@ -8,7 +8,6 @@ use std::sync::Arc;
 use holdfast_inventory::{Incarnation, Level, LogIndex, NodeId, codec};
 
 use super::identity::{IdentityV1, IdentityV2};
-use super::own_starts::before_readmission;
 use crate::disk::chance;
 use crate::disk::durable_file::{DurableFile, VERSION, VERSION_WITH_LEVEL, sync_dir};
 use crate::disk::files::{self, DirBuilder};
@@ -22,7 +21,6 @@ use crate::{Disk, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, OwnSt
 
 const IDENTITY_KIND: u8 = 1;
 const PEERS_KIND: u8 = 2;
-const STARTS_KIND: u8 = 3;
 /// Sizes of the Raft log's files. They are small in a simulation, whose short logs must still fill several.
 const SEGMENTS: SegmentBytes = if cfg!(feature = "simulation") {
     SegmentBytes { first: 16 << 10, most: 64 << 10 }
@@ -104,42 +102,6 @@ impl DataDir {
             sync_dir(&parent).map_err(OpenError::io(parent))?;
         }
         Ok(stored.into_identity(start_nonce, starts))
-    }
-
-    /// Adds a start to those of this disk. It is synced before this returns, so that no peer learns of a start that the disk does not know.
-    fn note_start(&self, incarnation: Incarnation, nonce: u64) -> Result<OwnStarts, OpenError> {
-        let file = self.starts_file();
-        let mut starts: OwnStarts = match file.read()? {
-            None => OwnStarts::default(),
-            Some(body) => codec::decode(&body).map_err(|e| OpenError::Damaged { path: file.path().to_owned(), reason: e.to_string() })?,
-        };
-        starts.add(incarnation, nonce);
-        self.write_starts(&starts)?;
-        Ok(starts)
-    }
-
-    /// Removes this start from the disk's list. No peer may have recorded it. Otherwise an older copy that is refused again and again would
-    /// push out the starts that expose it.
-    pub fn forget_start(&self, identity: &Identity) -> Result<(), OpenError> {
-        self.write_starts(&identity.starts.without_latest())
-    }
-
-    /// Makes the peers accept the next start, whichever starts of this disk they have seen.
-    pub fn readmit(&self) -> Result<(), OpenError> {
-        let mut stored = self.read_identity()?.ok_or_else(|| OpenError::NoData(self.path.clone()))?;
-        stored.identity.incarnation = before_readmission(stored.identity.incarnation);
-        // The count first: after a power cut in between, the list still makes the peers refuse the disk.
-        self.write_identity(&stored).map_err(OpenError::io(self.identity_file().path()))?;
-        self.write_starts(&OwnStarts::default())
-    }
-
-    fn write_starts(&self, starts: &OwnStarts) -> Result<(), OpenError> {
-        let file = self.starts_file();
-        file.write(&codec::encode(starts)).map_err(OpenError::io(file.path()))
-    }
-
-    fn starts_file(&self) -> DurableFile {
-        DurableFile::new(self.path.join("starts"), STARTS_KIND)
     }
 
     /// The identity at the last start; none if the directory is empty. Changes nothing: for inspection of a stopped node.
@@ -229,11 +191,11 @@ impl DataDir {
         Snapshots::open(&self.path.join("snapshots"), read)
     }
 
-    fn identity_file(&self) -> DurableFile {
+    pub(super) fn identity_file(&self) -> DurableFile {
         DurableFile::new(self.path.join("identity"), IDENTITY_KIND)
     }
 
-    fn read_identity(&self) -> Result<Option<IdentityV2>, OpenError> {
+    pub(super) fn read_identity(&self) -> Result<Option<IdentityV2>, OpenError> {
         let file = self.identity_file();
         let Some((version, body)) = file.read_versioned()? else { return Ok(None) };
         let read = if version == VERSION {
@@ -245,7 +207,7 @@ impl DataDir {
         if stored.level.is_known() { Ok(Some(stored)) } else { Err(OpenError::Level { path: self.path.clone(), level: stored.level }) }
     }
 
-    fn write_identity(&self, stored: &IdentityV2) -> io::Result<()> {
+    pub(super) fn write_identity(&self, stored: &IdentityV2) -> io::Result<()> {
         if stored.level == Level::RELEASED {
             self.identity_file().write(&codec::encode(&stored.identity))
         } else {

@@ -7,10 +7,14 @@
 //! An operator can *readmit* a disk that the peers refuse. Its list is emptied, so that every earlier start counts as its own, and its count
 //! leaps past that of any copy. Peers of every release accept such a start.
 
-use holdfast_inventory::Incarnation;
+use holdfast_inventory::{Incarnation, codec};
 use serde::{Deserialize, Serialize};
 
+use crate::disk::durable_file::DurableFile;
 use crate::limits::{READMISSION_LEAP, STARTS_KEPT};
+use crate::{DataDir, Identity, OpenError};
+
+const STARTS_KIND: u8 = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct StartV1 {
@@ -28,7 +32,7 @@ pub fn is_readmission(start: Incarnation) -> bool {
 }
 
 /// The count that makes the next start a readmission.
-pub(super) fn before_readmission(last: Incarnation) -> Incarnation {
+fn before_readmission(last: Incarnation) -> Incarnation {
     Incarnation((last.0 + 1).next_multiple_of(READMISSION_LEAP) - 1)
 }
 
@@ -41,7 +45,7 @@ impl OwnStarts {
     }
 
     /// The starts before the latest one. The only one stays, because an empty list has every start.
-    pub(super) fn without_latest(&self) -> Self {
+    fn without_latest(&self) -> Self {
         Self(self.0.iter().copied().take(self.0.len().saturating_sub(1).max(1)).collect())
     }
 
@@ -49,6 +53,44 @@ impl OwnStarts {
     /// not lock this node out.
     pub fn has(&self, incarnation: Incarnation, nonce: u64) -> bool {
         self.0.first().is_none_or(|oldest| incarnation < oldest.incarnation) || self.0.contains(&StartV1 { incarnation, nonce })
+    }
+}
+
+impl DataDir {
+    /// Adds a start to those of this disk. It is synced before this returns, so that no peer learns of a start that the disk does not know.
+    pub(super) fn note_start(&self, incarnation: Incarnation, nonce: u64) -> Result<OwnStarts, OpenError> {
+        let file = self.starts_file();
+        let mut starts: OwnStarts = match file.read()? {
+            None => OwnStarts::default(),
+            Some(body) => codec::decode(&body).map_err(|e| OpenError::Damaged { path: file.path().to_owned(), reason: e.to_string() })?,
+        };
+        starts.add(incarnation, nonce);
+        self.write_starts(&starts)?;
+        Ok(starts)
+    }
+
+    /// Removes this start from the disk's list. No peer may have recorded it. Otherwise an older copy that is refused again and again would
+    /// push out the starts that expose it.
+    pub fn forget_start(&self, identity: &Identity) -> Result<(), OpenError> {
+        self.write_starts(&identity.starts.without_latest())
+    }
+
+    /// Makes the peers accept the next start, whichever starts of this disk they have seen.
+    pub fn readmit(&self) -> Result<(), OpenError> {
+        let mut stored = self.read_identity()?.ok_or_else(|| OpenError::NoData(self.path().to_owned()))?;
+        stored.identity.incarnation = before_readmission(stored.identity.incarnation);
+        // The count first: after a power cut in between, the list still makes the peers refuse the disk.
+        self.write_identity(&stored).map_err(OpenError::io(self.identity_file().path()))?;
+        self.write_starts(&OwnStarts::default())
+    }
+
+    fn write_starts(&self, starts: &OwnStarts) -> Result<(), OpenError> {
+        let file = self.starts_file();
+        file.write(&codec::encode(starts)).map_err(OpenError::io(file.path()))
+    }
+
+    fn starts_file(&self) -> DurableFile {
+        DurableFile::new(self.path().join("starts"), STARTS_KIND)
     }
 }
 
