@@ -19,9 +19,10 @@ pub const QUICK: Definition = Definition {
         "system::lost_answer::",
         "system::members::a_leader_hands_over",
         "system::power_off::every_acknowledged_order_outlives_a_kill",
-        // One cluster of each release.
+        // The directories of the first release, and a backup of each later one.
+        "system::released_data::a_backup_",
         "system::released_data::a_cluster_of_a_released_version_that_was_killed",
-        "system::released_data::a_killed_cluster_",
+        "system::released_data::the_backup_",
     ],
     excepted: &[
         (
@@ -53,9 +54,13 @@ pub const QUICK: Definition = Definition {
                 "inventory::pains::holds_that_end_all_at_once",
                 "inventory::sales::choices::the_line_of_a_sale_does_what",
                 "inventory::seats::model::",
+                "inventory::seats::moves::moves_in_a_full_",
+                "inventory::seats::plans::plans_count_as_the_memory",
+                "inventory::seats::room::a_railway_of_90_000_trains",
                 "inventory::seats::total::",
                 "inventory::steward::what_is_wanted_is_reached",
                 "inventory::total::",
+                "inventory::years::fills::",
             ],
         ),
     ],
