@@ -25,6 +25,9 @@ pub type Stream = Box<dyn Socket>;
 pub trait Network {
     /// Connects the node that is running now to the listener at `address`.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Stream>>;
+
+    /// Notes that the node that is running now sends a pre-vote. That changes no status, and TLS hides it on the wire.
+    fn note_pre_vote(&self);
 }
 
 thread_local! {
@@ -34,6 +37,11 @@ thread_local! {
 /// Sets the network of this thread.
 pub fn begin(network: Box<dyn Network>) {
     NETWORK.set(Some(network));
+}
+
+/// See [`Network::note_pre_vote`].
+pub(crate) fn note_pre_vote() {
+    NETWORK.with_borrow(|network| network.iter().for_each(|network| network.note_pre_vote()));
 }
 
 /// Where a connection came from.

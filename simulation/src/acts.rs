@@ -7,6 +7,7 @@ use holdfast_inventory::Level;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::limits::JOIN_AFTER;
 use crate::plan::Fault;
 
 /// Makes the numbers drawn here independent of those for the rest of the plan.
@@ -170,6 +171,11 @@ pub(crate) fn for_standby(node: u64) -> Vec<PlannedAct> {
         PlannedAct { pause: Duration::ZERO, act: Act::Join { vote: false }, whom: Whom::Leader, waits: false, strike: None, loss: None };
     let drain = PlannedAct { pause: Duration::from_millis(600), act: Act::Drain, whom: Whom::Node(node), ..join };
     vec![join, drain, drain, drain, drain]
+}
+
+/// The act that adds one voter.
+pub(crate) fn for_new_voter() -> Vec<PlannedAct> {
+    vec![PlannedAct { pause: JOIN_AFTER, act: Act::Join { vote: true }, whom: Whom::Leader, waits: false, strike: None, loss: None }]
 }
 
 fn loss(act: Act, random: &mut SmallRng) -> Option<Loss> {

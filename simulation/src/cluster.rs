@@ -1,4 +1,6 @@
 //! The nodes as hosts of a simulation. Each has a disk, a wall clock, and a process while it runs.
+//!
+//! In some scenarios each node has a *twin*: another machine that runs under the same id, on a copy of the node's disk or on an empty one.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -14,9 +16,12 @@ use holdfast_raft::Join;
 use holdfast_storage::simulated::SimulatedDisk;
 use holdfast_storage::{DataDir, Disk, OpenMode};
 use tokio::sync::Notify;
+use tokio::time::{Instant, sleep};
 
-use crate::limits::{API_PORT, CLEAN_EVERY_MS, DOWN_FOR_MINUTES, EPOCH, PEER_PORT, REMEMBERED_MS, STOP_WITHIN};
+use crate::limits::{API_PORT, CLEAN_EVERY_MS, DOWN_FOR_MINUTES, EPOCH, LOOK_EVERY, PEER_PORT, REMEMBERED_MS, STOP_WITHIN};
 use crate::plan::Plan;
+use crate::process::{Process, Ration};
+use crate::scenario::Scenario;
 use crate::secrets::Secrets;
 use crate::{acts, call, network, secrets, trace};
 
@@ -26,6 +31,14 @@ pub(crate) const STOPPED: &str = "stopped";
 /// The name of a node's host.
 pub(crate) fn host(node: u64) -> String {
     format!("node-{node}")
+}
+
+/// The numbers of twins begin above this one.
+const TWINS_FROM: u64 = 100;
+
+/// The number of a node's twin. It names a host and a machine, as the id of a node does.
+pub(crate) fn twin(node: u64) -> u64 {
+    TWINS_FROM + node
 }
 
 /// One node, over all its processes.
@@ -49,11 +62,21 @@ pub(crate) struct Machine {
     pub(crate) is_wiped: Cell<bool>,
     /// The step of the rotation with whose secrets its last process started.
     pub(crate) rotation: Cell<usize>,
+    /// Set when a process has completed its start.
+    pub(crate) has_served: Cell<bool>,
+    /// Whether its configuration has the addresses of the twins.
+    pub(crate) has_own_addresses: Cell<bool>,
+    /// When its process runs, if not all the time.
+    pub(crate) ration: Cell<Option<Ration>>,
+    /// The most that a timer of its process has been late.
+    pub(crate) longest_delay: Cell<Duration>,
 }
 
 /// All nodes, with those that may join.
 pub(crate) struct Cluster {
     pub(crate) members: BTreeMap<u64, Machine>,
+    /// By their numbers. They do not run at first.
+    pub(crate) twins: BTreeMap<u64, Machine>,
     /// The step of the rotation that the files of all nodes have.
     pub(crate) rotation: Cell<usize>,
     secrets: Secrets,
@@ -64,7 +87,7 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn new(seed: u64, plan: &Plan) -> Rc<Self> {
-        let member = |node: u64| {
+        let machine = |node: u64| {
             let disk = SimulatedDisk::insert(PathBuf::from("/").join(host(node)), seed.wrapping_mul(31).wrapping_add(node));
             disk.set_sync_time(Duration::from_micros(plan.sync_us.0), Duration::from_micros(plan.sync_us.1));
             Machine {
@@ -78,13 +101,19 @@ impl Cluster {
                 is_up: Cell::new(node <= plan.nodes),
                 is_wiped: Cell::new(false),
                 rotation: Cell::new(0),
+                has_served: Cell::new(false),
+                has_own_addresses: Cell::new(false),
+                ration: Cell::new(None),
+                longest_delay: Cell::default(),
             }
         };
-        let members = (1..=plan.nodes + plan.spares()).map(|node| (node, member(node))).collect();
+        let nodes = 1..=plan.nodes + plan.spares();
+        let twins = nodes.clone().filter(|_| plan.scenario.is_some_and(Scenario::has_twins)).map(twin);
         let mut config = config(plan);
         config.access.secret_file = secrets::access_file(seed);
         Rc::new(Self {
-            members,
+            members: nodes.map(|node| (node, machine(node))).collect(),
+            twins: twins.map(|twin| (twin, machine(twin))).collect(),
             rotation: Cell::new(0),
             secrets: plan.secrets,
             founders: plan.nodes,
@@ -103,16 +132,26 @@ impl Cluster {
         self.members.keys().copied().filter(|node| *node > self.founders)
     }
 
-    fn options(&self, node: u64) -> ServeOptions {
-        let mut config = self.config.clone();
+    /// The machine of a node or a twin.
+    pub(crate) fn machine(&self, number: u64) -> &Machine {
+        self.twins.get(&number).unwrap_or_else(|| &self.members[&number])
+    }
+
+    fn options(&self, number: u64) -> ServeOptions {
+        let (mut config, machine, node) = (self.config.clone(), self.machine(number), number % TWINS_FROM);
         self.secrets.set(self.rotation.get(), &mut config);
-        self.members[&node].rotation.set(self.rotation.get());
-        // A new node knows those before it. The founders' configuration stays as it was.
-        config.members.retain(|member| member.id.0 <= node.max(self.founders));
+        machine.rotation.set(self.rotation.get());
+        if machine.has_own_addresses.get() {
+            let has_started = |node: &u64| *node <= self.founders || self.members[node].join.get().is_some();
+            config.members = self.members.keys().copied().filter(has_started).map(|node| member(node, twin(node))).collect();
+        } else {
+            // A new node knows those before it. The founders' configuration stays as it was.
+            config.members.retain(|member| member.id.0 <= node.max(self.founders));
+        }
         ServeOptions {
             config,
             node: NodeId(node),
-            data: self.members[&node].disk.root().join("data"),
+            data: machine.disk.root().join("data"),
             disk: Disk::default(),
             bootstrap: node <= self.founders,
             join: self.members[&node].join.get(),
@@ -122,7 +161,20 @@ impl Cluster {
         }
     }
 
-    /// Runs a process of a node until its host is stopped.
+    /// A process of a node that can be starved. It also measures how late its timers are.
+    pub(crate) fn process(self: &Rc<Self>, node: u64) -> Process {
+        let cluster = Rc::clone(self);
+        Process::new(async move {
+            tokio::task::spawn_local(Rc::clone(&cluster).run(node));
+            loop {
+                let due = Instant::now() + LOOK_EVERY;
+                sleep(LOOK_EVERY).await;
+                cluster.members[&node].longest_delay.update(|longest| longest.max(due.elapsed()));
+            }
+        })
+    }
+
+    /// Runs a process of a node or a twin until its host is stopped.
     pub(crate) async fn run(self: Rc<Self>, node: u64) {
         network::name_host(&host(node));
         trace::log(format_args!("{} starts", host(node)));
@@ -137,7 +189,7 @@ impl Cluster {
         let options = self.options(node);
         let peers = network::listen_peers().await.map_err(|error| text(&error))?;
         let data = DataDir::open(&options.data, OpenMode::Create).map_err(|error| text(&error))?;
-        let machine = &self.members[&node];
+        let machine = self.machine(node);
         let process = tokio::select! {
             biased;
             () = machine.stop.notified() => return Err(STOPPED.into()),
@@ -146,6 +198,7 @@ impl Cluster {
         let calls = network::listen(API_PORT).await.map_err(|error| text(&error))?;
         tokio::spawn(call::serve(process.clone(), calls));
         trace::log(format_args!("{} serves", host(node)));
+        machine.has_served.set(true);
         let mut fatal = process.fatal();
         *machine.running.borrow_mut() = Some(process.clone());
         tokio::select! {
@@ -160,7 +213,7 @@ impl Cluster {
 
     fn leave(&self, node: u64, reason: String) {
         trace::log(format_args!("{} leaves: {reason}", host(node)));
-        self.members[&node].left.borrow_mut().get_or_insert(reason);
+        self.machine(node).left.borrow_mut().get_or_insert(reason);
     }
 
     /// The leader, according to the nodes themselves.
@@ -196,16 +249,14 @@ impl Cluster {
     }
 }
 
+/// A node at the addresses of the machine with this number.
+fn member(node: u64, number: u64) -> Member {
+    let address = |port: u16| format!("{}:{port}", host(number));
+    Member { id: NodeId(node), api: address(API_PORT), admin: address(API_PORT), peer: address(PEER_PORT), weight: 1 }
+}
+
 fn config(plan: &Plan) -> Config {
-    let members = (1..=plan.nodes + plan.spares())
-        .map(|node| Member {
-            id: NodeId(node),
-            api: format!("{}:{API_PORT}", host(node)),
-            admin: format!("{}:{API_PORT}", host(node)),
-            peer: format!("{}:{PEER_PORT}", host(node)),
-            weight: 1,
-        })
-        .collect();
+    let members = (1..=plan.nodes + plan.spares()).map(|node| member(node, node)).collect();
     let mut config = Config { members, ..Config::default() };
     config.raft.snapshot_every_entries = plan.snapshot_every;
     config.raft.log_keep_entries = plan.keep_entries;

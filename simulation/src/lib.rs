@@ -5,15 +5,17 @@
 //! faults hit the nodes. With some seeds an operator also changes the members, or the keys. Then all faults are healed, the changes must complete, and
 //! the oracle checks the buyers' answers against the nodes' ledgers.
 //!
-//! Left out: paused processes, crashes during recovery, flipped bits, full disks and hanging syncs, which `storage/tests` and chaos have;
+//! Left out: crashes during recovery, flipped bits, full disks and hanging syncs, which `storage/tests` and chaos have;
 //! sled, which a log of its batches replaces; bytes lost or changed within a connection; the time that work takes; HTTP framing.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `plan` | what a seed decides: cluster, load and faults |
 //! | `climate`, `failover` | with some seeds lasting slowness, half-broken links or wrong clocks; what the cluster must do without a healing |
+//! | `scenario` | with some seeds copies of disks, another cluster, starved nodes or two faults at once, and their rules |
 //! | `world` | one run: steps, faults, scrubs, checks after each step |
-//! | `cluster` | the nodes, their disks and wall clocks |
+//! | `cluster` | the nodes and their twins, their disks and wall clocks |
+//! | `process` | a node that can be starved or paused |
 //! | `network`, `call` | connections, cuts; calls of buyers |
 //! | `shopkeeper`, `directory` | which workloads of `holdfast-workload` a seed runs, and the final check; their driver |
 //! | `scrubs` | with some seeds the search for erased texts in all files |
@@ -34,7 +36,9 @@ mod network;
 mod operator;
 mod outcome;
 mod plan;
+mod process;
 mod progress;
+mod scenario;
 mod scrubs;
 mod secrets;
 mod settle;
@@ -46,5 +50,5 @@ mod world;
 
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
-pub use plan::{CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
+pub use plan::{CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS, SEATS_FROM, YEARS_FROM};
 pub use world::run;

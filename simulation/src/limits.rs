@@ -127,3 +127,45 @@ pub(crate) const ROTATION_AWAY: Duration = Duration::from_millis(30);
 
 /// The round trip to a standby.
 pub(crate) const STANDBY_ROUND_TRIP: Duration = Duration::from_millis(80);
+
+/// How long buyers come in a run with a scenario. The scenario may last longer, and sends orders of its own.
+pub(crate) const SCENARIO_LOAD: Duration = Duration::from_secs(8);
+
+/// When a scenario begins, in milliseconds since the opening or the join.
+pub(crate) const SCENARIO_BEGINS_MS: std::ops::Range<u64> = 200..2_000;
+
+/// Longest wait of a scenario for a start, a refusal, a leader or an order.
+pub(crate) const SCENARIO_STEP_WITHIN: Duration = Duration::from_secs(10);
+
+/// Longest scenario.
+pub(crate) const SCENARIO_WITHIN: Duration = Duration::from_mins(1);
+
+/// Time from the opening of the sale until a node joins a cluster whose disks are copied.
+pub(crate) const JOIN_AFTER: Duration = Duration::from_millis(300);
+
+/// How long a node is down in a scenario, in milliseconds. Too short for its peers to take a copy for a node that has moved.
+pub(crate) const AWAY_MS: std::ops::Range<u64> = 20..800;
+
+/// How long a test cluster runs by itself before one of its addresses leads to an original.
+pub(crate) const TEST_CLUSTER_STRAYS_AFTER: Duration = Duration::from_secs(4);
+
+/// Longest time until all members have learned something from the responses to pings: two rounds.
+pub(crate) const PINGS_SPREAD_WITHIN: Duration = Duration::from_millis(2_500);
+
+/// How long a starved process runs at a time, in milliseconds.
+pub(crate) const RATION_MS: std::ops::Range<u64> = 5..30;
+
+/// How often it runs, in milliseconds.
+pub(crate) const RATION_PERIOD_MS: std::ops::Range<u64> = 150..500;
+
+/// How long nodes are starved before their leader dies, or all nodes are starved or paused, in milliseconds.
+pub(crate) const STARVED_FOR_MS: std::ops::Range<u64> = 1_000..6_000;
+
+/// Longest time from the leader's death until a starved follower asks for votes.
+pub(crate) const VOTES_ASKED_WITHIN: Duration = Duration::from_secs(5);
+
+/// Longest time from two faults of five voters until a majority sells.
+pub(crate) const MAJORITY_SELLS_WITHIN: Duration = Duration::from_secs(10);
+
+/// What a kernel buffers for each direction of a connection.
+pub(crate) const SOCKET_BUFFER_BYTES: usize = 256 << 10;

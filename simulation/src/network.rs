@@ -1,4 +1,5 @@
-//! The network between hosts: turmoil's, plus cuts in one direction or both, and one node whose links to its peers half work.
+//! The network between hosts: turmoil's, plus cuts in one direction or both, links between peers that half work, and addresses that lead to
+//! another host.
 //!
 //! A cut delays bytes until it is healed, as TCP does by retransmission. A new connection across a cut waits. So do a large write where
 //! large packets are lost, and all bytes of a connection to a closed port.
@@ -22,7 +23,7 @@ use tokio::time::{Sleep, sleep};
 use turmoil::net::{TcpListener, TcpStream};
 
 use crate::limits::{ACCEPTED_AHEAD, API_PORT, PEER_PORT};
-use crate::trace;
+use crate::{process, trace};
 
 /// Sender and receiver, by host name.
 pub(crate) type Link = (String, String);
@@ -30,14 +31,47 @@ pub(crate) type Link = (String, String);
 #[derive(Default)]
 struct Cuts {
     links: BTreeSet<Link>,
-    /// A host, and the fault of its links. Delays are turmoil's.
-    handicap: Option<(String, Handicap)>,
+    /// The fault that the first host has on its link to the second. Delays are turmoil's.
+    handicaps: BTreeMap<Link, Handicap>,
+    /// Where peers arrive that dial a host, if not at that host.
+    redirects: BTreeMap<String, String>,
+    /// The handicaps that have held back or delayed something, and the redirects that a peer has followed.
+    effective: BTreeSet<Link>,
     /// When each thin link has sent what is queued.
     busy_until: BTreeMap<Link, Duration>,
     waiting: Vec<Waker>,
 }
 
+impl Cuts {
+    /// The handicap of `host` on its link to `other`, if it `hinders` what is under way.
+    fn handicap(&mut self, host: &str, other: &str, hinders: impl Fn(Handicap) -> bool) -> Option<Handicap> {
+        let (link, handicap) = self.handicaps.iter().find(|(link, handicap)| link.0 == host && link.1 == other && hinders(**handicap))?;
+        if !self.effective.contains(link) {
+            self.effective.insert(link.clone());
+        }
+        Some(*handicap)
+    }
+
+    /// The same for a handicap of either host.
+    fn handicap_between(&mut self, one: &str, other: &str, hinders: impl Fn(Handicap) -> bool) -> Option<Handicap> {
+        self.handicap(one, other, &hinders).or_else(|| self.handicap(other, one, &hinders))
+    }
+
+    /// Where a peer arrives that dials `host`.
+    fn resolve(&mut self, host: String) -> String {
+        let Some(to) = self.redirects.get(&host) else { return host };
+        self.effective.insert((host, to.clone()));
+        to.clone()
+    }
+
+    /// Whether the sender has the first of these handicaps, or the receiver the second.
+    fn has_either(&mut self, from: &str, to: &str, [sender, receiver]: [Handicap; 2]) -> bool {
+        self.handicap(from, to, |it| it == sender).or_else(|| self.handicap(to, from, |it| it == receiver)).is_some()
+    }
+}
+
 thread_local! {
+    static LAST_PRE_VOTE: Cell<Option<Duration>> = const { Cell::new(None) };
     static CUTS: RefCell<Cuts> = RefCell::default();
     static CARRIED_A_NAME: Cell<bool> = const { Cell::new(false) };
 }
@@ -50,9 +84,15 @@ pub(crate) fn has_carried_a_name() -> bool {
     CARRIED_A_NAME.get()
 }
 
+/// When a node last asked for a pre-vote.
+pub(crate) fn last_pre_vote() -> Option<Duration> {
+    LAST_PRE_VOTE.get()
+}
+
 /// Removes all cuts.
 pub(crate) fn begin() {
     CUTS.take();
+    LAST_PRE_VOTE.take();
     CARRIED_A_NAME.set(false);
     holdfast_raft::simulated::begin(Box::new(Hosts));
 }
@@ -74,17 +114,36 @@ pub(crate) fn heal(heals: impl Fn(&Link) -> bool) {
     waiting.into_iter().for_each(Waker::wake);
 }
 
-/// Gives the connections between a host and its peers a fault, or ends that fault.
-pub(crate) fn set_handicap(handicap: Option<(String, Handicap)>) {
-    trace::log(format_args!("handicap {handicap:?}"));
-    CUTS.with_borrow_mut(|cuts| cuts.handicap = handicap);
+/// Gives `host` a fault on its link to `other`.
+pub(crate) fn set_handicap(host: String, other: String, handicap: Handicap) {
+    trace::log(format_args!("handicap {handicap:?} of {host} towards {other}"));
+    CUTS.with_borrow_mut(|cuts| cuts.handicaps.insert((host, other), handicap));
+}
+
+/// Whether the handicap of `host` towards `other`, or its redirect to it, has affected any traffic.
+pub(crate) fn has_had_effect(host: &str, other: &str) -> bool {
+    CUTS.with_borrow(|cuts| cuts.effective.contains(&(host.to_owned(), other.to_owned())))
+}
+
+/// Ends all such faults. Delayed bytes arrive.
+pub(crate) fn end_handicaps() {
+    CUTS.with_borrow_mut(|cuts| cuts.handicaps.clear());
     heal(|_| false);
 }
 
-/// Whether bytes may pass. If not, wakes `context` when the handicap ends.
-fn poll_handicap(context: &Context<'_>, holds: impl Fn(&str, Handicap) -> bool) -> Poll<()> {
+/// Lets the peer address of `host` lead `to` another host, or to its own again.
+pub(crate) fn redirect(host: &str, to: Option<String>) {
+    trace::log(format_args!("the address of {host} leads to {to:?}"));
+    CUTS.with_borrow_mut(|cuts| match to {
+        Some(to) => cuts.redirects.insert(host.to_owned(), to),
+        None => cuts.redirects.remove(host),
+    });
+}
+
+/// Ready unless something `holds` the bytes back. Otherwise wakes `context` at the next healing.
+fn poll_cuts(context: &Context<'_>, holds: impl FnOnce(&mut Cuts) -> bool) -> Poll<()> {
     CUTS.with_borrow_mut(|cuts| {
-        if cuts.handicap.as_ref().is_some_and(|(host, handicap)| holds(host, *handicap)) {
+        if holds(cuts) {
             cuts.waiting.push(context.waker().clone());
             Poll::Pending
         } else {
@@ -93,31 +152,26 @@ fn poll_handicap(context: &Context<'_>, holds: impl Fn(&str, Handicap) -> bool) 
     })
 }
 
-/// The same for a connection that `from` makes to `to`.
+/// Whether a connection that `from` makes to `to` carries bytes.
 fn poll_port(from: &str, to: &str, context: &Context<'_>) -> Poll<()> {
-    poll_handicap(context, |host, it| it == Handicap::PortClosed && host == to || it == Handicap::CannotDial && host == from)
+    poll_cuts(context, |cuts| cuts.has_either(from, to, [Handicap::CannotDial, Handicap::PortClosed]))
 }
 
 /// Queues a packet on a link if that is thin, and returns the time until it is sent.
 fn queue_packet(from: &str, to: &str, bytes: usize) -> Option<Duration> {
     CUTS.with_borrow_mut(|cuts| {
-        let (_, Handicap::Thin(rate)) = *cuts.handicap.as_ref().filter(|(host, _)| host == from || host == to)? else { return None };
+        let delays = |it| matches!(it, Handicap::Thin(_) | Handicap::Slow(_));
+        let Handicap::Thin(rate) = cuts.handicap_between(from, to, delays)? else { return None };
         let busy_until = cuts.busy_until.entry((from.to_owned(), to.to_owned())).or_default();
         *busy_until = trace::now().max(*busy_until) + Duration::from_micros(bytes as u64 * 1_000_000 / rate);
         busy_until.checked_sub(trace::now())
     })
 }
 
-/// Whether a link is open. If not, wakes `context` when a link is healed.
+/// Whether a link is open.
 fn poll_link(from: &str, to: &str, context: &Context<'_>) -> Poll<()> {
-    CUTS.with_borrow_mut(|cuts| {
-        if cuts.links.iter().any(|(cut_from, cut_to)| cut_from == from && cut_to == to) {
-            cuts.waiting.push(context.waker().clone());
-            Poll::Pending
-        } else {
-            Poll::Ready(())
-        }
-    })
+    let is_cut = |cuts: &Cuts| cuts.links.iter().any(|(cut_from, cut_to)| cut_from == from && cut_to == to);
+    poll_cuts(context, |cuts| is_cut(cuts) || cuts.has_either(from, to, [Handicap::Mute, Handicap::Deaf]))
 }
 
 async fn passable(from: &str, to: &str) {
@@ -138,8 +192,8 @@ struct Connection {
 impl Connection {
     /// How many of `length` bytes may be written now.
     fn poll_room(&mut self, length: usize, context: &mut Context<'_>) -> Poll<usize> {
-        let is_here = |host: &str| host == self.own || host == self.other;
-        ready!(poll_handicap(context, |host, it| it == Handicap::LosesLarge && is_here(host) && length > LARGEST_PACKET));
+        let loses = |it| it == Handicap::LosesLarge && length > LARGEST_PACKET;
+        ready!(poll_cuts(context, |cuts| cuts.handicap_between(&self.own, &self.other, loses).is_some()));
         let packet = length.min(LARGEST_PACKET);
         if self.queued.is_none() {
             self.queued = queue_packet(&self.own, &self.other, packet).map(|wait| Box::pin(sleep(wait)));
@@ -190,7 +244,12 @@ struct Hosts;
 impl Network for Hosts {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Stream>> {
         let host = address.split(':').next().unwrap_or_default().to_owned();
-        async move { connect(own_name(), host, PEER_PORT).await }.boxed()
+        let host = CUTS.with_borrow_mut(|cuts| cuts.resolve(host));
+        async move { process::system_call(connect(own_name(), host, PEER_PORT)).await }.boxed()
+    }
+
+    fn note_pre_vote(&self) {
+        LAST_PRE_VOTE.set(Some(trace::now()));
     }
 }
 
@@ -207,7 +266,7 @@ async fn connect(own: String, other: String, port: u16) -> io::Result<Stream> {
     let connected = TcpStream::connect((other.as_str(), port)).await;
     let stream = connected.inspect_err(|error| trace::log(format_args!("{own} dials {other}: {error}")))?;
     passable(&other, &own).await;
-    Ok(Box::new(Connection { stream, own, other, is_of_peers: port == PEER_PORT, is_caller: true, queued: None }))
+    Ok(process::stream(Connection { stream, own, other, is_of_peers: port == PEER_PORT, is_caller: true, queued: None }))
 }
 
 thread_local! {
@@ -232,6 +291,10 @@ pub(crate) async fn listen_peers() -> io::Result<PeerListener> {
 
 /// Accepts connections to a port of this host.
 pub(crate) async fn listen(port: u16) -> io::Result<mpsc::Receiver<Stream>> {
+    process::system_call(accept(port)).await
+}
+
+async fn accept(port: u16) -> io::Result<mpsc::Receiver<Stream>> {
     let listener = TcpListener::bind(("0.0.0.0", port)).await?;
     let (accepted, streams) = mpsc::channel(ACCEPTED_AHEAD);
     let own = own_name();
@@ -239,8 +302,7 @@ pub(crate) async fn listen(port: u16) -> io::Result<mpsc::Receiver<Stream>> {
         while let Ok((stream, from)) = listener.accept().await {
             let other = turmoil::reverse_lookup(from.ip()).unwrap_or_default();
             let connection = Connection { stream, own: own.clone(), other, is_of_peers: port == PEER_PORT, is_caller: false, queued: None };
-            let stream: Stream = Box::new(connection);
-            if accepted.send(stream).await.is_err() {
+            if accepted.send(process::stream(connection)).await.is_err() {
                 return;
             }
         }

@@ -7,7 +7,8 @@ use rand::{RngExt, SeedableRng};
 
 use crate::acts::{self, PlannedAct, SPARES};
 use crate::climate::{HalfBroken, Slowness, WrongClocks};
-use crate::limits::ROTATION_LOAD;
+use crate::limits::{ROTATION_LOAD, SCENARIO_LOAD};
+use crate::scenario::Scenario;
 use crate::secrets::Secrets;
 
 /// The million seeds from this one on all have a line. Of the others about one in seven has, but none that once found a bug.
@@ -32,6 +33,13 @@ pub const HALF_BROKEN_FROM: u64 = 5_000_000_000;
 /// The million seeds from this one on change orders, unless time is skipped during their sale. Of the first million six in 23 do, but none
 /// that once found a bug.
 pub const CHANGES_FROM: u64 = 6_000_000_000;
+
+/// The million seeds from this one on all have a scenario. Of the first million three in 29 have, but none that once found a bug, and none
+/// of the first [`SEARCHED_SEEDS`].
+pub const SCENARIOS_FROM: u64 = 7_000_000_000;
+
+/// The tests search so many seeds of a range for a planted bug.
+pub const SEARCHED_SEEDS: u64 = 200;
 
 /// What a seed does with a past season.
 #[derive(Clone, Copy, Debug)]
@@ -160,6 +168,7 @@ pub(crate) struct Plan {
     pub(crate) acts: Vec<PlannedAct>,
     pub(crate) slowness: Option<Slowness>,
     pub(crate) half_broken: Option<HalfBroken>,
+    pub(crate) scenario: Option<Scenario>,
     pub(crate) wrong_clocks: Option<WrongClocks>,
     pub(crate) years: Option<Years>,
     pub(crate) secrets: Secrets,
@@ -203,6 +212,7 @@ impl Plan {
             acts,
             slowness: Slowness::of(seed, nodes),
             half_broken: None,
+            scenario: None,
             wrong_clocks: WrongClocks::of(seed, nodes, load),
             years: None,
             secrets: if seed % 17 == 8 { Secrets::None } else { Secrets::Fixed },
@@ -221,6 +231,10 @@ impl Plan {
             plan.load = Duration::from_secs(6);
             plan.faults = votes_at_risk(&mut random, plan.load);
         }
+        if is_among(seed, SCENARIOS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 29, 4..=6) {
+            plan.set_scenario(Scenario::of(seed), &mut random);
+            return plan;
+        }
         if is_among(seed, HALF_BROKEN_FROM) || is_among(seed, 0) && seed % 16 == 15 {
             let half_broken = HalfBroken::draw(seed, nodes);
             (plan.half_broken, plan.load) = (Some(half_broken), half_broken.lasts());
@@ -229,6 +243,20 @@ impl Plan {
         }
         plan.draw_upkeep(seed, &mut random);
         plan
+    }
+
+    /// Replaces all other faults and changes of members.
+    fn set_scenario(&mut self, scenario: Scenario, random: &mut SmallRng) {
+        (self.scenario, self.load) = (Some(scenario), SCENARIO_LOAD);
+        (self.slowness, self.wrong_clocks, self.faults, self.acts) = (None, None, Vec::new(), Vec::new());
+        match scenario {
+            Scenario::TwoFaults => self.nodes = 5,
+            // Without a secret no cluster supersedes another.
+            Scenario::Meeting => self.secrets = Secrets::Fixed,
+            // A member that has joined has a recorded address, which copies may dial.
+            _ if scenario.copies_disks() && random.random_range(0..3) > 0 => self.acts = acts::for_new_voter(),
+            _ => {}
+        }
     }
 
     /// Adds what happens over the years. The remainders are those of no seed that once found a bug.

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use holdfast_client::oracle::Judgement;
+use holdfast_storage::ClusterId;
+use holdfast_workload::half_broken::Handicap;
 
 use crate::trace;
 use crate::wishes::Wishes;
@@ -20,13 +22,17 @@ pub(crate) struct Progress {
     pub(crate) leader_lost: Cell<Option<(u64, Duration)>>,
     /// The node whose links half work, once they do.
     pub(crate) half_broken: Cell<Option<u64>>,
+    /// Whether the script of the scenario has ended.
+    pub(crate) is_scenario_over: Cell<bool>,
+    /// The faults of the scenario whose effect it has seen.
+    pub(crate) fired: RefCell<Vec<&'static str>>,
     /// All violations found.
     pub(crate) violations: RefCell<Vec<String>>,
     /// The oracle's result.
     pub(crate) judgement: RefCell<Option<Judgement>>,
     /// Places that the line served.
     pub(crate) served: Cell<usize>,
-    /// What the operator wants of machines, which only the world can do.
+    /// What the operator or a scenario wants of machines, which only the world can do.
     pub(crate) errands: RefCell<Vec<Errand>>,
     /// What the operator asked of the members.
     pub(crate) wishes: RefCell<Wishes>,
@@ -37,7 +43,7 @@ pub(crate) struct Progress {
 /// An act on a machine.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Errand {
-    /// Starts a new node.
+    /// Starts a new node, or one that was killed.
     Start(u64),
     /// Kills a node. It starts again when all faults are healed.
     Kill(u64),
@@ -47,6 +53,14 @@ pub(crate) enum Errand {
     Sleep(Duration),
     /// Kills a node, scrubs its disk and starts it again. The power may fail after so many syncs of the scrub.
     Scrub(u64, Option<u32>),
+    /// Starts a twin, with the configuration of its original or with the addresses of the twins.
+    StartTwin { twin: u64, has_own_addresses: bool },
+    /// Kills a twin if it runs.
+    KillTwin(u64),
+    /// Kills a node, records on its disk that it supersedes this cluster, as a restore does, and starts it again.
+    Supersede(u64, ClusterId),
+    /// Gives the first node a handicap on its link to the second, until all faults are healed.
+    Handicap(u64, u64, Handicap),
 }
 
 impl Progress {

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use anyhow::{Context, Error, Result};
-use futures_util::future::{join_all, try_join, try_join_all};
+use futures_util::future::{join_all, try_join_all, try_join3};
 use holdfast_client::api::Change;
 use holdfast_workload::closing::{self, Feed, THE_END};
 use holdfast_workload::life::{self, Memory};
@@ -19,13 +19,13 @@ use crate::cluster::{Cluster, host};
 use crate::directory::Directory;
 use crate::limits::{
     ATTEMPT_WITHIN, BRIEF_HOLD_MS, DOWN_FOR_MINUTES, HASTE, KEYS_END, LIVE_AGAIN_WITHIN, LOOK_EVERY, PROBE_WITHIN, QUIET_WITHIN,
-    TICKET_HOLD_MS,
+    SCENARIO_WITHIN, TICKET_HOLD_MS,
 };
 use crate::operator::Operator;
 use crate::plan::Plan;
 use crate::progress::{Errand, Progress};
 use crate::settle::{Members, settle};
-use crate::{call, failover, network, scrubs, secrets, trace};
+use crate::{call, failover, network, scenario, scrubs, secrets, trace};
 
 pub(crate) struct Shopkeeper {
     pub(crate) plan: Plan,
@@ -81,7 +81,8 @@ impl Shopkeeper {
             members
         };
         let buyers = try_join_all((0..self.plan.buyers).map(|_| self.let_a_buyer_come()));
-        let demands = try_join(failover::demand(self), Box::pin(failover::demand_around_half_broken(self)));
+        let demands =
+            try_join3(failover::demand(self), Box::pin(failover::demand_around_half_broken(self)), Box::pin(scenario::play(self)));
         let (members, ..) = tokio::try_join!(changes, buyers, demands, try_join_all(workloads.iter_mut().map(Workload::play)))?;
         lock(&actor.notes).acts.extend_from_slice(self.progress.wishes.borrow().acts());
         for workload in &workloads {
@@ -165,7 +166,7 @@ impl Shopkeeper {
 
     /// Checks that these nodes acknowledge a new order soon after the healing, or any node if none is given.
     async fn sell_again(&self, nodes: &[u64]) -> Result<()> {
-        let overdue = Instant::now() + self.plan.load + QUIET_WITHIN;
+        let overdue = Instant::now() + self.plan.scenario.map_or(self.plan.load, |_| SCENARIO_WITHIN) + QUIET_WITHIN;
         while self.progress.healed.get().is_none() && Instant::now() < overdue {
             sleep(LOOK_EVERY).await;
         }

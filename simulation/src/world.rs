@@ -3,6 +3,7 @@
 mod climate;
 mod faults;
 mod members;
+mod twins;
 mod undo;
 mod upkeep;
 
@@ -24,7 +25,9 @@ use crate::directory::Directory;
 use crate::limits::{HEAL_AFTER, LONGEST, TCP_SEGMENTS, TICK};
 use crate::outcome::{Counts, Outcome};
 use crate::plan::{Plan, Planned};
+use crate::process::{self, Process};
 use crate::progress::Progress;
+use crate::scenario::Scenario;
 use crate::secrets::Secrets;
 use crate::shopkeeper::Shopkeeper;
 use crate::{acts, network, trace, turn};
@@ -35,6 +38,7 @@ pub fn run(seed: u64, keeps_text: bool) -> Outcome {
     let _turn = turn::take();
     trace::begin(keeps_text);
     network::begin();
+    process::begin();
     holdfast_storage::simulated::begin(seed);
     let plan = Plan::of(seed);
     trace::log(format_args!("{plan:?}"));
@@ -77,6 +81,8 @@ struct World {
     planned: Vec<Planned>,
     undo: Vec<(Duration, Undo)>,
     down: BTreeMap<u64, End>,
+    /// The processes of the nodes that run, if they can be starved. Otherwise their hosts run them.
+    processes: BTreeMap<u64, Process>,
     /// Nodes that will end by themselves, and how long they stay down then.
     ending: BTreeMap<u64, Duration>,
     /// Nodes that will lose their next vote.
@@ -112,12 +118,17 @@ impl World {
             let by = Duration::from_millis(offset.unsigned_abs());
             if offset < 0 { shown.saturating_sub(by) } else { shown + by }
         });
-        for &node in cluster.members.keys() {
+        let starves = plan.scenario.is_some_and(Scenario::starves);
+        for &node in cluster.members.keys().chain(cluster.twins.keys()) {
             let cluster = Rc::clone(&cluster);
             sim.host(host(node), move || {
                 let cluster = Rc::clone(&cluster);
                 async move {
-                    cluster.run(node).await;
+                    if starves {
+                        process::run_kernel(host(node)).await;
+                    } else {
+                        cluster.run(node).await;
+                    }
                     Ok(())
                 }
             });
@@ -130,7 +141,7 @@ impl World {
         });
         let planned = plan.faults.clone();
         let out: BTreeSet<u64> = cluster.spares().collect();
-        for node in &out {
+        for node in out.iter().chain(cluster.twins.keys()) {
             sim.crash(host(*node));
         }
         Self {
@@ -142,6 +153,7 @@ impl World {
             planned,
             undo: Vec::new(),
             down: cluster.spares().map(|node| (node, End::Left)).collect(),
+            processes: cluster.members.keys().filter(|_| starves).map(|node| (*node, cluster.process(*node))).collect(),
             ending: BTreeMap::new(),
             at_risk: BTreeMap::new(),
             digests: BTreeMap::new(),
@@ -168,6 +180,9 @@ impl World {
                 }
             }
             trace::set_now(self.sim.elapsed());
+            for (node, process) in &mut self.processes {
+                process.step(self.cluster.members[node].ration.get().is_none_or(|ration| ration.runs_at(trace::now())));
+            }
             self.follow(counts);
             self.look(counts);
             if !self.progress.violations.borrow().is_empty() && self.progress.judgement.borrow().is_none() {
@@ -179,6 +194,7 @@ impl World {
             (true, _) => self.progress.violation("the cluster has a secret, and a buyer's name went between its nodes in plain text"),
             (false, _) => {}
         }
+        self.progress.fired.take().into_iter().for_each(|kind| counts.fired(kind));
         counts.simulated = self.sim.elapsed();
         counts.syncs = self.cluster.members.values().map(|machine| machine.disk.syncs()).sum();
         counts.served = self.progress.served.get();
@@ -197,6 +213,7 @@ impl World {
 
     /// Ends all processes, so that nothing of this run is left on the thread.
     fn end(mut self) {
+        self.kill_twins(|_| true);
         for node in self.cluster.members.keys().copied().collect::<Vec<_>>() {
             if !self.down.contains_key(&node) {
                 self.kill(node, End::Killed);
@@ -208,6 +225,7 @@ impl World {
     fn follow(&mut self, counts: &mut Counts) {
         self.follow_members();
         self.reap(counts);
+        self.kill_twins(|_| false);
         self.run_errands(counts);
         let Some(opened) = self.progress.opened.get() else { return };
         let now = self.sim.elapsed();
@@ -224,7 +242,7 @@ impl World {
         for (_, undo) in self.undo.extract_if(.., |(at, _)| *at <= now).collect::<Vec<_>>() {
             self.undo(undo);
         }
-        if now >= opened + self.plan.load + HEAL_AFTER {
+        if now >= opened + self.plan.load + HEAL_AFTER && (self.plan.scenario.is_none() || self.progress.is_scenario_over.get()) {
             self.heal();
         }
     }
@@ -310,6 +328,7 @@ impl World {
         let process = machine.running.take();
         machine.is_up.set(false);
         machine.left.take();
+        self.processes.remove(&node);
         self.sim.crash(host(node));
         drop(process);
         self.down.insert(node, how);
@@ -330,6 +349,9 @@ impl World {
             self.ending.insert(node, risk.away);
         }
         self.sim.bounce(host(node));
+        if self.plan.scenario.is_some_and(Scenario::starves) {
+            self.processes.insert(node, self.cluster.process(node));
+        }
     }
 
     /// Checks after each step that all nodes have the same digest at the same index, also after restarts.

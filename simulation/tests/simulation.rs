@@ -7,12 +7,10 @@ use std::process::Command;
 use holdfast_inventory::planted::{self, Planted as Core};
 use holdfast_raft::planted::{self as in_raft, Planted as Raft};
 use holdfast_simulation::{
-    CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, Outcome, Planted, SALES_FROM, SEATS_FROM, YEARS_FROM, plant, run, trace,
+    CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, Outcome, Planted, SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS as SEEDS, SEATS_FROM,
+    YEARS_FROM, plant, run, trace,
 };
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
-
-/// A planted bug must be found within this many seeds.
-const SEEDS: u64 = 200;
 
 /// Seeds that once found a bug.
 const REGRESSIONS: [(u64, &str); 11] = [
@@ -36,7 +34,7 @@ fn kept(seed: u64) -> Outcome {
 
 #[test]
 fn a_seed_repeats_byte_for_byte() {
-    for seed in 0..12 {
+    for seed in (0..12).chain(SCENARIOS_FROM + 1..SCENARIOS_FROM + 9) {
         let (one, two) = (kept(seed), kept(seed));
         assert!(one.lines > 1_000, "seed {seed} told {} lines", one.lines);
         assert_eq!(trace::difference(&one.text, &two.text), None, "seed {seed}");
@@ -61,6 +59,39 @@ fn without_a_planted_bug_nothing_is_found() {
     for seed in 0..SEEDS / 4 {
         assert_eq!(run(seed, false).violations, Vec::<String>::new(), "seed {seed}");
     }
+}
+
+/// What scenarios count when they have seen its effect.
+const FAULTS_OF_SCENARIOS: [&str; 18] = [
+    "test-copy-of-one",
+    "test-copies-of-all",
+    "test-cluster-dials-original",
+    "clone-of-one",
+    "clones-of-all",
+    "restart-beside-copy",
+    "image-of-one",
+    "images-of-a-majority",
+    "copied-before-join",
+    "copied-after-join",
+    "copied-before-restart",
+    "other-cluster-met",
+    "superseded-cluster-met",
+    "starved-followers",
+    "all-starved",
+    "all-paused",
+    "node-down-and-bad-links",
+    "bad-links-of-two-nodes",
+];
+
+#[test]
+fn every_fault_of_the_scenarios_fires() {
+    let (mut missing, mut seeds) = (Vec::from(FAULTS_OF_SCENARIOS), SCENARIOS_FROM..SCENARIOS_FROM + SEEDS);
+    while let Some(seed) = seeds.next().filter(|_| !missing.is_empty()) {
+        let outcome = run(seed, false);
+        assert_eq!(outcome.violations, Vec::<String>::new(), "seed {seed}");
+        missing.retain(|kind| !outcome.counts.faults.contains_key(kind));
+    }
+    assert_eq!(missing, Vec::<&str>::new(), "not fired within {SEEDS} seeds");
 }
 
 #[test]
@@ -178,6 +209,16 @@ fn planted_bugs_of_links_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that all have a scenario.
+const IN_SCENARIOS: [Raft; 5] =
+    [Raft::AdmitAnyCaller, Raft::ObeyAnyCaller, Raft::RecordBeforeAsking, Raft::WaitWithoutBound, Raft::KeepStuckLeader];
+
+#[test]
+fn planted_bugs_of_the_safeguards_are_found() {
+    let missed: Vec<Raft> = IN_SCENARIOS.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// The environment variable that passes the bug to the child process.
 const PLANTED: &str = "HOLDFAST_PLANT";
 
@@ -206,7 +247,7 @@ fn search_for_what_is_planted() {
         name,
         IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS).chain(IN_CHANGES),
     ));
-    in_raft::plant(named(name, IN_RAFT.into_iter().chain(IN_LINKS)));
+    in_raft::plant(named(name, IN_RAFT.into_iter().chain(IN_LINKS).chain(IN_SCENARIOS)));
     in_storage::plant(named(name, IN_STORAGE));
     let first = if named(name, Planted::ALL).is_some() || named(name, IN_THE_CORE).is_some() {
         0
@@ -220,6 +261,8 @@ fn search_for_what_is_planted() {
         CHANGES_FROM
     } else if named(name, IN_LINKS).is_some() {
         HALF_BROKEN_FROM
+    } else if named(name, IN_SCENARIOS).is_some() {
+        SCENARIOS_FROM
     } else {
         YEARS_FROM
     };

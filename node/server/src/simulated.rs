@@ -8,7 +8,7 @@ use axum::response::Response;
 use holdfast_inventory::{LogIndex, MemberRecords, NodeId, SessionId, Stamp};
 use holdfast_node_http::Front;
 use holdfast_raft::{Fatal, PeerListener, RaftNode, RaftStatus};
-use holdfast_storage::DataDir;
+use holdfast_storage::{ClusterId, DataDir};
 use http::Request;
 use tokio::sync::watch;
 use tower_service::Service;
@@ -68,6 +68,16 @@ impl SimulatedNode {
     /// Status of consensus.
     pub fn status(&self) -> RaftStatus {
         self.raft.status()
+    }
+
+    /// The id of its cluster.
+    pub fn cluster(&self) -> Option<ClusterId> {
+        self.raft.identity().cluster.as_ref().map(|roster| roster.cluster)
+    }
+
+    /// The other cluster that it has met lately.
+    pub fn other_cluster(&self) -> Option<ClusterId> {
+        self.raft.other_cluster()
     }
 
     /// The current state.

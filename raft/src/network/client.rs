@@ -166,6 +166,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
 
     /// An unreachable peer is an error, never a grant. Otherwise an isolated node would start elections in ever higher terms.
     async fn pre_vote(&mut self, request: VoteRequest<TypeConfig>, _option: RPCOption) -> Rpc<VoteResponse<TypeConfig>> {
+        #[cfg(feature = "simulation")]
+        crate::simulated::note_pre_vote();
         match self.request(ControlRequest::PreVote((&request).into())).await? {
             ControlResponse::Ballot(ballot) => Ok(ballot.into()),
             other => Err(unexpected(&other)),

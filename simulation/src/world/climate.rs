@@ -73,16 +73,18 @@ impl World {
     fn break_half(&mut self, HalfBroken { handicap, target, .. }: HalfBroken) {
         let node = if let Target::Node(node) = target { node } else { self.cluster.leader().unwrap_or(1) };
         for other in (1..=self.plan.nodes).filter(|other| *other != node) {
-            match handicap {
-                Handicap::Deaf => network::cut(&host(other), &host(node)),
-                Handicap::Mute => network::cut(&host(node), &host(other)),
-                Handicap::Slow(round_trip) => self.set_round_trip(node, other, round_trip),
-                _ => {}
-            }
+            self.set_handicap(node, other, handicap);
         }
-        network::set_handicap(Some((host(node), handicap)));
-        self.undo.extend([(LONGEST, Undo::Handicap), (LONGEST, Undo::Slowness)]);
         self.progress.half_broken.set(Some(node));
+    }
+
+    /// Gives `node` a handicap on its link to `other`, until the healing.
+    pub(super) fn set_handicap(&mut self, node: u64, other: u64, handicap: Handicap) {
+        if let Handicap::Slow(round_trip) = handicap {
+            self.set_round_trip(node, other, round_trip);
+        }
+        network::set_handicap(host(node), host(other), handicap);
+        self.undo.extend([(LONGEST, Undo::Handicap), (LONGEST, Undo::Slowness)]);
     }
 
     fn set_speeds(&self, speeds: &Speeds) {

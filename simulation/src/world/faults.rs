@@ -121,7 +121,7 @@ impl World {
             }
             Undo::WallClock(node) => self.cluster.members[&node].wall_offset_ms.set(0),
             Undo::Slowness => self.end_slowness(),
-            Undo::Handicap => network::set_handicap(None),
+            Undo::Handicap => network::end_handicaps(),
             Undo::Latency => self.sim.set_max_message_latency(Duration::from_millis(self.plan.latency_ms)),
         }
     }

@@ -57,7 +57,7 @@ impl World {
         }
     }
 
-    /// Does what the operator asked for.
+    /// Does what the operator or a scenario asked for.
     pub(super) fn run_errands(&mut self, counts: &mut Counts) {
         self.lose_a_machine();
         self.planned.append(&mut self.directory.known().strikes);
@@ -82,6 +82,10 @@ impl World {
                         self.start(node);
                     }
                 }
+                Errand::StartTwin { twin, has_own_addresses } => self.start_twin(twin, has_own_addresses),
+                Errand::KillTwin(twin) => self.kill_twins(|other| other == twin),
+                Errand::Supersede(node, old) => self.supersede(node, old),
+                Errand::Handicap(node, other, handicap) => self.set_handicap(node, other, handicap),
                 Errand::Kill(_) | Errand::Wipe(..) => {}
             }
         }

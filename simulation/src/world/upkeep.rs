@@ -1,10 +1,10 @@
-//! What operators do with the machines over the years: a long stop, a new secret, a scrub.
+//! What operators do with the machines over the years: a long stop, a new secret, a scrub, the mark of a restore.
 
 use std::time::Duration;
 
 use holdfast_inventory::LogIndex;
 use holdfast_storage::simulated::{Broken, SimulatedDisk};
-use holdfast_storage::{DataDir, Missing, OpenMode};
+use holdfast_storage::{ClusterId, DataDir, Missing, OpenMode, Succession};
 
 use super::{End, World};
 use crate::cluster::host;
@@ -44,6 +44,17 @@ impl World {
                 counts.fired("secret-rotated");
             }
         }
+    }
+
+    /// Restarts a node as a member of a cluster that supersedes `old`.
+    pub(super) fn supersede(&mut self, node: u64, old: ClusterId) {
+        self.kill(node, End::Killed);
+        let succession = Succession { supersedes: Some(old), superseded_by: None };
+        let record = |data: &DataDir| data.set_succession(succession).map_err(|error| error.to_string());
+        if let Err(flaw) = as_process(&self.cluster.members[&node].disk, record) {
+            self.progress.violation(format!("{} cannot record its predecessor: {flaw}", host(node)));
+        }
+        self.start(node);
     }
 
     /// Kills a running node and scrubs its disk. The power fails after `cut` syncs, and that must lose no page. False if it does not run.

@@ -56,6 +56,13 @@ impl SimulatedDisk {
         Self { root }
     }
 
+    /// Replaces this disk by an image of `original` at this moment. A process may be using the original.
+    pub fn copy_from(&self, original: &Self) {
+        if let Some(copy) = files::at(&original.root, |disk| disk.copy(&original.root, &self.root, random())) {
+            files::insert(&self.root, copy);
+        }
+    }
+
     /// Path of the disk.
     pub fn root(&self) -> &Path {
         &self.root
