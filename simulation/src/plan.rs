@@ -253,8 +253,10 @@ impl Plan {
             Scenario::TwoFaults => self.nodes = 5,
             // Without a secret no cluster supersedes another.
             Scenario::Meeting => self.secrets = Secrets::Fixed,
-            // A member that has joined has a recorded address, which copies may dial.
-            _ if scenario.copies_disks() && random.random_range(0..3) > 0 => self.acts = acts::for_new_voter(),
+            // A member that has joined has a recorded address, which copies may dial. A join needs a secret.
+            _ if scenario.copies_disks() && self.secrets != Secrets::None && random.random_range(0..3) > 0 => {
+                self.acts = acts::for_new_voter()
+            }
             _ => {}
         }
     }
