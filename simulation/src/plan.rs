@@ -255,7 +255,7 @@ impl Plan {
             Scenario::Meeting => self.secrets = Secrets::Fixed,
             // A member that has joined has a recorded address, which copies may dial. A join needs a secret.
             _ if scenario.copies_disks() && self.secrets != Secrets::None && random.random_range(0..3) > 0 => {
-                self.acts = acts::for_new_voter()
+                self.acts = acts::for_new_voter();
             }
             _ => {}
         }
