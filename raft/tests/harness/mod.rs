@@ -332,17 +332,34 @@ pub fn rebound(address: &str) -> TcpListener {
     }
 }
 
+/// Copies a directory as it was at one moment, also while an idle node finishes its last writes.
 pub fn copy_dir(from: &Path, to: &Path) {
-    for entry in std::fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let target = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            std::fs::create_dir(&target).unwrap();
-            copy_dir(&entry.path(), &target);
-        } else if entry.file_name() != "lock" {
-            std::fs::copy(entry.path(), &target).unwrap();
+    let deadline = Instant::now() + DEADLINE;
+    let tree = loop {
+        match (read_tree(from), read_tree(from)) {
+            (Ok(first), Ok(second)) if first == second => break first,
+            _ => assert!(Instant::now() < deadline, "{} keeps changing", from.display()),
+        }
+    };
+    for (path, content) in tree {
+        let target = to.join(path.strip_prefix(from).unwrap());
+        content.map_or_else(|| std::fs::create_dir(&target), |bytes| std::fs::write(&target, bytes)).unwrap();
+    }
+}
+
+/// All that is below `dir` but its lock. A directory has no content, and comes before its files.
+fn read_tree(dir: &Path) -> std::io::Result<BTreeMap<PathBuf, Option<Vec<u8>>>> {
+    let mut tree = BTreeMap::new();
+    for entry in std::fs::read_dir(dir)? {
+        let path = entry?.path();
+        if path.is_dir() {
+            tree.extend(read_tree(&path)?);
+            tree.insert(path, None);
+        } else if !path.ends_with("lock") {
+            tree.insert(path.clone(), Some(std::fs::read(path)?));
         }
     }
+    Ok(tree)
 }
 
 /// An encoded command that creates a SKU.

@@ -6,7 +6,7 @@ use tempfile::TempDir;
 use crate::harness::members::{VOTER, all_agree, refusal, settled};
 use crate::harness::{self, Cluster, Running, refused};
 
-/// Three voters that have all applied an entry. Node 1 leads.
+/// Three voters that have all applied and synced an entry. Node 1 leads.
 async fn production() -> Cluster {
     let mut cluster = Cluster::new(3);
     cluster.founding_level = holdfast_inventory::Level::NEWEST;
@@ -14,6 +14,8 @@ async fn production() -> Cluster {
     cluster.founded().await;
     cluster.node(1).transfer_leader(Some(NodeId(1))).await.unwrap();
     all_agree(&cluster, "first").await;
+    let is_level = |running: &Running| running.node.status().members.values().all(|member| member.lag == Some(0));
+    harness::eventually("the entry on all disks", || cluster.running.values().any(is_level).then_some(())).await;
     cluster
 }
 
