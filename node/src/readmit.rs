@@ -10,8 +10,8 @@ use crate::failure::of_node;
 use crate::stopped;
 
 const RISK: &str = "the node may lack votes and orders that a copy of it has acknowledged. If a majority lacks such an order, the order is \
-                    lost and its units are sold again. First stop every copy of this node for good, and check that a running member has \
-                    all orders. Replacing the node has no such risk";
+                    lost and its units are sold again. If both the copy and this disk have sold, the nodes keep different orders. First \
+                    stop every copy of this node for good. Replacing the node is safer, if a majority still sells";
 
 /// Make the cluster accept a data directory that it refuses as an older copy.
 ///
@@ -37,5 +37,7 @@ pub(crate) fn run(args: &ReadmitArgs) -> Result<(), Failure> {
         return Err(Failure::Failed(format!("nothing was changed, because {RISK}. To go on, add --yes")));
     }
     let node = holdfast_raft::readmit(&data).map_err(of_node)?;
-    output::line(&format!("Start node {node} now. That causes one election. When the node is ready, run `holdfast verify`."))
+    output::line(&format!(
+        "Start node {node} now. That causes one election. Before buyers return, compare all running nodes with `holdfast verify --from URL...`."
+    ))
 }

@@ -171,7 +171,8 @@ impl Refusal {
             }
             Refusal::OlderCopy => {
                 let why = "this is an older copy of the data directory: the cluster has seen another start of this node, which is later or still runs";
-                return Cow::Owned(format!("{why}. Put the current directory back, or {MEMBER_LOST}"));
+                let wrong = "If this is the current directory, see `holdfast readmit --help`";
+                return Cow::Owned(format!("{why}. Put the current directory back, or {MEMBER_LOST}. {wrong}"));
             }
             Refusal::Fault => "it could not record this node on its disk",
             Refusal::Removed => {
