@@ -31,16 +31,23 @@ struct Watch {
 /// Six leases, at two looks a lease.
 const LOOKS_BEFORE_HAND_OVER: u32 = 12;
 
+/// Four leases, if the others commit what this leader's disk does not take.
+const LOOKS_BEHIND_THE_OTHERS: u32 = 8;
+
 impl Watch {
-    /// Takes a look, and returns the voters to which this leader may hand over now.
-    fn successors(&mut self, own: NodeId, status: &RaftStatus, timing: Timing) -> Vec<NodeId> {
+    /// Takes a look, and returns the voters to which this leader may hand over now. A leader that `is_new` answers only for its own disk,
+    /// because its first commit waits for several syncs and round trips in a row.
+    fn successors(&mut self, own: NodeId, status: &RaftStatus, is_new: bool, timing: Timing) -> Vec<NodeId> {
         let written = status.members.get(&own).and_then(|member| member.matched).unwrap_or(status.committed);
         let is_recent = |ms: Option<u64>| ms.is_some_and(|ms| ms < timing.silence_ms());
-        let is_at_fault = written < status.committed || !is_recent(status.last_quorum_ack_ms);
+        let is_behind = written < status.committed;
+        let is_at_fault = is_behind || !is_recent(status.last_quorum_ack_ms);
         let done = written.min(status.committed);
         let has_progressed = std::mem::replace(&mut self.done, done) != done;
-        self.stuck_looks = if !has_progressed && (is_at_fault || done < status.last_log) { self.stuck_looks + 1 } else { 0 };
-        if self.stuck_looks == 0 || !self.stuck_looks.is_multiple_of(LOOKS_BEFORE_HAND_OVER) {
+        let work_waits = is_behind || !is_new && (is_at_fault || done < status.last_log);
+        self.stuck_looks = if work_waits && !has_progressed { self.stuck_looks + 1 } else { 0 };
+        let enough = if is_behind { LOOKS_BEHIND_THE_OTHERS } else { LOOKS_BEFORE_HAND_OVER };
+        if self.stuck_looks == 0 || !self.stuck_looks.is_multiple_of(enough) {
             return Vec::new();
         }
 
@@ -63,12 +70,12 @@ pub(crate) async fn hand_over_when_stuck(node: WeakNode, timing: Timing) {
     loop {
         sleep(timing.lease() / 2).await;
         let Some(node) = node.upgrade() else { return };
-        // A new leader's first commit waits for several syncs and round trips in a row.
-        if node.0.tenure.age().0 < limits::FIRST_ANSWERS_MS || planted::is(Planted::KeepStuckLeader) {
+        if !node.0.leader.borrow().is_self || planted::is(Planted::KeepStuckLeader) {
             watch = Watch::default();
             continue;
         }
-        let successors = watch.successors(node.0.own, &node.status(), timing);
+        let is_new = node.0.tenure.age().0 < limits::FIRST_ANSWERS_MS;
+        let successors = watch.successors(node.0.own, &node.status(), is_new, timing);
         if !successors.is_empty()
             && let Some(next) = node.best_next_leader(node.current_records(), &successors, false).await
         {
@@ -110,15 +117,28 @@ mod tests {
 
     /// The milliseconds after which the leader would first hand over, within five minutes.
     fn hands_over_after(status: impl Fn(u64) -> RaftStatus) -> Option<u64> {
+        new_leader_hands_over_after(0, status)
+    }
+
+    /// The same for a leader that is new for so many looks.
+    fn new_leader_hands_over_after(new_for: u64, status: impl Fn(u64) -> RaftStatus) -> Option<u64> {
         let mut watch = Watch::default();
-        (0..2_400).find(|look| !watch.successors(NodeId(1), &status(*look), Timing::default()).is_empty()).map(|look| look * 125)
+        (0..2_400)
+            .find(|look| !watch.successors(NodeId(1), &status(*look), *look < new_for, Timing::default()).is_empty())
+            .map(|look| look * 125)
     }
 
     #[test]
     fn a_leader_hands_over_soon_if_a_majority_or_its_own_disk_keeps_it_waiting() {
         assert_eq!(hands_over_after(|_| status(500, 490, 500)), Some(1_500));
-        assert_eq!(hands_over_after(|look| status(300, (400 + look).min(500), 20)), Some(1_500));
+        assert_eq!(hands_over_after(|look| status(300, (400 + look).min(500), 20)), Some(1_000));
         assert_eq!(hands_over_after(|_| RaftStatus { last_quorum_ack_ms: Some(500), ..status(500, 500, 500) }), Some(1_500));
+    }
+
+    #[test]
+    fn a_new_leader_gets_time_for_its_first_commit_but_none_for_a_disk_that_hangs() {
+        assert_eq!(new_leader_hands_over_after(24, |_| status(500, 490, 500)), Some(35 * 125));
+        assert_eq!(new_leader_hands_over_after(24, |_| status(300, 400, 500)), Some(1_000));
     }
 
     #[test]
