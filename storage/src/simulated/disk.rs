@@ -5,6 +5,8 @@
 //! survive. A killed process loses neither. After a failed sync the sectors count as clean: the page cache has them, but a later sync does
 //! not write them.
 
+mod image;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -156,20 +158,6 @@ impl MemoryDisk {
             syncs: 0,
             sync_us: (0, 0),
         }
-    }
-
-    /// A disk with all that a process sees of this one, stored, and with `to` in place of the root `from`.
-    pub(crate) fn copy(&self, from: &Path, to: &Path, seed: u64) -> Self {
-        let mut copy = Self { next_file: self.next_file, sync_us: self.sync_us, ..Self::new(seed) };
-        for (path, entry) in &self.names {
-            copy.names.extend(path.strip_prefix(from).map(|rest| (to.join(rest), *entry)));
-            if let Some(file) = entry.file() {
-                let seen = self.bytes(file).to_vec();
-                copy.files.insert(file, Content { stored: seen.clone(), seen, dirty: BTreeSet::new() });
-            }
-        }
-        copy.stored_names.clone_from(&copy.names);
-        copy
     }
 
     /// Ends the process that uses it. Everything written stays.

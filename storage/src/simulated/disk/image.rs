@@ -1,0 +1,22 @@
+//! An image of a simulated disk.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use super::{Content, MemoryDisk};
+
+impl MemoryDisk {
+    /// A disk with all that a process sees of this one, stored, and with `to` in place of the root `from`.
+    pub(crate) fn copy(&self, from: &Path, to: &Path, seed: u64) -> Self {
+        let mut copy = Self { next_file: self.next_file, sync_us: self.sync_us, ..Self::new(seed) };
+        for (path, entry) in &self.names {
+            copy.names.extend(path.strip_prefix(from).map(|rest| (to.join(rest), *entry)));
+            if let Some(file) = entry.file() {
+                let seen = self.bytes(file).to_vec();
+                copy.files.insert(file, Content { stored: seen.clone(), seen, dirty: BTreeSet::new() });
+            }
+        }
+        copy.stored_names.clone_from(&copy.names);
+        copy
+    }
+}
