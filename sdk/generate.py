@@ -34,6 +34,9 @@ OPERATIONS = [
     *("addPlan", "readPlan", "removePlan", "readMap"),
 ]
 
+# In place of these parts of a request, Python takes those of an answer. TypeScript's types allow that by their shape.
+REUSED = {"CreateLine": "Line", "ReturnLine": "Line", "PlanRow": "PlanRow", "PlanLabel": "PlanLabel", "Presale": "PresaleInfo"}
+
 BLOCKING = {
     r"\basync (def|with|for)\b": r"\1",
     r"\bawait ": "",
@@ -213,6 +216,8 @@ def python_type(schema: Schema, is_sent: bool) -> str:
     def one(part: Schema) -> str:
         if "$ref" in part:
             name = next(references(part))
+            if is_sent and name in REUSED:
+                return f"{name} | models.{REUSED[name]}"
             return name if name != "Time" else "datetime | str" if is_sent else "datetime"
         if "enum" in part:
             return f"Literal{json.dumps(part['enum'])}"
@@ -262,6 +267,7 @@ def python_models(contract: Contract) -> Iterator[str]:
 def python_params(contract: Contract) -> Iterator[str]:
     yield from [f'"""The bodies and queries of the HTTP API. {NOTICE}"""', "", "from collections.abc import Sequence"]
     yield from ["from datetime import datetime", "from typing import Any, Literal, NotRequired, TypeAlias, TypedDict"]
+    yield from ["", "from . import models"]
     yield from python_types(contract.sent, is_sent=True)
 
 

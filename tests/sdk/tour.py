@@ -101,7 +101,8 @@ def pair(size: str) -> list[params.CreateLine]:
 def presale() -> str:
     """Sells all of the small size. Returns one of the orders."""
     presales: list[params.Presale] = [{"name": "fans", "opens_at": datetime(2020, 1, 1, tzinfo=UTC), "up_to": 2}]
-    operator.skus.create(sku=SALE, kind="sale", per_buyer_limit=1, opens_at="2099-01-01T00:00:00Z", presales=presales)
+    sale = operator.skus.create(sku=SALE, kind="sale", per_buyer_limit=1, opens_at="2099-01-01T00:00:00Z", presales=presales)
+    assert operator.skus.update(SALE, sale.version, presales=sale.presales).presales == sale.presales
     for size, pairs in ((SMALL, 2), (LARGE, 3)):
         operator.skus.create(sku=size, sale=SALE, stock=pairs)
     assert [size.sku for size in operator.skus.list(sale=SALE, limit=1)] == [SMALL, LARGE]
@@ -148,6 +149,9 @@ def seats() -> None:
     plan, seat_map = shop.plans.get(added.id), shop.skus.map(train, from_="Bad Ems", blocked=True, consistency="linearizable")
     assert (free_seats(plan, seat_map), blocked_seats(plan, seat_map), plan.rows[0].at[2]) == (["py-A"], ["py-C"], [2, 0])
     assert refusal(lambda: orders.create(buyer="py-late", lines=[{"sku": train, "quantity": 1, "seats": ["py-B"]}])) == "seat-taken"
+    assert operator.plans.add(rows=plan.rows, labels=plan.labels).id == added.id
+    given = orders.create(buyer="py-heir", lines=orders.get(trip.id).lines, replaces=trip.id, if_units=1)
+    assert orders.release_units(given.id, given.lines).status == "released"
 
 
 def seat(name: str) -> list[params.CreateLine]:
@@ -159,14 +163,15 @@ def changes() -> None:
     operator.skus.create(sku=HALL, plan=plan)
     operator.skus.adjust(HALL, block=[f"{HALL}-C"], reason="press")
     cart = orders.create(buyer="py-first", lines=seat("A"))
-    moved = orders.create(buyer="py-second", lines=seat("B"), replaces=cart.id)
+    moved = orders.create(buyer="py-second", lines=seat("B"), replaces=cart.id, if_units=1)
+    assert refusal(lambda: orders.create(buyer="py-stale", lines=moved.lines, replaces=moved.id, if_units=2)) == "order-stale"
     assert (moved.replaces, orders.release(cart.id).replaced_by) == (cart.id, moved.id)
     assert error_of(lambda: orders.confirm(cart.id, payment="p-3")).refund_required
-    orders.confirm(moved.id, payment="p-4")
+    assert orders.confirm(moved.id, payment="p-4").replaces == cart.id
     (batched,) = orders.create_many([{"buyer": "py-many", "lines": seat("A"), "replaces": moved.id, "confirm": True}])
     assert isinstance(batched, RefusedError) and batched.code == "malformed"
     upgrade: params.CreateOrder = {"buyer": "py-critic", "lines": seat("C"), "replaces": moved.id, "confirm": True, "house": True}
-    upgrade |= {"any_age": True, "restock": False}
+    upgrade |= {"if_units": 1, "any_age": True, "restock": False}
     upgraded, again = (orders.create(**upgrade, idempotency_key="upgrade") for _ in range(2))
     assert (again.id, again.replaces, again.replayed) == (upgraded.id, moved.id, True)
     errors = error_of(lambda: orders.cancel(moved.id)), error_of(lambda: orders.confirm(moved.id, payment="p-4"))

@@ -118,17 +118,20 @@ await assert.rejects(orders.releaseUnits(trip.id, seatA), { code: "unknown-seat"
 const [plan, map] = [await plans.get(added.id), await skus.map(train, { from: "Bad Ems", blocked: true, consistency: "linearizable" })];
 assert.deepEqual([freeSeats(plan, map), blockedSeats(plan, map)], [["ts-A"], ["ts-C"]]);
 await assert.rejects(orders.create({ buyer: "ts-late", lines: [{ sku: train, quantity: 1, seats: ["ts-B"] }] }), { code: "seat-taken" });
+const given = await orders.create({ buyer: "ts-heir", lines: (await orders.get(trip.id)).lines, replaces: trip.id, if_units: 1 });
+assert.equal((await orders.releaseUnits(given.id, given.lines)).status, "released");
 
 const hall = await operator.plans.add({ rows: [{ name: "ts-hall", seats: ["A", "B", "C"] }] });
 await operator.skus.create({ sku: "ts-hall", plan: hall.id });
 await operator.skus.adjust("ts-hall", { block: ["ts-hall-C"], reason: "press" });
 const seat = (buyer: string, name: string) => ({ buyer, lines: [{ sku: "ts-hall", quantity: 1, seats: [`ts-hall-${name}`] }] });
 const cart = await orders.create(seat("ts-first", "A"));
-const moved = await orders.create({ ...seat("ts-second", "B"), replaces: cart.id });
+const moved = await orders.create({ ...seat("ts-second", "B"), replaces: cart.id, if_units: 1 });
+await assert.rejects(orders.create({ buyer: "ts-stale", lines: moved.lines, replaces: moved.id, if_units: 2 }), { code: "order-stale" });
 assert.deepEqual([moved.replaces, (await orders.release(cart.id)).replaced_by], [cart.id, moved.id]);
 await assert.rejects(orders.confirm(cart.id, { payment: "p-3" }), { refundRequired: true });
-await orders.confirm(moved.id, { payment: "p-4" });
-const upgrade = { ...seat("ts-critic", "C"), replaces: moved.id, confirm: true, house: true, any_age: true, restock: false };
+assert.equal((await orders.confirm(moved.id, { payment: "p-4" })).replaces, cart.id);
+const upgrade = { ...seat("ts-critic", "C"), replaces: moved.id, if_units: 1, confirm: true, house: true, any_age: true, restock: false };
 assert.equal(Reflect.get((await orders.createMany([{ ...upgrade, buyer: "ts-many" }]))[0] ?? {}, "code"), "malformed");
 const upgraded = await orders.create(upgrade, { idempotencyKey: "upgrade" });
 assert.deepEqual(await orders.create(upgrade, { idempotencyKey: "upgrade" }), { ...upgraded, replayed: true });

@@ -146,6 +146,7 @@ fn new_draft(fields: &Value) -> OrderDraft {
     let plain = OrderDraft::new("ann").line("tee", 1);
     fields.as_object().into_iter().flatten().fold(plain, |draft, (name, value)| match (name.as_str(), value.as_bool()) {
         ("replaces", _) => draft.replacing(text(value)),
+        ("if_units", _) => draft.if_units(value.as_u64().unwrap()),
         ("confirm", Some(true)) => draft.confirmed(),
         ("any_age", Some(true)) => draft.any_age(),
         ("restock", Some(false)) => draft.without_restock(),

@@ -48,7 +48,8 @@ async function changeSize(old: Order, user: User, call: Call): Promise<Response>
   if (others.length > 0 || line?.quantity !== 1 || !(await sizes()).some(({ sku }) => sku === line.sku)) return redirect("/?note=no-size");
   // A repeated form finds the paid order cancelled, and must make the same request. Holdfast refuses any other ended order.
   const confirm = old.status === "confirmed" || old.status === "cancelled";
-  const order = { buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }], replaces: old.id, confirm };
+  // Her form showed one pair. A form with several units must carry their number, because a part may be refunded while it is open.
+  const order = { buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }], replaces: old.id, if_units: 1, confirm };
   await holdfast.orders.create(order, { idempotencyKey: `${old.id}/${size.sku}` });
   return redirect("/");
 }

@@ -151,6 +151,8 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], metadata={"price": float("nan")}),
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces=None),  # type: ignore[arg-type]
         lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "replaces": None}]),  # type: ignore[typeddict-item]
+        lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces="o-1", if_units=NOTHING),
+        lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "if_units": NOTHING}]),
         lambda: holdfast.orders.cancel("o-1", restock=NOTHING),
         lambda: holdfast.skus.adjust("tee", stock=3, if_stock=None, reason="count"),  # type: ignore[arg-type]
         lambda: holdfast.orders.create_many({"buyer": "ann", "lines": []} for _ in range(8193)),

@@ -272,4 +272,6 @@ export const PROBLEMS = {
   "no-write-off": { retry: false, harmless: true },
   "stock-stale": { retry: false, harmless: true },
   "plan-in-use": { retry: false, harmless: true },
+  "order-stale": { retry: false, harmless: true },
+  "chain-too-long": { retry: false, harmless: true },
 } as const;

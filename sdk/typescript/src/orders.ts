@@ -4,7 +4,7 @@ import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
 import { type HoldfastError, UsageError } from "./errors.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
-import { type CallOptions, type KeyedOptions, only, visible } from "./options.js";
+import { type CallOptions, type KeyedOptions, only, visible, whole } from "./options.js";
 import { walk } from "./pages.js";
 import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
 import { isObject } from "./transport.js";
@@ -16,7 +16,7 @@ export interface PlacedOrder extends Order {
   replayed: boolean;
 }
 
-/** A node refuses one with `replaces`, `any_age`, `restock` or `house`. Pass that to `create`. */
+/** A node refuses one with `replaces`, `if_units`, `any_age`, `restock` or `house`. Pass that to `create`. */
 export interface BatchOrder extends CreateOrder {
   /** Default: a random one. */
   idempotency_key?: string;
@@ -40,6 +40,7 @@ export class Orders {
   /**
    * Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`.
    * With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
+   * Send `if_units` with it: if the order no longer has so many units, the refusal is `order-stale`.
    */
   async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
     const [idempotencyKey, rest] = keyed(options);
@@ -116,15 +117,24 @@ export class Orders {
     // Without lines the node would return the whole order.
     if (!Array.isArray(lines) || lines.length === 0) throw new UsageError("Name at least one line to return.");
     const [idempotencyKey, rest] = keyed(options);
-    return this.#caller.call(name, { id, body: { lines, ...terms }, idempotencyKey }, rest);
+    return this.#caller.call(name, { id, body: { lines: lines.map(withoutJourney), ...terms }, idempotencyKey }, rest);
   }
 }
 
 type Returning = "releaseOrder" | "cancelOrder";
 
-/** An id that is undefined by mistake would give the buyer both orders. */
 function checkReplaces(order: CreateOrder): void {
-  if (isObject(order) && "replaces" in order) visible("replaces", order.replaces);
+  if (!isObject(order)) return;
+  // An id that is undefined by mistake would give the buyer both orders.
+  if ("replaces" in order) visible("replaces", order.replaces);
+  // A condition that is undefined by mistake would let a stale form bring refunded units back.
+  if ("if_units" in order) whole("if_units", order.if_units ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
+}
+
+/** An order's own line may have a journey. An order has each SKU once, so a return names none. */
+function withoutJourney(line: ReturnLine): ReturnLine {
+  const journey = { from: undefined, to: undefined };
+  return isObject(line) ? { ...line, ...journey } : line;
 }
 
 /** Older nodes refuse these fields, so a default is not sent. */

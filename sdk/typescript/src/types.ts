@@ -161,11 +161,17 @@ export interface CreateOrder {
   confirm?: boolean;
   /**
    * How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
-   * immediately. Not together with `confirm`. Default: the settings of its SKUs.
+   * immediately. In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the
+   * settings of its SKUs.
    */
   hold_ttl_ms?: number | null;
   /** With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token. */
   house?: boolean;
+  /**
+   * With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request is
+   * refused with `order-stale`. Without it, a stale form can bring back units that were refunded.
+   */
+  if_units?: number | null;
   /** Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep. */
   metadata?: Record<string, unknown> | null;
   /**
@@ -907,13 +913,13 @@ export interface Order {
   expires_at?: Time | null;
   /** What the shop noted on the order. Answers to steps and events do not repeat it. */
   metadata?: Record<string, unknown> | null;
-  /** The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it. */
+  /** The id of the payment that confirmed the order. */
   payment?: string | null;
-  /** The shop's own number of the order. Answers to steps do not repeat it. */
+  /** The shop's own number of the order. */
   reference?: string | null;
   /** The id of the order that has replaced this one, which is released or cancelled since. */
   replaced_by?: string | null;
-  /** The id of the order that this one has replaced. The payment stays with that one. Answers to steps do not repeat it. */
+  /** The id of the order that this one has replaced. The payment stays with that one. */
   replaces?: string | null;
   /** The SKUs of its lines that were retired or removed, so that their names may belong to other SKUs. */
   retired?: string[];
@@ -1073,7 +1079,10 @@ export interface PresaleInfo {
  * fields.
  */
 export interface Problem {
-  /** `insufficient-stock`: units that are available. `not-together`: most seats that are free side by side. */
+  /**
+   * `insufficient-stock`: units that are available, with those that a replacement brings. `not-together`: most seats that are free
+   * side by side.
+   */
   available?: number | null;
   /** `buyer-limit`: units that the buyer already has, held and confirmed together. */
   bought?: number | null;
@@ -1086,7 +1095,8 @@ export interface Problem {
   /**
    * `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that
    * the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
-   * `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds.
+   * `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds. `chain-too-long`: most
+   * orders in a chain.
    */
   limit?: number | null;
   /**
@@ -1481,8 +1491,16 @@ export interface TicketRecord {
   fate: TicketFate;
   /** Who caused the fate `returned`, `left` or `removed`. Absent if that was before level 6. */
   by?: Party | null;
-  /** The shop or operator that changed what the place asks for, or returned a part of its order. */
+  /**
+   * The shop or operator that changed what the place asks for, returned a part of its order, or made an exchange whose freed unit
+   * served a later rank.
+   */
   changed_by?: Party | null;
+  /**
+   * The shop or operator that exchanged its order, as for another size. The fate is that of the new order. Absent if that was before
+   * level 12.
+   */
+  exchanged_by?: Party | null;
 }
 
 /** A time in UTC with milliseconds. */

@@ -115,6 +115,8 @@ PROBLEMS = {
     "no-write-off": (False, True),
     "stock-stale": (False, True),
     "plan-in-use": (False, True),
+    "order-stale": (False, True),
+    "chain-too-long": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

@@ -27,6 +27,12 @@ class Model:
             raise ValueError(f"no {cls.__name__}: {error}") from None
 
 
+def as_json(model: Model) -> dict[str, Any]:
+    """A part of an answer, for a request. It is not `raw`, which a copy by `dataclasses.replace` keeps unchanged."""
+    kind: type = type(model)
+    return {key: value for name, key, _ in _plan(kind) if (value := getattr(model, name)) not in (None, [])}
+
+
 @cache
 def _plan(model: type) -> list[tuple[str, str, Decoder]]:
     """For each field its name, its name in JSON, and its decoder."""

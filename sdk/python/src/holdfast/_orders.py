@@ -1,13 +1,14 @@
-"""The types of orders that the HTTP API lacks, and the JSON of a new order."""
+"""The types of orders that the HTTP API lacks, and the JSON of a new order and of a return."""
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import NotRequired
 
-from ._checks import visible
+from ._checks import visible, whole
 from ._errors import UsageError
-from .models import Order
-from .params import CreateOrder
+from ._model import as_json
+from .models import Line, Order
+from .params import CreateOrder, ReturnLine
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -19,7 +20,7 @@ class PlacedOrder(Order):
 
 
 class BatchOrder(CreateOrder):
-    """One order of a batch. A node refuses one with `replaces`, `any_age`, `restock` or `house`. Pass that to `create`."""
+    """One order of a batch. A node refuses one with `replaces`, `if_units`, `any_age`, `restock` or `house`. Pass that to `create`."""
 
     idempotency_key: NotRequired[str]
     """Default: a random one."""
@@ -30,11 +31,24 @@ def as_sent(order: Mapping[str, object]) -> dict[str, object]:
     # An id that is None by mistake would give the buyer both orders.
     if "replaces" in order:
         visible("replaces", order["replaces"])
+    # A condition that is None by mistake would let a stale form bring refunded units back.
+    if "if_units" in order:
+        whole("if_units", order["if_units"], 0, 2**64 - 1)
     lines = order.get("lines")
     return {**order, "lines": [_line(line) for line in lines]} if isinstance(lines, list | tuple) else dict(order)
 
 
+def as_returned(lines: Sequence[ReturnLine | Line]) -> dict[str, object]:
+    """An order's own line loses its journey: an order has each SKU once, so a return names none."""
+    # Without lines the node would return the whole order.
+    if not lines or not isinstance(lines, Sequence):
+        raise UsageError("Name at least one line to return, in a list.")
+    return {"lines": [replace(line, from_=None, to=None) if isinstance(line, Line) else line for line in lines]}
+
+
 def _line(line: object) -> object:
+    if isinstance(line, Line):
+        return as_json(line)
     if not isinstance(line, dict) or "from_" not in line:
         return line
     if "from" in line:

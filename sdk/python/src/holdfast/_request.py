@@ -13,7 +13,7 @@ from urllib.parse import quote
 from ._checks import visible
 from ._errors import UsageError
 from ._limits import LONGEST_POLL_SECONDS
-from ._model import Model
+from ._model import Model, as_json
 
 Answer_co = TypeVar("Answer_co", bound=Model, covariant=True)
 
@@ -114,12 +114,14 @@ def _encode(text: str) -> str:
 
 def _json(body: object) -> bytes:
     try:
-        return json.dumps(body, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_time).encode()
+        return json.dumps(body, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_plain).encode()
     except (TypeError, ValueError, RecursionError) as error:
         raise UsageError(f"The body cannot be written as JSON: {error}") from error
 
 
-def _time(value: object) -> str:
+def _plain(value: object) -> object:
+    if isinstance(value, Model):
+        return as_json(value)
     if not isinstance(value, datetime):
         raise TypeError(f"it has a {type(value).__name__}")
     if value.utcoffset() is None:

@@ -193,13 +193,13 @@ class Order(Model):
     metadata: dict[str, Any] | None = None
     """What the shop noted on the order. Answers to steps and events do not repeat it."""
     payment: str | None = None
-    """The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it."""
+    """The id of the payment that confirmed the order."""
     reference: str | None = None
-    """The shop's own number of the order. Answers to steps do not repeat it."""
+    """The shop's own number of the order."""
     replaced_by: str | None = None
     """The id of the order that has replaced this one, which is released or cancelled since."""
     replaces: str | None = None
-    """The id of the order that this one has replaced. The payment stays with that one. Answers to steps do not repeat it."""
+    """The id of the order that this one has replaced. The payment stays with that one."""
     retired: list[str] = field(default_factory=list)
     """The SKUs of its lines that were retired or removed, so that their names may belong to other SKUs."""
 
@@ -222,7 +222,8 @@ class Problem(Model):
     fields."""
 
     available: int | None = None
-    """`insufficient-stock`: units that are available. `not-together`: most seats that are free side by side."""
+    """`insufficient-stock`: units that are available, with those that a replacement brings. `not-together`: most seats that are free
+    side by side."""
     bought: int | None = None
     """`buyer-limit`: units that the buyer already has, held and confirmed together."""
     detail: str | None = None
@@ -234,7 +235,8 @@ class Problem(Model):
     limit: int | None = None
     """`buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that
     the order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
-    `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds."""
+    `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds. `chain-too-long`: most
+    orders in a chain."""
     opens_at: datetime | None = None
     """`not-open`, `closed`: when the sale starts or started, if that time is set. `presale-full`, `buyer-limit` of a presale: when it
     opens for everybody. `sale-rule`: when the last presale ends."""
@@ -978,7 +980,11 @@ class TicketRecord(Model):
     by: Party | None = None
     """Who caused the fate `returned`, `left` or `removed`. Absent if that was before level 6."""
     changed_by: Party | None = None
-    """The shop or operator that changed what the place asks for, or returned a part of its order."""
+    """The shop or operator that changed what the place asks for, returned a part of its order, or made an exchange whose freed unit
+    served a later rank."""
+    exchanged_by: Party | None = None
+    """The shop or operator that exchanged its order, as for another size. The fate is that of the new order. Absent if that was before
+    level 12."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1195,5 +1201,7 @@ ProblemType: TypeAlias = Literal[
     "no-write-off",
     "stock-stale",
     "plan-in-use",
+    "order-stale",
+    "chain-too-long",
 ]
 """The problem types that this release knows."""

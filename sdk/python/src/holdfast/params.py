@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
+from . import models
+
 
 class AdjustStock(TypedDict):
     """Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `stock`, `block` and `unblock`. The call requires an
@@ -43,7 +45,7 @@ class CancelOrder(TypedDict):
 
     any_age: NotRequired[bool]
     """Also cancel an order that was confirmed before the cluster's `cancel_window_ms`."""
-    lines: NotRequired[Sequence[ReturnLine]]
+    lines: NotRequired[Sequence[ReturnLine | models.Line]]
     """The units to return; the order goes on with the rest. Default: all of them."""
     restock: NotRequired[bool | None]
     """`false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`."""
@@ -79,7 +81,7 @@ class CreateOrder(TypedDict):
 
     buyer: str
     """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
-    lines: Sequence[CreateLine]
+    lines: Sequence[CreateLine | models.Line]
     """1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units."""
     any_age: NotRequired[bool]
     """With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`."""
@@ -87,9 +89,13 @@ class CreateOrder(TypedDict):
     """Confirm the order immediately instead of holding the units."""
     hold_ttl_ms: NotRequired[int | None]
     """How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
-    immediately. Not together with `confirm`. Default: the settings of its SKUs."""
+    immediately. In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the
+    settings of its SKUs."""
     house: NotRequired[bool]
     """With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token."""
+    if_units: NotRequired[int | None]
+    """With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request
+    is refused with `order-stale`. Without it, a stale form can bring back units that were refunded."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
     presale: NotRequired[str | None]
@@ -111,7 +117,7 @@ class KeyedOrder(TypedDict):
     """The order is created at most once per key: 1–255 visible ASCII characters."""
     buyer: str
     """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
-    lines: Sequence[CreateLine]
+    lines: Sequence[CreateLine | models.Line]
     """1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units."""
     confirm: NotRequired[bool]
     """Confirm the order immediately instead of holding the units."""
@@ -186,7 +192,7 @@ class CreateSku(TypedDict):
     plan: NotRequired[str | None]
     """The id of its seating plan, for good. Each unit is then a seat. The SKUs under a sale with a plan share its seats, and have no
     plan."""
-    presales: NotRequired[Sequence[Presale]]
+    presales: NotRequired[Sequence[Presale | models.PresaleInfo]]
     """Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale."""
     sale: NotRequired[str | None]
     """The sale that it is in. A sale can be in a sale that is in no other."""
@@ -329,9 +335,9 @@ class PlanRow(TypedDict):
 class NewPlan(TypedDict):
     """Body of `POST /v1/plans`."""
 
-    rows: Sequence[PlanRow]
+    rows: Sequence[PlanRow | models.PlanRow]
     """The rows, best first, with at most 65,536 seats together."""
-    labels: NotRequired[Sequence[PlanLabel]]
+    labels: NotRequired[Sequence[PlanLabel | models.PlanLabel]]
     """Texts that pages show with it."""
 
 
@@ -354,7 +360,7 @@ class PatchSku(TypedDict):
     """Maximum number of units per buyer, held and confirmed together."""
     picture: NotRequired[str | None]
     """The id of a plan with all seats of the venue, which pages draw."""
-    presales: NotRequired[Sequence[Presale] | None]
+    presales: NotRequired[Sequence[Presale | models.PresaleInfo] | None]
     """All presales: the list replaces the present one."""
     sale: NotRequired[str | None]
     """The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves."""
@@ -431,7 +437,7 @@ class RetireSku(TypedDict):
 class ReturnUnits(TypedDict):
     """Body of `POST /v1/orders/{id}/release`, which may also have none. With lines it requires an `Idempotency-Key`."""
 
-    lines: NotRequired[Sequence[ReturnLine]]
+    lines: NotRequired[Sequence[ReturnLine | models.Line]]
     """The units to return; the order goes on with the rest. Default: all of them."""
 
 

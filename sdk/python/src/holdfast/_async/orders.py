@@ -8,7 +8,7 @@ from .. import _contract, models, params
 from .._checks import visible
 from .._errors import HoldfastError, UsageError
 from .._limits import MAX_BATCH_ORDERS
-from .._orders import BatchOrder, PlacedOrder, as_sent
+from .._orders import BatchOrder, PlacedOrder, as_returned, as_sent
 from .._request import Request, key_or_random, order_identity
 from .caller import AsyncCaller
 from .pages import walk
@@ -27,6 +27,7 @@ class AsyncOrders:
         """Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`.
 
         With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
+        Send `if_units` with it: if the order no longer has so many units, the refusal is `order-stale`.
         """
         key = key_or_random(idempotency_key)
         request = _contract.CREATE_ORDER.request(body=as_sent(order), key=key)
@@ -81,21 +82,24 @@ class AsyncOrders:
         """
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_terms(any_age, restock) or None))
 
-    async def release_units(self, order_id: str, lines: Sequence[params.ReturnLine], *, idempotency_key: str | None = None) -> models.Order:
+    async def release_units(
+        self, order_id: str, lines: Sequence[params.ReturnLine | models.Line], *, idempotency_key: str | None = None
+    ) -> models.Order:
         """Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest."""
-        return await self._caller.call(_contract.RELEASE_ORDER.request(order_id, body=_units(lines), key=key_or_random(idempotency_key)))
+        body = as_returned(lines)
+        return await self._caller.call(_contract.RELEASE_ORDER.request(order_id, body=body, key=key_or_random(idempotency_key)))
 
     async def cancel_units(
         self,
         order_id: str,
-        lines: Sequence[params.ReturnLine],
+        lines: Sequence[params.ReturnLine | models.Line],
         *,
         idempotency_key: str | None = None,
         any_age: bool = False,
         restock: bool = True,
     ) -> models.Order:
         """Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest."""
-        body = {**_units(lines), **_terms(any_age, restock)}
+        body = {**as_returned(lines), **_terms(any_age, restock)}
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=body, key=key_or_random(idempotency_key)))
 
 
@@ -112,10 +116,3 @@ def _terms(any_age: object, restock: object) -> dict[str, bool]:
     if not isinstance(restock, bool):
         raise UsageError("restock must be True or False.")
     return ({"any_age": True} if any_age else {}) | ({} if restock else {"restock": False})
-
-
-def _units(lines: Sequence[params.ReturnLine]) -> params.ReturnUnits:
-    # Without lines the node would return the whole order.
-    if not lines:
-        raise UsageError("Name at least one line to return.")
-    return {"lines": lines}
