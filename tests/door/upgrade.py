@@ -33,6 +33,8 @@ DIRECTORY_REFUSED = 4
 ONLY_ENCRYPTED = 9
 # From this level on, orders can be replaced.
 CHANGES = 11
+# From this level on, a replaced order keeps a late payment.
+CHAINS = 12
 SALE = {"sku": "drop", "kind": "sale", "stock": 3, "per_buyer_limit": 2}
 # The old release creates them, with ample stock.
 SIZES = ("size-41", "size-42")
@@ -227,6 +229,18 @@ class Upgrade:
         ]
         self.checks.that(not wrong, f"{', '.join(self.builds.values())}: {len(self.changed)} reads after changes; wrong: {wrong}")
 
+    def chain_takes_late_payments(self) -> None:
+        """Uses level 12. The next `orders_change` reads the payment at every node."""
+        if self.level < CHAINS:
+            return
+        order = order_of("late-payer") | {"confirm": True}
+        old = self.send(1, "api", "POST", "/v1/orders", order).body["id"]
+        stale, new = (self.send(2, "api", "POST", "/v1/orders", order | {"replaces": old, "if_units": units}) for units in (2, 1))
+        notices = [self.send(node, "api", "POST", f"/v1/orders/{old}/confirm", {"payment": f"late-{node}"}) for node in NODES]
+        got = [outcome(stale), outcome(new), *(notice.body.get("refund_required") for notice in notices)]
+        self.checks.that(got == ["order-stale", "confirmed", False, True, True], f"a replaced order keeps one late payment: {got}")
+        self.changed[f"/v1/orders/{old}"] = {"status": "cancelled", "payment": "late-1", "replaced_by": new.body.get("id")}
+
     def level_is_refused(self) -> None:
         for node in (node for node in NODES if self.builds[node] == "new"):
             answer = self.send(node, "admin", "POST", "/v1/cluster/level")
@@ -396,6 +410,7 @@ def main() -> None:
                 upgrade.sells("the level is the same, so the old build starts", lambda: upgrade.start(1, "old"))
             upgrade.sells("the new build starts on that directory again", lambda: upgrade.start(1, "new"))
             upgrade.concert_sells()
+            upgrade.chain_takes_late_payments()
             upgrade.orders_change()
             upgrade.old_skus_enter_a_sale()
             upgrade.train_sells_seats()
