@@ -65,10 +65,13 @@ pub struct NewKeyedOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<Cow<'a, str>>,
-    /// A batch refuses this field and the next three. Without them it would take such an order for a plain one.
+    /// A batch refuses this field and the next four. Without them it would take such an order for a plain one.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::order::present")]
     #[schema(ignore, value_type = Option<String>)]
     pub(crate) replaces: Option<Cow<'a, str>>,
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
+    #[schema(ignore)]
+    pub(crate) if_units: Option<u64>,
     #[serde(default, skip_serializing_if = "is_false")]
     #[schema(ignore)]
     pub(crate) house: bool,
@@ -129,6 +132,7 @@ mod tests {
             metadata: None,
             presale: None,
             replaces: None,
+            if_units: None,
             house: false,
             any_age: false,
             restock: None,

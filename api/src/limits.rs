@@ -90,3 +90,6 @@ pub const MAX_PAGE: u32 = 1_000;
 pub const DEFAULT_PAGE: u32 = 100;
 
 const _: () = assert!(MAX_BATCH_ORDER_BYTES == 64 + 4 * MAX_NAME_BYTES + MAX_LINES * (32 + MAX_NAME_BYTES));
+
+/// Most orders in a chain of replacements, the first one included. A payment notice may have to read them all.
+pub const MAX_CHAIN_ORDERS: usize = 100;

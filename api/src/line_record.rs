@@ -30,9 +30,13 @@ pub struct TicketRecord {
     /// Who caused the fate `returned`, `left` or `removed`. Absent if that was before level 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<Party>,
-    /// The shop or operator that changed what the place asks for, or returned a part of its order.
+    /// The shop or operator that changed what the place asks for, returned a part of its order, or made an exchange whose freed unit served a
+    /// later rank.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changed_by: Option<Party>,
+    /// The shop or operator that exchanged its order, as for another size. The fate is that of the new order. Absent if that was before level 12.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exchanged_by: Option<Party>,
 }
 
 /// What became of a ticket. Later releases may add values.
@@ -93,7 +97,7 @@ impl RollPage {
 impl TicketRecord {
     /// A record that names nobody.
     pub fn new(ticket: u32, fate: TicketFate) -> Self {
-        Self { ticket, fate, by: None, changed_by: None }
+        Self { ticket, fate, by: None, changed_by: None, exchanged_by: None }
     }
 
     /// Whether a shop or an operator has ended or changed the place or its offer. That helps the ranks behind it.

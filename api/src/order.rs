@@ -33,7 +33,7 @@ pub struct NewOrder<'a> {
     #[serde(default, skip_serializing_if = "is_false")]
     pub confirm: bool,
     /// How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed immediately.
-    /// Not together with `confirm`. Default: the settings of its SKUs.
+    /// In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the settings of its SKUs.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     pub hold_ttl_ms: Option<u64>,
     /// The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters.
@@ -54,6 +54,10 @@ pub struct NewOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<String>, nullable = false)]
     pub replaces: Option<Cow<'a, str>>,
+    /// With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request is
+    /// refused with `order-stale`. Without it, a stale form can bring back units that were refunded.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
+    pub if_units: Option<u64>,
     /// With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_age: bool,
@@ -77,15 +81,16 @@ impl<'a> NewOrder<'a> {
             metadata: None,
             presale: None,
             replaces: None,
+            if_units: None,
             any_age: false,
             restock: None,
             house: false,
         }
     }
 
-    /// The same order for a batch. A batch refuses one with `replaces`, `any_age`, `restock` or `house`.
+    /// The same order for a batch. A batch refuses one with `replaces`, `if_units`, `any_age`, `restock` or `house`.
     pub fn keyed(self, key: impl Into<Cow<'a, str>>) -> NewKeyedOrder<'a> {
-        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock } = self;
+        let Self { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, if_units, house, any_age, restock } = self;
         NewKeyedOrder {
             idempotency_key: key.into(),
             buyer,
@@ -96,6 +101,7 @@ impl<'a> NewOrder<'a> {
             metadata,
             presale,
             replaces,
+            if_units,
             house,
             any_age,
             restock,
@@ -198,17 +204,17 @@ pub struct OrderInfo {
     /// Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order was
     /// accepted.
     pub index: u64,
-    /// The shop's own number of the order. Answers to steps do not repeat it.
+    /// The shop's own number of the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
     /// What the shop noted on the order. Answers to steps and events do not repeat it.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "metadata::optional")]
     #[schema(value_type = Option<Object>)]
     pub metadata: Option<Metadata>,
-    /// The id of the payment that confirmed the order. Of the answers to steps only that to a confirm with this id repeats it.
+    /// The id of the payment that confirmed the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
-    /// The id of the order that this one has replaced. The payment stays with that one. Answers to steps do not repeat it.
+    /// The id of the order that this one has replaced. The payment stays with that one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
     /// The id of the order that has replaced this one, which is released or cancelled since.

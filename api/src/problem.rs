@@ -44,12 +44,13 @@ pub struct Problem {
     /// Cluster time in milliseconds at which the refusal was true. Only in a batch; other answers carry it in the `Holdfast-Stamp` header.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stamp_ms: Option<u64>,
-    /// `insufficient-stock`: units that are available. `not-together`: most seats that are free side by side.
+    /// `insufficient-stock`: units that are available, with those that a replacement brings. `not-together`: most seats that are free side by side.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub available: Option<u64>,
     /// `buyer-limit`: maximum number of units per buyer. `too-large`: maximum number of bytes. `more-than-left`: units of the SKU that the
     /// order has. `malformed` at `hold_ttl_ms`: longest hold in milliseconds. `forbidden`: the standing that the SKU asks for.
     /// `sale-rule`: most SKUs under the sale. `unknown-order` at `/any_age`: the cancel window in milliseconds.
+    /// `chain-too-long`: most orders in a chain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u64>,
     /// `buyer-limit`: units that the buyer already has, held and confirmed together.

@@ -45,6 +45,10 @@ pub enum ProblemKind {
     StockStale,
     /// A SKU has the plan, or had it.
     PlanInUse,
+    /// The order to replace does not have the units in `if_units`.
+    OrderStale,
+    /// The order to replace ends a chain that has the most orders allowed.
+    ChainTooLong,
 }
 
 impl ProblemKind {
@@ -53,7 +57,7 @@ impl ProblemKind {
         let later =
             [Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule, Self::SkuActive, Self::BuyerActive, Self::OrderErased];
         let of_seats = [Self::SeatTaken, Self::NotTogether, Self::UnknownSeat, Self::UnknownStop, Self::UnknownPlan, Self::NoPlan];
-        let of_changes = [Self::OrderReplaced, Self::NoWriteOff, Self::StockStale, Self::PlanInUse];
+        let of_changes = [Self::OrderReplaced, Self::NoWriteOff, Self::StockStale, Self::PlanInUse, Self::OrderStale, Self::ChainTooLong];
         ProblemType::ALL.into_iter().map(Self::Released).chain(later).chain(of_seats).chain(of_changes)
     }
 
@@ -120,6 +124,8 @@ impl ProblemKind {
             Self::NoWriteOff => conflict("urn:holdfast:problem:no-write-off", "The units cannot be kept off sale"),
             Self::StockStale => Facts { status: 412, ..conflict("urn:holdfast:problem:stock-stale", "The stock has changed") },
             Self::PlanInUse => conflict("urn:holdfast:problem:plan-in-use", "The plan is in use"),
+            Self::OrderStale => Facts { status: 412, ..conflict("urn:holdfast:problem:order-stale", "The order has changed") },
+            Self::ChainTooLong => conflict("urn:holdfast:problem:chain-too-long", "The order was replaced too often"),
         }
     }
 }

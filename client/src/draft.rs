@@ -63,6 +63,7 @@ pub struct OrderDraft {
     pub(crate) metadata: Option<Metadata>,
     pub(crate) presale: Option<String>,
     replaces: Option<String>,
+    if_units: Option<u64>,
     any_age: bool,
     restock: Option<bool>,
     house: bool,
@@ -82,6 +83,7 @@ impl OrderDraft {
             metadata: None,
             presale: None,
             replaces: None,
+            if_units: None,
             any_age: false,
             restock: None,
             house: false,
@@ -147,6 +149,14 @@ impl OrderDraft {
         self
     }
 
+    /// [Replaces](Self::replacing) the order only if that still has so many units over all its lines. So a form that was opened before a
+    /// partial refund cannot bring the refunded units back.
+    #[must_use]
+    pub fn if_units(mut self, units: u64) -> Self {
+        self.if_units = Some(units);
+        self
+    }
+
     /// Lets it [replace](Self::replacing) an order that is older than the cluster's cancel window.
     #[must_use]
     pub fn any_age(mut self) -> Self {
@@ -197,7 +207,7 @@ impl OrderDraft {
         order.metadata.clone_from(&self.metadata);
         order.presale = self.presale.as_deref().map(Into::into);
         order.replaces = self.replaces.as_deref().map(Into::into);
-        (order.any_age, order.restock, order.house) = (self.any_age, self.restock, self.house);
+        (order.if_units, order.any_age, order.restock, order.house) = (self.if_units, self.any_age, self.restock, self.house);
         order
     }
 

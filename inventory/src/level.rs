@@ -63,8 +63,15 @@ impl Level {
     /// that sits apart sits as close together as it can. Operators [set a stock](crate::SetStock) to a number, and remove plans.
     pub const CHANGES: Self = Self(11);
 
+    /// A replaced order [keeps a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for longer](crate::OrderOption::CartBegan),
+    /// and the audit log [names](crate::OrderOption::Audited) who sold house seats or wrote units off. A place in a line follows an exchange.
+    ///
+    /// Goods past their own closing time take no exchange, and buyers who wait only for such goods stop no direct order. A replacement's
+    /// refusal counts the units that it brings. A reported shortfall stops late confirms.
+    pub const CHAINS: Self = Self(12);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::CHANGES;
+    pub const NEWEST: Self = Self::CHAINS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

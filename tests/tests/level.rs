@@ -11,7 +11,7 @@ use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::{checks, operator, wait};
 use serde_json::json;
 
-const NEWEST: u16 = 11;
+const NEWEST: u16 = 12;
 const STOCK: usize = 2_000;
 const MISSED_WITHIN: Duration = Duration::from_secs(20);
 

@@ -123,6 +123,7 @@ impl<'a> From<KeyedOrder<'a>> for NewKeyedOrder<'a> {
             metadata,
             presale: None,
             replaces: None,
+            if_units: None,
             house: false,
             any_age: false,
             restock: None,

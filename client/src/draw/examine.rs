@@ -46,6 +46,8 @@ pub struct Examined {
     pub passes: Vec<FateCount>,
     /// The tickets whose place or offer a shop or an operator has ended or changed, also those whose turn has not come.
     pub interventions: Vec<TicketRecord>,
+    /// The tickets whose order was exchanged. One is also among the `interventions` if the unit that it freed served a later rank.
+    pub exchanges: Vec<TicketRecord>,
 }
 
 /// How many tickets share a fate.
@@ -70,6 +72,7 @@ pub struct Examiner {
     offers: Counts,
     passes: Counts,
     interventions: Vec<TicketRecord>,
+    exchanges: Vec<TicketRecord>,
 }
 
 impl Examiner {
@@ -80,7 +83,8 @@ impl Examiner {
         if board.beacon_format.is_some_and(|format| !format.allows(number.unwrap_or_default())) {
             return Err(Objection::Misspelled);
         }
-        Ok(Self { verifier, board: board.clone(), offers: Counts::new(), passes: Counts::new(), interventions: Vec::new() })
+        let (offers, passes, interventions, exchanges) = Default::default();
+        Ok(Self { verifier, board: board.clone(), offers, passes, interventions, exchanges })
     }
 
     /// The order that the board's seed gives.
@@ -119,6 +123,7 @@ impl Examiner {
                 *self.passes.entry((told.fate, told.by)).or_default() += 1;
             }
             self.interventions.extend(told.is_intervention().then_some(*told));
+            self.exchanges.extend(told.exchanged_by.map(|_| *told));
         }
         Ok(())
     }
@@ -132,6 +137,7 @@ impl Examiner {
             offers: filled(self.offers, verified.winners.len(), TicketFate::Served),
             passes: filled(self.passes, verified.passed_over, TicketFate::Unknown),
             interventions: self.interventions,
+            exchanges: self.exchanges,
             verified,
         })
     }

@@ -41,7 +41,8 @@ pub struct Mark {
     pub fate: Option<Fate>,
     /// Who returned, left or removed it.
     pub by: Option<Party>,
-    /// The shop or operator that changed what it asks for, or returned a part of its order. Of both, the operator.
+    /// The shop or operator that changed what it asks for, returned a part of its order, or freed a unit for a later rank by an
+    /// exchange. Of both, the operator.
     pub changed_by: Option<Party>,
 }
 

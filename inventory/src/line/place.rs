@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Choices, Mark, NodeId, OrderRef, SkuId, Ticket};
+use crate::{Choices, Mark, NodeId, OrderRef, Party, SkuId, Ticket};
 
 /// The [`Order::node`](crate::Order::node) of a served place's order. No node admitted it, and no member has this number.
 pub const BY_THE_LINE: NodeId = NodeId(0);
@@ -31,7 +31,7 @@ pub struct Place {
     pub quantity: u32,
     /// The goods that it asks for in the line of a sale, best first.
     pub choices: Choices,
-    /// The choice that it got.
+    /// The choice that it got, or the goods for which that was exchanged.
     pub goods: Option<SkuId>,
     /// Whether its order is confirmed at once.
     pub confirm: bool,
@@ -41,9 +41,11 @@ pub struct Place {
     pub is_final: bool,
     /// Its public record.
     pub mark: Mark,
+    /// Who has exchanged its order. Of a shop and an operator, the operator.
+    pub exchanged_by: Option<Party>,
     /// Its receipt.
     pub receipt: Receipt,
-    /// The order of a served place, as long as the state remembers that order's key.
+    /// The order of a served place, or the one for which that was exchanged, as long as the state remembers that order's key.
     pub order: Option<OrderRef>,
 }
 

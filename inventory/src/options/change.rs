@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{OrderOption, OrderOptions};
-use crate::{Content, Lines, LogIndex, NodeId, Order, OrderRef, Seated, Seats, Stamp, Status};
+use crate::{Content, Lines, LogIndex, NodeId, Order, OrderRef, Seated, Seats, Stamp, Status, Who};
 
-/// Most [changes](OrderOptions::is_change) that one entry judges. Each may write 69 events, and any other request four.
+/// Most [changes](OrderOptions::is_change) that one entry judges. Each may write 71 events, and any other request four.
 pub const MAX_CHANGES: usize = 128;
 
 /// An order that is to be replaced, as a node has read it. Written as it is: never add a field.
@@ -43,6 +43,13 @@ impl Former {
     }
 }
 
+impl OrderOption {
+    /// Whether it links an order to the one before or after it in its chain.
+    pub fn is_link(&self) -> bool {
+        matches!(self, Self::Replaces(_) | Self::ReplacedBy(_))
+    }
+}
+
 impl OrderOptions {
     /// Whether they replace an order, take house seats or keep a return off sale.
     #[inline]
@@ -74,5 +81,20 @@ impl OrderOptions {
     /// See [`OrderOption::WriteOff`].
     pub fn writes_off(&self) -> bool {
         self.iter().any(|option| *option == OrderOption::WriteOff)
+    }
+
+    /// See [`OrderOption::NewestOrder`].
+    pub fn newest_order(&self) -> Option<OrderRef> {
+        self.iter().find_map(|option| if let OrderOption::NewestOrder(order) = option { Some(*order) } else { None })
+    }
+
+    /// See [`OrderOption::CartBegan`].
+    pub fn cart_began(&self) -> Option<Stamp> {
+        self.iter().find_map(|option| if let OrderOption::CartBegan(stamp) = option { Some(*stamp) } else { None })
+    }
+
+    /// See [`OrderOption::Audited`].
+    pub fn audited(&self) -> Option<&Who> {
+        self.iter().find_map(|option| if let OrderOption::Audited(who) = option { Some(who) } else { None })
     }
 }

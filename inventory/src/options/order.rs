@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Optional, Options};
 use crate::{
     Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request, Seated, Seats,
-    SkuId, Status, Who, Wish, is_presale_name,
+    SkuId, Stamp, Status, Who, Wish, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -66,6 +66,14 @@ pub enum OrderOption {
     House,
     /// What a cancel or the replacement of a confirmed order gives up stays off sale.
     WriteOff,
+    /// In the confirm of a replaced order: the last order of its chain, as a node has read it. If that one is confirmed, a replaced order
+    /// without a payment keeps this one.
+    NewestOrder(OrderRef),
+    /// In a replacement with [`HoldTtl`](Self::HoldTtl): when the first order of its chain was accepted. The longest hold counts from then.
+    /// No fingerprint covers it.
+    CartBegan(Stamp),
+    /// The name under which the audit log records a house sale or a write-off. No fingerprint covers it.
+    Audited(Who),
 }
 
 /// The options of a request or an event.
@@ -102,6 +110,9 @@ impl Optional for OrderOption {
             Self::ReplacedBy(_) => 14,
             Self::House => 15,
             Self::WriteOff => 16,
+            Self::NewestOrder(_) => 17,
+            Self::CartBegan(_) => 18,
+            Self::Audited(_) => 19,
         }
     }
 
@@ -115,6 +126,7 @@ impl Optional for OrderOption {
             Self::PaymentHash(_) | Self::Replaces(_) | Self::Former(_) | Self::ReplacedBy(_) | Self::House | Self::WriteOff => {
                 Level::CHANGES
             }
+            Self::NewestOrder(_) | Self::CartBegan(_) | Self::Audited(_) => Level::CHAINS,
         }
     }
 
@@ -123,7 +135,7 @@ impl Optional for OrderOption {
             Self::Reference(text) => (1..=MAX_REFERENCE_CHARS).contains(&text.chars().count()),
             Self::Metadata(text) => (1..=MAX_METADATA_BYTES).contains(&text.len()),
             Self::Payment(text) => (1..=MAX_PAYMENT_BYTES).contains(&text.len()),
-            Self::By(Author::Operator(who)) => who.as_str().len() <= MAX_WHO_BYTES,
+            Self::By(Author::Operator(who)) | Self::Audited(who) => who.as_str().len() <= MAX_WHO_BYTES,
             Self::Presale(name) => is_presale_name(name),
             Self::Choices(goods) => {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
@@ -139,7 +151,9 @@ impl Optional for OrderOption {
             | Self::Former(_)
             | Self::ReplacedBy(_)
             | Self::House
-            | Self::WriteOff => true,
+            | Self::WriteOff
+            | Self::NewestOrder(_)
+            | Self::CartBegan(_) => true,
         }
     }
 }
@@ -159,22 +173,25 @@ impl OrderOption {
             | Self::PaymentHash(_)
             | Self::Former(_)
             | Self::House
-            | Self::WriteOff => false,
+            | Self::WriteOff
+            | Self::NewestOrder(_)
+            | Self::CartBegan(_)
+            | Self::Audited(_) => false,
         }
     }
 
     fn fits(&self, request: &Request<'_>) -> bool {
         match self {
             Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
-            Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) | Self::Replaces(_) | Self::Former(_) => {
+            Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) | Self::Replaces(_) | Self::Former(_) | Self::CartBegan(_) => {
                 matches!(request, Request::Order(_))
             }
             Self::House => matches!(request, Request::Order(order) if order.confirm),
-            Self::WriteOff => {
+            Self::WriteOff | Self::Audited(_) => {
                 matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
             }
             Self::Choices(_) => matches!(request, Request::Join(_)),
-            Self::Payment(_) | Self::PaymentHash(_) => matches!(request, Request::Confirm(_)),
+            Self::Payment(_) | Self::PaymentHash(_) | Self::NewestOrder(_) => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
             Self::SeatWish(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
             Self::Seats(_) => matches!(

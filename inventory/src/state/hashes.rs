@@ -40,7 +40,7 @@ impl Hashes {
                 OrderOption::Reference(text) => hash.u64(2).bytes(text.as_bytes()),
                 OrderOption::Metadata(text) => hash.u64(3).bytes(text.as_bytes()),
                 // A retry is the same order, whoever sends it and with whichever token.
-                OrderOption::By(_) | OrderOption::Presale(_) => &mut hash,
+                OrderOption::By(_) | OrderOption::Presale(_) | OrderOption::CartBegan(_) | OrderOption::Audited(_) => &mut hash,
                 OrderOption::Former(_) if !planted::is(Planted::HashReadAt) => &mut hash,
                 later => hash.u64(0).bytes(&codec::encode(later)),
             };

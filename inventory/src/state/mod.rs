@@ -57,9 +57,11 @@ pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
+pub use sales::Paused;
 pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;
+pub use tables::records::HoldNotes;
 pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::hashing::order_fingerprint;
 use super::{Hashes, Inventory, Session, Sku};
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::Phase;
+use crate::state::tables::records::{HoldNotes, Phase};
 use crate::{
     BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, MoreParams, NodeId, Order, OrderRef,
     Params, Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
@@ -20,6 +20,8 @@ pub struct OrderNow<'a> {
     pub content: Option<&'a Arc<Order>>,
     /// Its seats, for as long as `content` is here.
     pub seats: &'a [Seated],
+    /// Its reference and link, for as long as `content` is here, unless the hold was read from a snapshot.
+    pub notes: Option<&'a HoldNotes>,
 }
 
 /// Numbers of records.
@@ -247,9 +249,10 @@ impl Inventory {
             } else {
                 StatusAt { status: held.status(), since: record.since }
             };
-            return Some(OrderNow { status: now, content: Some(&held.order), seats: self.maps.holds.get(at).map_or(&[], |seats| seats) });
+            let seats = self.maps.holds.get(at).map_or(&[][..], |seats| seats);
+            return Some(OrderNow { status: now, content: Some(&held.order), seats, notes: held.notes.as_ref() });
         };
-        Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[] })
+        Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[], notes: None })
     }
 
     /// All orders with a status, held and finished, oldest first.

@@ -75,6 +75,9 @@ fn is_personal(option: &OrderOption) -> bool {
         | OrderOption::ReplacedBy(_)
         | OrderOption::House
         | OrderOption::WriteOff
+        | OrderOption::NewestOrder(_)
+        | OrderOption::CartBegan(_)
+        | OrderOption::Audited(_)
         | OrderOption::Forgotten { read_at: _, status: _ } => false,
     }
 }

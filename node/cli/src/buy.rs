@@ -65,6 +65,9 @@ struct Replacement {
     /// order has. Add --confirm exactly if the old one is confirmed.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
+    /// With --replaces: the number of units that you saw in that order. It is not replaced if a part was returned since.
+    #[arg(long, value_name = "N", requires = "replaces")]
+    if_units: Option<u64>,
     /// With --replaces: also replace an order that is older than the cluster's cancel window.
     #[arg(long, requires = "replaces")]
     any_age: bool,
@@ -143,6 +146,9 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     }
     if let Some(id) = args.replacement.replaces {
         draft = draft.replacing(id);
+    }
+    if let Some(units) = args.replacement.if_units {
+        draft = draft.if_units(units);
     }
     if args.replacement.any_age {
         draft = draft.any_age();

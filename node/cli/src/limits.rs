@@ -54,6 +54,10 @@ pub const CANCELS_AT_ONCE: usize = 32;
 pub const CANCEL_ATTEMPTS: u32 = 3;
 /// Most orders that `order cancel --sku` reads along the replacements of one order.
 pub const MAX_FOLLOWED_ORDERS: usize = 1_000;
+/// How often it reads an order again at a node that has not applied a cancel yet.
+pub const LAGGING_READS: u32 = 20;
+/// The pause between those reads.
+pub const LAG_PAUSE: Duration = Duration::from_millis(100);
 /// `line verify` warns if offers have expired and one was held for less than this many milliseconds: no person can take it.
 pub const HASTY_OFFER_MS: u64 = 10_000;
 /// Most places that `line list` prints. `line export` has no limit.

@@ -15,7 +15,7 @@ use axum::response::Response;
 use holdfast_api::{
     Availability, AvailabilityInfo, Consistency, JourneyQuery, PresaleAvailability, ProblemKind, ProblemType, SaleState, Time,
 };
-use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp};
+use holdfast_inventory::{Inventory, Journey, Paused, Presale, Sku, SkuId, Stamp};
 
 use crate::app::App;
 use crate::app::builds::{Built, Question};
@@ -189,12 +189,24 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&offer, inventory));
     (shown.closes_at, shown.stopped) = (offer.closes_at.map(|stamp| Time(stamp.0)), offer.stopped);
+    if sku.is_sale() {
+        show_stops(&mut shown, inventory.paused(sku));
+    }
     shown.picture = inventory.picture(sku.id).map(|id| id.to_string());
     if let Some((journey, seats)) = seats {
         (shown.seating, shown.unlimited) = (Some(seating::to_api(&seats, inventory)), false);
         (shown.from, shown.to) = seats.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
     }
     shown
+}
+
+/// Stopped goods count as empty, but their units can come back. A sale whose goods are all stopped reads like one that is stopped itself.
+fn show_stops(sale: &mut AvailabilityInfo, paused: Paused) {
+    sale.is_final &= !paused.has_units;
+    sale.stopped |= paused.is_whole;
+    if paused.is_whole && sale.state == SaleState::Open {
+        sale.state = SaleState::Closed;
+    }
 }
 
 /// What a buyer can get of `offer` in a presale of `top`. `others_open`: the latest opening of the other SKUs on the path.

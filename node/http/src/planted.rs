@@ -20,6 +20,14 @@ pub(crate) enum Planted {
     IndexAfterRead,
     /// The answer to a new order has the seats that the request asked for.
     AnswerFromRequest,
+    /// A replacement ignores `if_units`.
+    IgnoreIfUnits,
+    /// A payment notice looks only at its own order, and not at the rest of the chain.
+    NoticeIgnoresChain,
+    /// A replaced order never keeps a late payment.
+    ReplacedDropsPayment,
+    /// A late payment of a replaced order calls for no refund, although the last order of the chain was cancelled.
+    KeepAfterCancel,
 }
 
 holdfast_inventory::planted_switch!(pub(crate), thread, all(test, feature = "planted-bugs"));

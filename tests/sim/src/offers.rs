@@ -11,6 +11,7 @@ use holdfast_inventory::{Inventory, Line, LogIndex, MAX_PATH, Presale, SaleState
 pub(super) struct Offer {
     pub(super) settings: Arc<Settings>,
     pub(super) stopped: bool,
+    pub(super) is_short: bool,
 }
 
 impl Offer {
@@ -33,7 +34,11 @@ impl Offer {
 
     /// Whether it is stopped, or its hours are over.
     pub(super) fn is_closed(&self, at: Stamp) -> bool {
-        self.stopped || self.settings.closes_at.is_some_and(|closes_at| closes_at <= at)
+        self.stopped || self.is_over(at)
+    }
+
+    pub(super) fn is_over(&self, at: Stamp) -> bool {
+        self.settings.closes_at.is_some_and(|closes_at| closes_at <= at)
     }
 
     /// The presale of this name, if it runs.
@@ -66,7 +71,11 @@ impl Offers {
     pub(super) fn note(&mut self, head: &Inventory) {
         self.all.resize_with(head.sku_numbers() as usize, Vec::new);
         for (id, offers) in (0..).map(SkuId).zip(&mut self.all) {
-            let now = head.sku(id).map(|sku| Offer { settings: Arc::clone(&sku.settings), stopped: sku.stopped.is_some() });
+            let now = head.sku(id).map(|sku| Offer {
+                settings: Arc::clone(&sku.settings),
+                stopped: sku.stopped.is_some(),
+                is_short: sku.is_short,
+            });
             if offers.last().is_none_or(|(_, last)| *last != now) {
                 if head.sku_or_removed(id).is_some_and(|sku| sku.retired) {
                     self.retired.insert(id, (head.last_index(), offers.last().and_then(|(_, last)| last.as_ref()?.sale())));
@@ -97,6 +106,11 @@ pub(super) struct Shop<'a> {
 impl<'a> Shop<'a> {
     pub(super) fn get(self, sku: SkuId) -> Option<&'a Offer> {
         self.offers.all.get(sku.0 as usize)?.iter().rev().find(|(at, _)| *at <= self.index)?.1.as_ref()
+    }
+
+    /// Whether a SKU on the path of these goods is past its closing time.
+    pub(super) fn is_over(self, goods: SkuId, at: Stamp) -> bool {
+        self.path(goods).any(|on| self.get(on).is_some_and(|offer| offer.is_over(at)))
     }
 
     /// All numbers that were ever given.

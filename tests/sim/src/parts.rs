@@ -109,6 +109,9 @@ impl Court<'_> {
         if sold.zip(attempt.content.as_ref()).is_some_and(|(sold, sent)| sold.name_at(index) != sent.buyer) {
             return Ok(());
         }
+        if attempt.options.newest_order().is_some_and(|newest| self.ledger.changes.newest(newest, index) != newest) {
+            return Ok(());
+        }
         let sent = attempt.content.as_ref().map(|content| &content.lines);
         let had = self.lines_at(attempt, index);
         hold!(HonestRefusal, had.iter().any(|(_, lines)| Some(lines) != sent), "{:?} is told changed at {index}: {had:?}", attempt.wish);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
     Applied, Author, BatchApplied, BatchResult, Command, CommandOutcome, Hashes, Inventory, Level, OrderOption, OrderOptions, OrderRef,
-    Outcome, Refusal, Request,
+    Outcome, Refusal, Request, Status,
 };
 
 use super::World;
@@ -19,7 +19,9 @@ impl World {
     /// Notices of payments for one order arrive at the same time, at any nodes.
     pub(super) fn pay(&mut self) {
         let erased: Vec<OrderRef> = self.head.erased().iter().filter(|order| self.head.order(*order).is_some()).collect();
-        let order = if !erased.is_empty() && self.random.chance(500) { self.random.pick(&erased) } else { self.late_order() };
+        let replaced: Vec<OrderRef> = self.head.orders().filter(|order| self.head.is_replaced(*order)).collect();
+        let special = if replaced.is_empty() { erased } else { [erased, replaced].concat() };
+        let order = if !special.is_empty() && self.random.chance(500) { self.random.pick(&special) } else { self.late_order() };
         let Some(order) = order else { return };
         self.tally.did(Operation::Pay);
         for _ in 0..self.random.one([1, 2, 3]) {
@@ -71,6 +73,8 @@ pub(super) fn judged<'a>(command: Option<&'a Command<'a>>, applied: &'a Applied)
 pub(super) struct Payments {
     kept: BTreeMap<OrderRef, String>,
     refunded: BTreeSet<(OrderRef, String)>,
+    /// The orders that were cancelled or replaced, in the order of the requests.
+    ended: BTreeSet<OrderRef>,
 }
 
 impl Payments {
@@ -78,6 +82,11 @@ impl Payments {
     pub(super) fn note(&mut self, command: Option<&Command<'_>>, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
         let mut new = Vec::new();
         for (request, outcome) in judged(command, applied) {
+            match outcome {
+                Outcome::Accepted { .. } => self.ended.extend(request.options().replaces()),
+                Outcome::Transitioned(step) if step.status == Status::Cancelled => _ = self.ended.insert(step.order),
+                _ => {}
+            }
             let of_hash = |hash| IDS.into_iter().find(|id| Hashes::new(*head.secret()).payment(id) == hash);
             let payment = request.options().payment().or_else(|| request.options().payment_hash().and_then(of_hash));
             let (Request::Confirm(step), Some(payment)) = (request.bare(), payment) else { continue };
@@ -87,6 +96,7 @@ impl Payments {
                 hold!(ErasedIsGone, is_cleaned, "entry {} has {payment} of an erased order, and no node will clean it", applied.index);
             }
             let (order, kept) = (step.order, self.kept.get(&step.order));
+            let is_live = request.options().newest_order().is_some_and(|last| !self.ended.contains(&last) && head.order(last).is_some());
             match (outcome, kept) {
                 (Outcome::Transitioned(_), Some(kept)) => {
                     hold!(OnePayment, kept == payment, "{order} was paid by {kept}, and accepts {payment} too");
@@ -110,6 +120,11 @@ impl Payments {
                     if is_erased {
                         tally.saw(Seen::ErasedKeepsPayment);
                     }
+                }
+                (Outcome::Refused(Refusal::OrderState { status: Status::Cancelled }), None) if is_live => {
+                    tally.saw(Seen::LatePaymentKept);
+                    self.kept.insert(order, payment.to_owned());
+                    new.extend((!is_erased).then(|| (order, payment.to_owned())));
                 }
                 (Outcome::Refused(Refusal::HoldExpired { .. }), _) => _ = self.refunded.insert((order, payment.to_owned())),
                 _ => {}

@@ -68,7 +68,8 @@ impl Plan {
             plan.draw_seats(random);
         }
         if seed % 19 >= 6 && !super::regressions::is_before_seats(seed) {
-            plan.use_newest_rules(seed % 19 >= 12);
+            let is_older = seed.is_multiple_of(3) || super::regressions::is_before_changes(seed);
+            plan.use_rules(if is_older { Level::CHANGES } else { Level::NEWEST }, seed % 19 >= 12);
         }
         let is_plain = is_ordinary && !is_from(YEARS_FROM) && !is_from(SEATS_FROM) && !super::regressions::is_before_changes(seed);
         if is_plain && seed % 23 >= 16 || is_from(CHANGES_FROM) {

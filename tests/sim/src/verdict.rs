@@ -133,7 +133,8 @@ impl Court<'_> {
         }
         match refusal {
             Refusal::SoldOut { sku, is_final } => {
-                let is_true = |at: &super::ledger::Numbers| at.available() == 0 && is_final == (at.held == 0);
+                let own = self.ledger.credit(attempt, index).counted(sku);
+                let is_true = |at: &super::ledger::Numbers| at.available() + own == 0 && is_final == (at.held == 0);
                 let numbers = self.ledger.numbers_at(sku, index);
                 self.needed(at, sku, index)?;
                 hold!(HonestRefusal, numbers.iter().any(is_true), "{sku} is told sold out (final: {is_final}) at {index}: {numbers:?}");
@@ -142,7 +143,8 @@ impl Court<'_> {
             Refusal::InsufficientStock { sku, available } => {
                 let numbers = self.ledger.numbers_at(sku, index);
                 let wanted = self.needed(at, sku, index)?;
-                let is_true = available > 0 && available < wanted && numbers.iter().any(|at| at.available() == available);
+                let own = self.ledger.credit(attempt, index).counted(sku);
+                let is_true = available > 0 && available < wanted + own && numbers.iter().any(|at| at.available() + own == available);
                 hold!(HonestRefusal, is_true, "{available} of {sku} are told to one who wants {wanted} at {index}: {numbers:?}");
                 self.has_fewest(attempt, sku, available, index)?;
                 self.is_fresh(attempt, sku, index)
@@ -374,7 +376,9 @@ impl Court<'_> {
             return Ok(());
         };
         let longest = self.ledger.offers.at(index).get(sku).map(|offer| offer.settings.longest_hold());
-        let is_true = longest == Some(most) && terms.options.hold_ttl() > Some(most);
+        // A replacement has what is left of that time.
+        let is_most = if attempt.options.cart_began().is_some() { longest >= Some(most) } else { longest == Some(most) };
+        let is_true = is_most && terms.options.hold_ttl() > Some(most);
         hold!(HonestRefusal, is_true, "{terms:?} are refused for {sku} at {index}, which is held for {longest:?} and not {most}");
         Ok(())
     }

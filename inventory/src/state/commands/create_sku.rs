@@ -72,6 +72,7 @@ impl Inventory {
             changed_at: index,
             removed: false,
             retired: false,
+            is_short: false,
             waiting: None,
             sliced: 0,
         };

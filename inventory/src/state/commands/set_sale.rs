@@ -13,7 +13,7 @@ impl Inventory {
         // Carry out.
         if changes {
             let stopped = (!open).then_some(cx.clock);
-            self.touch(cx, id, |sku| sku.stopped = stopped);
+            self.touch(cx, id, |sku| (sku.stopped, sku.is_short) = (stopped, false));
         }
         Ok(done)
     }

@@ -5,14 +5,15 @@
 //! every minute would use up all keys of a day.
 //!
 //! A stock never falls below the units of its orders. If the caller asks for less, the SKU may be stopped instead. That keeps expiring holds
-//! off sale, so the state needs no count of missing units.
+//! off sale, so the state needs no count of missing units. Late confirms pass a stop, so the SKU is also marked as short, until it is opened or
+//! gets a stock that covers its orders.
 
 use super::adjust_stock::{Change, texts_in_bounds};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::{Inventory, Sku};
-use crate::{Fingerprint, MapRefusal, SetStock, SkuDone, SkuRefusal, codec};
+use crate::{Fingerprint, Level, MapRefusal, SetStock, SkuDone, SkuRefusal, codec};
 
 impl Inventory {
     pub(in crate::state) fn set_stock(&mut self, cx: &mut EntryContext, set: &SetStock) -> Result<SkuDone, SkuRefusal> {
@@ -29,38 +30,39 @@ impl Inventory {
         if done.replayed {
             return Ok(done);
         }
-        let (delta, stops) = judge(sku, set)?;
-        if delta == 0 && !stops {
-            return Ok(done);
-        }
+        let Some((delta, is_short)) = self.judge_stock(sku, set)? else { return Ok(done) };
 
         // Carry out.
         if sku.pool.checked_add_signed(delta).is_none() {
             self.pool_slices(cx, *id);
         }
         self.change_stock(cx, &change, delta, done);
-        if stops && !planted::is(Planted::ShortfallStaysOpen) {
+        if is_short && !planted::is(Planted::ShortfallStaysOpen) {
             self.set_sale(cx, *id, false)?;
+        }
+        if self.level >= Level::CHAINS {
+            self.touch(cx, *id, |sku| sku.is_short = is_short);
         }
         Ok(done)
     }
 
     /// Whether the command would change nothing.
     pub(super) fn has_stock(&self, set: &SetStock) -> bool {
-        self.skus.get(set.sku).is_some_and(|sku| judge(sku, set) == Ok((0, false)))
+        self.skus.get(set.sku).is_some_and(|sku| self.judge_stock(sku, set) == Ok(None))
     }
-}
 
-/// The change of the stock, and whether the sale must be stopped.
-fn judge(sku: &Sku, set: &SetStock) -> Result<(i64, bool), SkuRefusal> {
-    if set.if_stock.is_some_and(|seen| seen != sku.stock) && !planted::is(Planted::IgnoreIfStock) {
-        return Err(SkuRefusal::StockStale { stock: sku.stock });
+    /// The change of the stock, and whether orders have more units than asked for. None if nothing changes.
+    fn judge_stock(&self, sku: &Sku, set: &SetStock) -> Result<Option<(i64, bool)>, SkuRefusal> {
+        if set.if_stock.is_some_and(|seen| seen != sku.stock) && !planted::is(Planted::IgnoreIfStock) {
+            return Err(SkuRefusal::StockStale { stock: sku.stock });
+        }
+        let in_orders = sku.held + sku.confirmed;
+        let is_short = set.stock < in_orders;
+        if is_short && !set.close_if_short {
+            return Err(SkuRefusal::AdjustmentRefused { takeable: sku.available() });
+        }
+        let delta = set.stock.max(in_orders).checked_signed_diff(sku.stock).ok_or(SkuRefusal::OutOfBounds)?;
+        let (stops, marks) = (is_short && sku.stopped.is_none(), self.level >= Level::CHAINS && is_short != sku.is_short);
+        Ok((delta != 0 || stops || marks).then_some((delta, is_short)))
     }
-    let in_orders = sku.held + sku.confirmed;
-    let is_short = set.stock < in_orders;
-    if is_short && !set.close_if_short {
-        return Err(SkuRefusal::AdjustmentRefused { takeable: sku.available() });
-    }
-    let delta = set.stock.max(in_orders).checked_signed_diff(sku.stock).ok_or(SkuRefusal::OutOfBounds)?;
-    Ok((delta, is_short && sku.stopped.is_none()))
 }

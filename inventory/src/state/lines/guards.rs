@@ -3,7 +3,7 @@
 use super::line::Head;
 use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
-use crate::{Level, LineTerms, Settings, SkuId, SkuRefusal};
+use crate::{Level, LineTerms, Settings, SkuId, SkuRefusal, Stamp};
 
 impl Inventory {
     /// Whether the SKU's units are kept for a draw to come, also while nobody waits.
@@ -17,6 +17,13 @@ impl Inventory {
     /// `work_at` alone misses a draw that waits for its number, and the line's `due` what this entry has freed.
     pub(in crate::state) fn has_claim(&self, sku: SkuId) -> bool {
         self.is_kept_for_draw(sku) || self.work_at(sku, self.clock).is_some()
+    }
+
+    /// Whether the places in the line of a sale wait only for goods that are past their closing time, such as this morning's time slot.
+    pub(in crate::state) fn waits_only_for_closed_goods(&self, sale: SkuId, clock: Stamp) -> bool {
+        let is_over = |goods| self.upwards(goods).any(|sku| sku.settings.closes_at.is_some_and(|at| at <= clock));
+        let line = self.lines.get(sale).filter(|line| self.level >= Level::CHAINS && !line.choices.is_empty());
+        line.is_some_and(|line| line.numbered(sale).all(|(number, goods)| line.places.waiting_for(number) == 0 || is_over(goods)))
     }
 
     pub(in crate::state) fn has_running_line(&self, sku: SkuId) -> bool {

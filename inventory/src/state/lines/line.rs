@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::aside::Aside;
 use super::choices::{Choice, Reach, Rooms};
+use super::exchanges::Exchanges;
 use super::places::{Claim, Places};
 use super::record::Record;
 use crate::planted::{self, Planted};
@@ -79,15 +80,17 @@ pub(super) struct WaitingLine {
     pub(super) places: Places,
     pub(super) aside: Aside,
     pub(super) record: Record,
+    pub(super) exchanges: Exchanges,
     /// [`Head::turns`], computed once.
     pub(super) turns: Option<Shuffle>,
 }
 
 impl StateHash for WaitingLine {
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { head, choices, places, aside, record, turns: _ } = self;
+        let Self { head, choices, places, aside, record, exchanges, turns: _ } = self;
         hash.bytes(&codec::encode(head)).u128(places.sum()).u128(aside.sum());
         record.hash_into(hash);
+        exchanges.hash_into(hash);
         if !choices.is_empty() {
             hash.bytes(&codec::encode(choices));
         }
@@ -98,7 +101,7 @@ impl WaitingLine {
     /// A line without places.
     pub(super) fn new(head: Head, secret: Secret) -> Self {
         let (places, aside, record) = (Places::new(secret), Aside::new(secret), Record::new(secret));
-        Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record }
+        Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record, exchanges: Exchanges::new(secret) }
     }
 
     pub(super) fn push(&mut self, buyer: &str, claim: Claim, receipt: Receipt) {

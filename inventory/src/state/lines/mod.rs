@@ -19,12 +19,14 @@
 //! | `choices` | the goods that places ask for, and the room that each has |
 //! | `places`, `names`, `aside` | its places by ticket; by buyer; those that wait behind the front |
 //! | `record`, `by_ticket` | its public record; a byte for some of its tickets |
+//! | `exchanges` | winners who have changed their size |
 
 mod aside;
 mod by_ticket;
 mod change;
 mod choices;
 mod erase;
+mod exchanges;
 mod guards;
 mod join;
 mod line;

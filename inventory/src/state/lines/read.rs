@@ -1,8 +1,10 @@
 //! Read access to lines. None of it shuffles, so each call is short enough for a lock on the state.
 
 use super::erase::kept_receipt;
+use super::exchanges::Exchange;
 use super::line::{Head, WaitingLine};
 use super::places::Claim;
+use crate::state::tables::pages::Packed;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{
     Board, ChoiceBoard, OrderRef, Place, PlaceRef, PlaceStatus, Receipt, Shuffle, SkuId, Stamp, Ticket, draw_commitment, seal_place,
@@ -59,16 +61,18 @@ impl Inventory {
     pub fn place(&self, at: PlaceRef) -> Option<Place> {
         let (line, (buyer, Claim { quantity, confirm, status, picks })) = (self.lines.get(at.sku)?, self.claim(at)?);
         let mut goods = picks.numbers().map(|number| line.choice(number).map_or(at.sku, |choice| choice.sku));
+        let exchange = line.exchanges.of(at.ticket);
         Some(Place {
             at,
             buyer: if kept_receipt(buyer).is_some() { Box::default() } else { buyer.into() },
             quantity: quantity.into(),
             choices: line.goods(picks),
-            goods: picks.got().and_then(|number| line.choice(number)).map(|choice| choice.sku),
+            goods: picks.got().and_then(|number| line.choice(number)).map(|choice| exchange.map_or(choice.sku, |it| it.goods)),
             confirm,
             status,
             is_final: status.is_waiting() && goods.all(|goods| self.prospect(goods) < quantity.into()),
             mark: line.record.mark(at.ticket),
+            exchanged_by: exchange.map(Exchange::by),
             receipt: self.receipt(at, buyer),
             order: self.order_of_place(at),
         })
@@ -126,6 +130,10 @@ impl Inventory {
     }
 
     pub(in crate::state) fn order_of_place(&self, at: PlaceRef) -> Option<OrderRef> {
-        self.order_of_key(Hashes::new(*self.secret()).place_key(at))
+        let has_key = |order: &OrderRef| Packed::try_new(*order).and_then(|at| self.orders.get(at)).is_some_and(|record| record.keyed);
+        match self.lines.get(at.sku).and_then(|line| line.exchanges.of(at.ticket)) {
+            Some(exchange) => Some(exchange.order).filter(has_key),
+            None => self.order_of_key(Hashes::new(*self.secret()).place_key(at)),
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! The public record of one line: a [`Mark`] for each ticket, and the ticket of each order that the line made.
+//! The public record of one line: a [`Mark`] for each ticket, and the ticket of each order that the line made or that a winner
+//! has exchanged one for.
 //!
 //! The key of an order leads to its place too, but is forgotten while the order can still be cancelled. Empty below [`Level::SAFEGUARDS`].
 
@@ -94,7 +95,8 @@ impl Record {
         }
     }
 
-    fn push_offer(&mut self, order: OrderRef, ticket: Ticket) {
+    /// Makes `order` lead to the ticket. It must be newer than all orders of the record.
+    pub(super) fn push_offer(&mut self, order: OrderRef, ticket: Ticket) {
         let hash = Keyed::new(&self.secret, Domain::Record).u64(order.index.0).u64(order.position.into()).u64(ticket.0.into()).wide();
         self.sum = self.sum.wrapping_add(hash);
         match self.offers.last_mut() {
@@ -143,9 +145,10 @@ impl Inventory {
         });
     }
 
-    fn place_of_offer(&self, order: OrderRef, lines: &[Line]) -> Option<PlaceRef> {
-        let &[Line { sku, .. }] = lines else { return None };
-        let sku = self.top(sku);
-        Some(PlaceRef { sku, ticket: self.lines.get(sku)?.record.ticket_of(order)? })
+    pub(super) fn place_of_offer(&self, order: OrderRef, lines: &[Line]) -> Option<PlaceRef> {
+        lines.iter().find_map(|line| {
+            let sku = self.top(line.sku);
+            Some(PlaceRef { sku, ticket: self.lines.get(sku)?.record.ticket_of(order)? })
+        })
     }
 }

@@ -79,7 +79,9 @@ impl Inventory {
         };
         // Carry out.
         if status == PlaceStatus::Served {
-            self.serve(cx, place, buyer.into(), units, claim.confirm);
+            let buyer = buyer.into();
+            self.pass_on_freed(sku, rank, units);
+            self.serve(cx, place, buyer, units, claim.confirm);
             if planted::is(Planted::ServeTwice) {
                 status = PlaceStatus::Aside;
             }

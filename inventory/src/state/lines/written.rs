@@ -10,6 +10,7 @@ use super::LineTable;
 use super::aside::Chunk;
 use super::by_ticket::BytePage;
 use super::choices::{Choice, Picks};
+use super::exchanges::ExchangesPart;
 use super::line::{Head, WaitingLine};
 use super::places::{Page, PicksPage};
 use super::record::Offers;
@@ -35,6 +36,7 @@ pub(in crate::state) enum LinePart {
     PlacesWith(SkuId, Arc<Page>, PicksPage),
     /// What [`Aside`](Self::Aside) is in the line of a sale: with the number of the choice before the quantity.
     AsideFor(SkuId, u8, u8, Chunk),
+    Exchanges(SkuId, ExchangesPart),
 }
 
 impl LineTable {
@@ -54,6 +56,7 @@ impl LineTable {
             let marks = line.record.mark_pages().map(move |(first, page)| LinePart::Marks(sku, first, Arc::clone(page)));
             let offers = line.record.offers().iter().map(move |offers| LinePart::Offers(sku, Arc::clone(offers)));
             let record = marks.chain(offers).chain(line.record.shortest_offer.map(|time| LinePart::ShortestOffer(sku, time)));
+            let record = record.chain(line.exchanges.parts().into_iter().map(move |part| LinePart::Exchanges(sku, part)));
             [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(choices).chain(places).chain(aside).chain(record)
         })
     }
@@ -110,6 +113,9 @@ impl Inventory {
             }
             LinePart::Offers(sku, offers) => {
                 self.lines.change(sku, |line| line.record.push_offers(&offers, line.places.len())) == Some(true)
+            }
+            LinePart::Exchanges(sku, part) => {
+                level >= Level::CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
             }
             LinePart::ShortestOffer(sku, time) => self.lines.change(sku, |line| line.record.shortest_offer.replace(time)) == Some(None),
         }

@@ -28,7 +28,7 @@ pub(in crate::state) struct Basket<'a> {
 pub(in crate::state) enum Hours<'a> {
     /// Each SKU must sell at this stamp, to everybody or in the presale of this name.
     At(Stamp, Option<&'a str>),
-    /// A late confirm passes a stop and the closing time. It passes the opening only by the presale of this hash.
+    /// A late confirm passes the closing time, and a stop without a shortfall. It passes the opening only by the presale of this hash.
     Late(Option<Fingerprint>),
     /// None of them.
     Any,
@@ -77,22 +77,23 @@ impl Inventory {
                 return self.judge_changed_line(basket, credit, (clock, name), sku, line.units);
             }
             Hours::At(clock, name) => judge_hours(sku, clock, name)?,
+            Hours::Late(_) if sku.is_short => return Err(Refusal::Closed { sku: sku.id }),
             Hours::Late(presale) => self.judge_late_presale(sku, presale, buyer, line.units).map(|()| None)?,
             Hours::Any => None,
         };
         judge_limit(sku, buyer, line.units)?;
         presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, line.units))?;
-        self.judge_waiting(sku)?;
+        self.judge_waiting(sku, if let Hours::At(clock, _) = hours { clock } else { self.clock })?;
         judge_units(sku, session, u64::from(line.units))?;
         presale.map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, line.units))
     }
 
     /// Whether new units of a SKU may be sold although it has a line.
     #[inline]
-    pub(super) fn judge_waiting(&self, sku: &Sku) -> Result<(), Refusal> {
+    pub(super) fn judge_waiting(&self, sku: &Sku, clock: Stamp) -> Result<(), Refusal> {
         // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
         if let Some(waiting) = sku.waiting
-            && (waiting > 0 || self.is_kept_for_draw(sku.id))
+            && (waiting > 0 && !self.waits_only_for_closed_goods(sku.id, clock) || self.is_kept_for_draw(sku.id))
             && sku.closed_since(self.clock).is_none()
             && !planted::is(Planted::SellPastTheLine)
         {

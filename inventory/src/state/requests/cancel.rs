@@ -45,7 +45,7 @@ impl Inventory {
         // Carry out.
         self.return_confirmed(cx, found.at, order, seats);
         self.record_return(cx, options.author(), Phase::Confirmed, step.order, order.lines);
-        self.write_off(cx, step.order, off);
+        self.write_off(cx, step.order, off, options);
         transitioned(step.order, Status::Cancelled, true)
     }
 
@@ -53,7 +53,7 @@ impl Inventory {
     fn write_off_again(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         let is_free = |line: &&Line| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
         let free: Vec<Line> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
-        self.write_off(cx, step.order, self.judge_write_off(&free, &[]).unwrap_or_default());
+        self.write_off(cx, step.order, self.judge_write_off(&free, &[]).unwrap_or_default(), options);
         transitioned(step.order, Status::Cancelled, false)
     }
 

@@ -2,11 +2,14 @@
 //!
 //! After the hold has expired this is a late confirm. It is refused unless the SKU of every line allows it. Then it is judged like a new
 //! order, by the limits, its presale and the units, but not by a stop, the closing time or `max_orders`; and it takes
-//! the units again. It gets the same seats or none, also if its goods have moved to or from a map since.
+//! the units again, unless a warehouse has reported them missing. It gets the same seats or none, also if its goods have moved to or from a map since.
 //!
 //! An order keeps the first payment that a confirm names, and refuses any other. So does an order that was confirmed without one: the shop
 //! may have begun to name payments between two notices of the same payment, and a refusal would refund it. The state has only a fingerprint
 //! of the id, for as long as it remembers the order.
+//!
+//! A paid order may be replaced before the notice of its payment comes. It keeps that payment too, as long as the last order of its chain is
+//! confirmed. The confirm is refused all the same, because the order is cancelled.
 //!
 //! A late payment that is refused gets refunded, and its notice may come again when units are back. So that refusal is final: the expired
 //! order has the fingerprint, and no confirm takes its units again.
@@ -19,10 +22,11 @@ use crate::planted::{self, Planted};
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
+use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
-use crate::{EventKind, LateConfirm, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
+use crate::{EventKind, Fingerprint, LateConfirm, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
@@ -58,22 +62,14 @@ impl Inventory {
                     self.payments.insert(found.at, refunded);
                 }
             })?,
+            Phase::Cancelled if found.record.replaced => return Err(self.pay_replaced(cx, &found, payment, options)),
             Phase::Released | Phase::Cancelled => return Err(wrong_state(&found)),
             Phase::Confirmed => {
                 match (payment, self.payments.get(found.at)) {
                     (Some(new), Some(kept)) if new != *kept && !planted::is(Planted::KeepBothPayments) => {
                         return Err(Refusal::OtherPayment);
                     }
-                    (Some(first), None) => {
-                        self.payments.insert(found.at, first);
-                        if !self.erased.contains(step.order) {
-                            cx.record(EventKind::Amended {
-                                order: step.order,
-                                status: Status::Confirmed,
-                                options: options.kept_of_request(),
-                            });
-                        }
-                    }
+                    (Some(first), None) => self.amend(cx, found.at, first, Status::Confirmed, options),
                     _ => {}
                 }
                 return Ok(false);
@@ -84,6 +80,28 @@ impl Inventory {
         }
         cx.annotate(step.order, options);
         Ok(true)
+    }
+
+    /// Keeps the first payment of a replaced order, and returns the refusal of its confirm.
+    ///
+    /// The cancel of the chain's last order refunds the payments that the chain has by then. So the chain takes none after that cancel.
+    fn pay_replaced(&mut self, cx: &mut EntryContext, found: &Found, payment: Option<Fingerprint>, options: &OrderOptions) -> Refusal {
+        let first = payment.filter(|_| self.payments.get(found.at).is_none());
+        let newest = options.newest_order().and_then(|newest| self.orders.get(Packed::try_new(newest)?));
+        match first.zip(newest) {
+            Some((_, newest)) if newest.replaced => return Refusal::OrderChanged,
+            Some((first, newest)) if newest.phase == Phase::Confirmed => self.amend(cx, found.at, first, Status::Cancelled, options),
+            _ => {}
+        }
+        wrong_state(found)
+    }
+
+    /// Gives an order that was confirmed without a payment its first one.
+    fn amend(&mut self, cx: &mut EntryContext, at: Packed, payment: Fingerprint, status: Status, options: &OrderOptions) {
+        self.payments.insert(at, payment);
+        if !self.erased.contains(at.order()) {
+            cx.record(EventKind::Amended { order: at.order(), status, options: options.kept_of_request() });
+        }
     }
 
     fn confirm_late(

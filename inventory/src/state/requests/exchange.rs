@@ -3,13 +3,15 @@
 //! An *exchange* adds no units to a top sale, or to a SKU outside sales. It passes the closing time, and waiting buyers whom the line could
 //! not serve anyway. What adds units is judged like a new order. An order over several of these is judged for each by itself.
 //!
+//! While a sale is open, an exchange adds no units to a SKU under it that is past its own closing time: that is a time slot which is over.
+//!
 //! Limits and ceilings refuse only a count that grows.
 
 use super::basket::{Basket, judge_hours, judge_limit, judge_units};
 use crate::planted::{self, Planted};
 use crate::state::sales::presales;
 use crate::state::{Inventory, Sku};
-use crate::{Line, Refusal, Seated, SkuId, Stamp};
+use crate::{Level, Line, Refusal, Seated, SkuId, Stamp};
 
 /// What an order brings with it. All lists have the implied lines too.
 pub(in crate::state) struct Credit {
@@ -24,7 +26,7 @@ pub(in crate::state) struct Credit {
 impl Inventory {
     pub(super) fn credit(&self, new: &[Line], old: &[Line], house: &[Seated], is_same_buyer: bool) -> Credit {
         let old = self.with_implied(old).into_owned();
-        let house: Vec<Line> = house.iter().map(|seated| Line { sku: seated.map, units: units_of_seats(seated) }).collect();
+        let house: Vec<Line> = house.iter().map(line_of).collect();
         let house_under = |top| house.iter().filter(|line| self.top(line.sku) == top).map(|line| line.units).sum::<u32>();
         let all = self.with_implied(new);
         let tops = all.iter().filter(|line| self.top(line.sku) == line.sku);
@@ -43,11 +45,13 @@ impl Inventory {
         units: u32,
     ) -> Result<(), Refusal> {
         let is_exchange = credit.exchanged.contains(&self.top(sku.id));
+        let old = units_of(&credit.old, sku.id);
         let presale = match judge_hours(sku, clock, name) {
-            Err(Refusal::Closed { .. }) if is_exchange && sku.stopped.is_none() => None,
+            Err(Refusal::Closed { .. }) if is_exchange && sku.stopped.is_none() && (units <= old || self.may_enter(credit, sku, clock)) => {
+                None
+            }
             presale => presale?,
         };
-        let old = units_of(&credit.old, sku.id);
         let own = if credit.is_same_buyer { old } else { 0 };
         if units > own {
             // The state may have forgotten the buyer's count since.
@@ -56,21 +60,36 @@ impl Inventory {
             presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, more))?;
         }
         if !is_exchange {
-            self.judge_waiting(sku)?;
+            self.judge_waiting(sku, clock)?;
         } else if let Some(waiting) = sku.waiting.filter(|_| self.has_claim(sku.id) && !planted::is(Planted::SwapPastLine)) {
             return Err(Refusal::InLine { sku: sku.id, waiting });
         }
         let added = units.saturating_sub(old);
-        judge_units(sku, session, added.saturating_sub(units_of(&credit.house, sku.id)).into())?;
+        let house = units_of(&credit.house, sku.id);
+        judge_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
+            // The order can have the free units and its own.
+            (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::CHAINS => {
+                Refusal::InsufficientStock { sku: sku.id, available: sku.available().saturating_add(brought.into()) }
+            }
+            _ => refusal,
+        })?;
         presale.filter(|_| added > 0).map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, added))
+    }
+
+    /// Whether an exchange may add units to a SKU that is past its closing time: after the end of the whole sale, or with house seats.
+    fn may_enter(&self, credit: &Credit, sku: &Sku, clock: Stamp) -> bool {
+        let top = self.top(sku.id);
+        let has_ended = self.skus.get(top).and_then(|top| top.settings.closes_at).is_some_and(|at| at <= clock);
+        self.level < Level::CHAINS || has_ended || credit.house.iter().any(|line| self.top(line.sku) == top)
     }
 }
 
 /// The units of a SKU in these lines.
-pub(super) fn units_of(lines: &[Line], sku: SkuId) -> u32 {
+pub(in crate::state) fn units_of(lines: &[Line], sku: SkuId) -> u32 {
     lines.iter().filter(|line| line.sku == sku).fold(0, |sum, line| sum.saturating_add(line.units))
 }
 
-fn units_of_seats(seated: &Seated) -> u32 {
-    u32::try_from(seated.seats.len()).unwrap_or(u32::MAX)
+/// Seats as units of the SKU that has the plan.
+pub(super) fn line_of(seated: &Seated) -> Line {
+    Line { sku: seated.map, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }
 }

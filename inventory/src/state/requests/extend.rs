@@ -23,7 +23,7 @@ impl Inventory {
 
     fn extend_hold(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found, held: &HeldOrder) -> Outcome {
         let more = self.shortest_hold(&held.order.lines).unwrap_or(self.params().default_hold_ttl);
-        let extended = HeldOrder { until: held.until + more, extended: true, order: held.order.clone() };
+        let extended = HeldOrder { until: held.until + more, extended: true, ..held.clone() };
         let status = extended.status();
         // Carry out. The old deadline stays in its bucket; the sweep finds that the order has a later one.
         self.hold_deadlines.push(extended.until, found.at);

@@ -4,7 +4,7 @@
 pub(super) mod basket;
 pub(super) mod cancel;
 pub(super) mod confirm;
-mod exchange;
+pub(super) mod exchange;
 pub(super) mod extend;
 pub(super) mod forgotten;
 pub(super) mod order;

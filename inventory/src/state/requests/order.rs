@@ -15,7 +15,7 @@ use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, OrderRecord, Phase, key_kept_until};
+use crate::state::tables::records::{Buyer, HeldOrder, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::state::write_ahead::write_ahead;
 use crate::state::{Hashes, Inventory, hashing};
@@ -37,6 +37,7 @@ pub(super) struct Plan<'a> {
     /// Whether that hold counts as extended.
     pub(super) extended: bool,
     pub(super) seats: Option<Seats>,
+    pub(super) options: &'a OrderOptions,
 }
 
 /// A number that no SKU has, for the refusal of a malformed request.
@@ -54,7 +55,7 @@ impl Inventory {
     ) -> Outcome {
         match self.judge_order(cx, proposer, ask, (options, do_fit), hashes) {
             Ok(plan) => {
-                let (order, status) = self.accept(cx, proposer, ask, options, &plan);
+                let (order, status) = self.accept(cx, proposer, ask, &plan);
                 Outcome::Accepted { order, status }
             }
             Err(outcome) => outcome,
@@ -68,9 +69,9 @@ impl Inventory {
         cx: &mut EntryContext,
         proposer: Proposer,
         ask: &OrderRequest<'_>,
-        options: &OrderOptions,
         plan: &Plan<'_>,
     ) -> (OrderRef, Status) {
+        let options = plan.options;
         let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, plan);
         if !options.is_empty() {
             cx.annotate(order, options);
@@ -106,6 +107,7 @@ impl Inventory {
             hold,
             extended: false,
             seats: self.seats_for_place(cx, units),
+            options: &OrderOptions::default(),
         };
         // No session has this number, so all units come from the pool.
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0
@@ -116,7 +118,7 @@ impl Inventory {
         cx: &mut EntryContext,
         proposer: Proposer,
         ask: &'a OrderRequest<'_>,
-        (options, do_fit): (&OrderOptions, bool),
+        (options, do_fit): (&'a OrderOptions, bool),
         hashes: AskHashes,
     ) -> Result<Plan<'a>, Outcome> {
         let (clock, AskHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
@@ -133,7 +135,17 @@ impl Inventory {
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
         };
-        Ok(Plan { all, key, fingerprint, buyer: hash, previous: buyer.map(|buyer| buyer.latest.order()), hold, extended: false, seats })
+        Ok(Plan {
+            all,
+            key,
+            fingerprint,
+            buyer: hash,
+            previous: buyer.map(|buyer| buyer.latest.order()),
+            hold,
+            extended: false,
+            seats,
+            options,
+        })
     }
 
     /// Judges all that comes before the lines. Returns the buyer's record.
@@ -185,11 +197,16 @@ impl Inventory {
 
     /// The hold time that an order asks for, if every SKU allows it. None if that is zero: it is confirmed at once.
     pub(super) fn judge_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
-        let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
-        match skus.map(|sku| (sku.settings.longest_hold(), sku.id)).min_by_key(|(most, _)| *most) {
+        match self.longest_hold(lines) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
             _ => Ok(Some(ttl).filter(|&ttl| ttl > Millis(0))),
         }
+    }
+
+    /// The longest hold that all SKUs of the lines allow, and the SKU that limits it.
+    pub(super) fn longest_hold(&self, lines: &[Line]) -> Option<(Millis, SkuId)> {
+        let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
+        skus.map(|sku| (sku.settings.longest_hold(), sku.id)).min_by_key(|(most, _)| *most)
     }
 
     /// The shortest non-zero hold time of the lines' SKUs.
@@ -249,7 +266,8 @@ impl Inventory {
         let content = hashing::order_fingerprint(self.secret(), order, plan.seats.as_deref().unwrap_or_default());
         let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false };
         let status = if let Some(ttl) = plan.hold {
-            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: plan.extended };
+            let notes = Some(HoldNotes::of(plan.options));
+            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: plan.extended, notes };
             // The allocator usually puts the next orders behind this one.
             write_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();

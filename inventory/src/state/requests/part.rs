@@ -75,7 +75,7 @@ impl Inventory {
             }
         };
         self.record_return(cx, options.author(), phase, part.step.order, &part.lines);
-        self.write_off(cx, part.step.order, off);
+        self.write_off(cx, part.step.order, off, options);
         transitioned(part.step.order, status, true)
     }
 

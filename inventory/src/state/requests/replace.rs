@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 
 use super::basket::{Basket, Hours};
-use super::exchange::units_of;
+use super::exchange::{line_of, units_of};
 use super::order::Plan;
 use super::transition::{Ended, Found, wrong_state};
 use super::write_off::WriteOff;
@@ -24,7 +24,7 @@ use crate::state::maps::Use;
 use crate::state::tables::records::Phase;
 use crate::{
     BY_THE_LINE, EventKind, Former, Line, Millis, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated, Seats,
-    Transition,
+    Stamp, Transition,
 };
 
 /// The judged order that is replaced.
@@ -66,12 +66,16 @@ impl Inventory {
         // Carry out.
         let link = old.as_ref().map(|old| self.end_replaced(cx, old, options));
         self.unblock_house(cx, &house);
-        let (order, status) = self.accept(cx, proposer, ask, options, &new);
+        let (order, status) = self.accept(cx, proposer, ask, &new);
         if let Some(EventKind::Annotated { options, .. }) = link.and_then(|at| cx.events.get_mut(at)).map(|event| &mut event.kind) {
             options.set(OrderOption::ReplacedBy(order));
         }
-        if let Some(old) = old {
-            self.write_off(cx, old.found.at.order(), write_off);
+        self.audit(cx, options, "order house sale", order, house.iter().map(line_of));
+        if let Some(Old { found, former }) = old {
+            if *former.buyer == *ask.buyer {
+                self.follow_exchange((found.at.order(), &former.lines), (order, &ask.lines), options);
+            }
+            self.write_off(cx, found.at.order(), write_off, options);
         }
         Outcome::Accepted { order, status }
     }
@@ -96,13 +100,13 @@ impl Inventory {
         let running = old.as_ref().and_then(|old| old.found.held.as_ref());
         let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
         let (all, seats) = self.judge_seats_with(cx, freed, ask, options, by_lines)?;
-        let hold = running.map(|held| self.judge_rest_of_hold(&ask.lines, old_lines, options, held.until - cx.clock)).transpose()?;
+        let hold = running.map(|held| self.judge_rest_of_hold(&ask.lines, old_lines, options, cx.clock, held.until)).transpose()?;
         let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
         let mut write_off = WriteOff::default();
         if options.writes_off() {
             write_off = self.judge_given_up((old_lines, old_seats), (&ask.lines, seats.as_deref().unwrap_or_default()))?;
         }
-        Ok(Change { old, house, new: Plan { all, key, fingerprint, buyer: hash, previous, hold, extended, seats }, write_off })
+        Ok(Change { old, house, new: Plan { all, key, fingerprint, buyer: hash, previous, hold, extended, seats, options }, write_off })
     }
 
     fn judge_old<'a>(
@@ -149,8 +153,15 @@ impl Inventory {
         judged
     }
 
-    /// How long the new hold lasts. It ends no later than the old one, which has `left`: a cart must not renew itself.
-    fn judge_rest_of_hold(&self, new: &[Line], old: &[Line], options: &OrderOptions, left: Millis) -> Result<Millis, Refusal> {
+    /// How long the new hold lasts. A cart must not renew itself. So the hold ends by `until`, as the old one would, unless it asks for a time.
+    /// It gets that time within the longest hold, counted from the cart's first order.
+    fn judge_rest_of_hold(&self, new: &[Line], old: &[Line], options: &OrderOptions, now: Stamp, until: Stamp) -> Result<Millis, Refusal> {
+        let left = until - now;
+        if let (Some(ttl), Some(began), Some((longest, sku))) = (options.hold_ttl(), options.cart_began(), self.longest_hold(new)) {
+            let used = if planted::is(Planted::RenewHold) { 0 } else { now.0.saturating_sub(began.0) };
+            let most = Millis(longest.0.saturating_sub(used)).max(left.min(longest));
+            return if ttl <= most { Ok(ttl) } else { Err(Refusal::HoldTooLong { sku, most }) };
+        }
         let added: Vec<Line> = new.iter().copied().filter(|line| units_of(old, line.sku) == 0 || planted::is(Planted::RenewHold)).collect();
         let own = options.hold_ttl().map_or_else(|| Ok(self.shortest_hold(&added)), |ttl| self.judge_hold(new, ttl))?;
         Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))

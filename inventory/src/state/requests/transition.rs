@@ -12,8 +12,8 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::{
-    Act, ActResult, Author, Content, Deed, EventKind, KeyHash, Level, Line, Order, OrderRef, Outcome, Refusal, Seated, Seats, Stamp,
-    Status, Transition, Transitioned, seal,
+    Act, ActResult, Author, Content, Deed, EventKind, KeyHash, Level, Line, Order, OrderOptions, OrderRef, Outcome, Refusal, Seated, Seats,
+    Stamp, Status, Transition, Transitioned, Who, seal,
 };
 
 /// The order of a step.
@@ -192,7 +192,27 @@ impl Inventory {
     /// Like [`record_return`](Self::record_return), with the name of the act.
     pub(super) fn record_act(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
         self.note_return_of_offer(order, lines, by);
-        let Author::Operator(who) = by else { return };
+        if let Author::Operator(who) = by {
+            self.write_act(cx, who, what, order, lines);
+        }
+    }
+
+    /// Records who has changed the stock by these units with a request, if the request names anybody.
+    pub(super) fn audit(
+        &self,
+        cx: &mut EntryContext,
+        options: &OrderOptions,
+        what: &str,
+        order: OrderRef,
+        units: impl Iterator<Item = Line>,
+    ) {
+        let units: Vec<Line> = units.collect();
+        if let Some(who) = options.audited().filter(|_| !units.is_empty()) {
+            self.write_act(cx, who, what, order, &units);
+        }
+    }
+
+    fn write_act(&self, cx: &mut EntryContext, who: &Who, what: &str, order: OrderRef, lines: &[Line]) {
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
         let deed = Deed::new(what, &seal(self.secret(), self.epoch, order), &units.join(", "));
         cx.record(EventKind::Acted(Box::new(Act { who: who.clone(), deed, result: ActResult::Done })));

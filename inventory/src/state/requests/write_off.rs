@@ -3,11 +3,11 @@
 //! Seats change the stock of the SKU that has the plan, also if that is a sale: a hall's pool must equal its free seats. Retired SKUs sell
 //! nothing any more, and are skipped.
 
-use super::exchange::units_of;
+use super::exchange::{line_of, units_of};
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Line, OrderRef, Refusal, Seated, seal};
+use crate::{Line, OrderOptions, OrderRef, Refusal, Seated, seal};
 
 /// The reason of its adjustments. All replicas must write the same words: changing one needs a new level.
 const REASON: &str = "returned and not restocked";
@@ -56,14 +56,21 @@ impl Inventory {
     }
 
     /// Carries it out, after `order` has returned the units. The adjustments have its id as their reference.
-    pub(super) fn write_off(&mut self, cx: &mut EntryContext, order: OrderRef, WriteOff { units, seats }: WriteOff) {
+    pub(super) fn write_off(
+        &mut self,
+        cx: &mut EntryContext,
+        order: OrderRef,
+        WriteOff { units, seats }: WriteOff,
+        options: &OrderOptions,
+    ) {
         if units.is_empty() && seats.is_empty() {
             return;
         }
         let id = seal(self.secret(), self.epoch, order);
-        for Line { sku, units } in units {
+        for &Line { sku, units } in &units {
             self.move_stock(cx, sku, -i64::from(units), REASON, Some(&id));
         }
         self.set_blocked(cx, &seats, true, REASON, Some(&id));
+        self.audit(cx, options, "order write-off", order, units.into_iter().chain(seats.iter().map(line_of)));
     }
 }

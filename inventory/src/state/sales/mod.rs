@@ -16,6 +16,8 @@ mod guards;
 mod offer;
 pub(super) mod presales;
 
+pub use offer::Paused;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -21,7 +21,30 @@ impl Units {
     }
 }
 
+/// What stops under a sale keep off sale. Goods past their closing time do not count.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Paused {
+    /// Whether stopped goods have free or held units, which come back on sale when they are opened.
+    pub has_units: bool,
+    /// Whether the sale has goods, and all are stopped.
+    pub is_whole: bool,
+}
+
 impl Inventory {
+    /// What the stops of the SKUs under a sale keep out of its [`offer`](Self::offer).
+    pub fn paused(&self, sale: &Sku) -> Paused {
+        let (mut has_units, mut is_whole) = (false, None);
+        for goods in self.under(sale.id).filter(|sku| !sku.is_sale()) {
+            let between = self.upwards(goods.id).take_while(|sku| sku.id != sale.id);
+            if between.clone().all(|sku| sku.settings.closes_at.is_none_or(|at| self.clock < at)) {
+                let is_stopped = between.clone().any(|sku| sku.stopped.is_some());
+                has_units |= is_stopped && self.within_path(goods, Units::FreeOrHeld) > 0;
+                is_whole = Some(is_stopped && is_whole.unwrap_or(true));
+            }
+        }
+        Paused { has_units, is_whole: is_whole.unwrap_or(false) }
+    }
+
     /// The view of a SKU as far as the sales above it and the SKUs under it allow. For any other SKU it is the ordinary view.
     /// A SKU under it that is stopped or past its closing time counts as empty. One that is still to open counts in full. A train under it
     /// counts the seats that are free on any leg, so a sale is sold out only when no journey is left.

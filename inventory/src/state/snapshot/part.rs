@@ -57,6 +57,7 @@ const YEARS: u8 = 20;
 const RETIRED: u8 = 21;
 const SEATS: u8 = 22;
 const MORE_PARAMS: u8 = 23;
+const SHORT: u8 = 24;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -104,6 +105,7 @@ pub(in crate::state) enum Part {
     ErasedBuyers(Packed, Vec<(Packed, BuyerHash)>),
     Presales(Packed, Vec<(Packed, Fingerprint)>),
     MoreParams(MoreParams),
+    Short(Vec<SkuId>),
 }
 
 /// Appends parts, each behind its length.
@@ -161,13 +163,17 @@ impl PartsOnto<'_> {
         self.by_serde(SKUS_WITH_MORE, &skus);
     }
 
-    /// SKUs with all their options, and then the numbers of the retired ones, if there are any.
+    /// SKUs with all their options, and then the numbers of the retired ones and of the short ones, if there are any.
     pub(in crate::state) fn skus_with_options(&mut self, skus: &[Sku]) {
         let skus: Vec<(&Sku, &SkuOptions, bool)> = skus.iter().map(|sku| (sku, &sku.settings.options, sku.removed)).collect();
         self.by_serde(SKUS_WITH_OPTIONS, &skus);
         let retired: Vec<SkuId> = skus.iter().filter(|(sku, ..)| sku.retired).map(|(sku, ..)| sku.id).collect();
         if !retired.is_empty() {
             self.by_serde(RETIRED, &retired);
+        }
+        let short: Vec<SkuId> = skus.iter().filter(|(sku, ..)| sku.is_short).map(|(sku, ..)| sku.id).collect();
+        if !short.is_empty() {
+            self.by_serde(SHORT, &short);
         }
     }
 
@@ -309,6 +315,7 @@ impl Part {
             YEARS => codec::decode(rest).map(|(slots, latest)| Self::Years(slots, latest))?,
             MORE_PARAMS => Self::MoreParams(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
+            SHORT => Self::Short(codec::decode(rest)?),
             SEATS => Self::Seats(codec::decode(rest)?),
             LINE => Self::Line(codec::decode(rest)?),
             SKUS_WITH_MORE => Self::SkusWithMore(codec::decode::<Vec<_>>(rest)?.into_iter().map(with_more).collect()),
@@ -359,41 +366,4 @@ fn read_counted<K, T: SnapshotBytes>(rest: &mut Rest<'_>, read_key: fn(&mut Rest
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::codec::MAX_DECODED_BYTES;
-    use crate::state::tables::records::Bought;
-
-    #[test]
-    fn a_page_of_buyers_of_many_skus_is_read_back_from_several_parts() {
-        let bought = |sku| Bought { sku: SkuId(sku), units: 70_000 };
-        let buyer = |hash| {
-            let more = (1..5_000).map(bought).collect();
-            (BuyerHash(hash), Buyer { keys: 1, latest: Packed(1), first: Some(bought(0)), more: Some(Box::new(more)) })
-        };
-        let buyers: Vec<_> = (0..512).map(buyer).collect();
-        let mut bytes = Vec::new();
-        PartsOnto(&mut bytes).buyers(&buyers);
-        assert!(bytes.len() > MAX_DECODED_BYTES, "{} bytes show nothing", bytes.len());
-
-        let (mut read, mut rest) = (Vec::new(), &bytes[..]);
-        while let Some((length, after)) = rest.split_first_chunk::<LENGTH_BYTES>() {
-            let (part, after) = after.split_at(usize::try_from(u64::from_le_bytes(*length)).expect("a length"));
-            assert!(part.len() < 2 * SNAPSHOT_PART_BYTES);
-            match Part::read(part) {
-                Ok(Part::Buyers(records)) => read.extend(records),
-                other => panic!("{other:?}"),
-            }
-            rest = after;
-        }
-        assert_eq!(read, buyers);
-    }
-
-    #[test]
-    fn an_announced_number_of_records_that_do_not_follow_is_refused() {
-        let mut bytes = vec![HELD];
-        Onto(&mut bytes).number(7);
-        Onto(&mut bytes).number(u64::MAX);
-        assert!(Part::read(&bytes).is_err());
-    }
-}
+mod tests;

@@ -243,6 +243,7 @@ impl Inventory {
             Part::ErasedBuyers(..) | Part::Presales(..) if self.level < Level::CHANGES => false,
             Part::ErasedBuyers(first, records) => self.erased_buyers.push_page(first, records),
             Part::Presales(first, records) => self.presales.push_page(first, records),
+            Part::Short(skus) => self.level >= Level::CHAINS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
             Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),
             Part::Erased(first, orders) => self.erased.pages_mut().push_page(first, orders),
             Part::Payments(first, records) => self.payments.push_page(first, records),

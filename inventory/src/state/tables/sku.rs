@@ -38,6 +38,8 @@ pub struct Sku {
     pub mode: Mode,
     /// When its owner stopped the sale; none if it is not stopped.
     pub stopped: Option<Stamp>,
+    /// Whether it was stopped because its orders have more units than a warehouse has reported. Its free units may not exist then.
+    pub is_short: bool,
     /// All units.
     pub stock: u64,
     /// Units that no node has.
@@ -60,8 +62,8 @@ pub struct Sku {
     pub(in crate::state) sliced: u64,
 }
 
-/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have `removed` behind it. The retired ones
-/// are listed in a part of their own.
+/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have `removed` behind it. The retired and the
+/// short ones are listed in parts of their own.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {
@@ -71,6 +73,8 @@ struct SkuV1 {
     version: Version,
     mode: Mode,
     stopped: Option<Stamp>,
+    #[serde(skip)]
+    is_short: bool,
     stock: u64,
     pool: u64,
     held: u64,
@@ -99,6 +103,7 @@ impl StateHash for Sku {
             version,
             mode,
             stopped,
+            is_short,
             stock,
             pool,
             held,
@@ -112,7 +117,13 @@ impl StateHash for Sku {
         } = self;
         let flags =
             u64::from(*mode == Mode::Pooled) | u64::from(stopped.is_some()) << 1 | u64::from(*removed) << 2 | u64::from(*retired) << 3;
-        hash.u64(u64::from(id.0) << 32 | flags).u64(version.0).u64(*stock).u64(*pool).u64(*sliced).u64(*held).u64(*confirmed);
+        hash.u64(u64::from(id.0) << 32 | u64::from(*is_short) << 4 | flags)
+            .u64(version.0)
+            .u64(*stock)
+            .u64(*pool)
+            .u64(*sliced)
+            .u64(*held)
+            .u64(*confirmed);
         for Slice { session, units } in slices {
             hash.u64(session.0).u64(*units);
         }

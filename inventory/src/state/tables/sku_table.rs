@@ -80,6 +80,11 @@ impl SkuTable {
         true
     }
 
+    /// Marks a SKU of a snapshot as short; false unless it is stopped.
+    pub(in crate::state) fn mark_short(&mut self, id: SkuId) -> bool {
+        self.record_mut(id).is_some_and(|sku| sku.stopped.is_some() && !std::mem::replace(&mut sku.is_short, true))
+    }
+
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = &Sku> {
         self.records().filter(|sku| !sku.removed)
     }

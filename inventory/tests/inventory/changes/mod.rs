@@ -4,6 +4,7 @@
 mod ages;
 mod apart;
 mod bounds;
+mod chains;
 mod desk;
 mod exchanges;
 mod house;
@@ -47,7 +48,7 @@ fn house(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
     seated(buyer, sku, seats).with(OrderOption::House)
 }
 
-fn adding(request: Request<'static>, option: OrderOption) -> Request<'static> {
+pub(crate) fn adding(request: Request<'static>, option: OrderOption) -> Request<'static> {
     let mut options = request.options().clone();
     options.set(option);
     request.with(options)
@@ -90,6 +91,11 @@ impl Venue {
         self
     }
 
+    pub(crate) fn with_chains(mut self) -> Self {
+        self.apply(Command::RaiseLevel { to: Level::CHAINS });
+        self
+    }
+
     /// With one SKU that has rows of these lengths.
     pub(crate) fn hall(lengths: &[usize], more: &[SkuOption]) -> (Self, SkuId) {
         let (venue, sku) = Self::with(lengths, more);
@@ -97,7 +103,7 @@ impl Venue {
     }
 
     /// With a large sale of shoes, and two sizes in it that have so many pairs each.
-    fn shoes(pairs: u64) -> (Self, [SkuId; 3]) {
+    pub(crate) fn shoes(pairs: u64) -> (Self, [SkuId; 3]) {
         let mut venue = Self::new().raised();
         let shoe = venue.create("shoe", 100, &[SkuOption::IsSale]).unwrap();
         let [small, large] = ["42", "43"].map(|name| venue.create(name, pairs, &[SkuOption::InSale(Some(shoe))]).unwrap());
@@ -253,7 +259,7 @@ impl Venue {
     }
 
     /// The order that a place has got.
-    fn offer(&self, place: PlaceRef) -> Option<OrderRef> {
+    pub(crate) fn offer(&self, place: PlaceRef) -> Option<OrderRef> {
         self.state().place(place).unwrap().order
     }
 }

@@ -4,6 +4,7 @@
 //! line here ever changes: a new format adds lines.
 
 mod access;
+mod chains;
 mod changes;
 mod gaps;
 mod line_record;

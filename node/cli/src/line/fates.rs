@@ -34,7 +34,7 @@ pub(super) fn tickets(mut all: impl Iterator<Item = u32>) -> String {
     if first.is_empty() { "-".into() } else { format!("tickets {}", first.join(" ")) }
 }
 
-/// How offers ended, and why ranks were passed over.
+/// How offers ended, which were exchanged, and why ranks were passed over.
 pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static str, String)> {
     let listed = |counts: &[FateCount]| {
         let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by, has_choices))).collect();
@@ -42,7 +42,8 @@ pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static st
     };
     let shortest = examined.shortest_offer_ms.map(|ms| format!("; each could wait at least {ms} ms")).unwrap_or_default();
     let offers = listed(&examined.offers).map(|offers| ("offers", offers + &shortest));
-    offers.into_iter().chain(listed(&examined.passes).map(|passes| ("passed", passes))).collect()
+    let exchanges = (!examined.exchanges.is_empty()).then(|| ("exchanged", tickets(examined.exchanges.iter().map(|told| told.ticket))));
+    offers.into_iter().chain(exchanges).chain(listed(&examined.passes).map(|passes| ("passed", passes))).collect()
 }
 
 /// What may have steered the draw, although nobody was served before their turn.

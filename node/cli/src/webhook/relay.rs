@@ -93,7 +93,7 @@ impl Relay {
             tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost", lost.gap);
         }
         if !self.only.is_empty() && !self.only.iter().any(|name| name == event.name()) {
-            self.window.pass(event.id());
+            self.window.pass(&event);
             return Ok(None);
         }
         if matches!(&event, FeedEvent::Change(event) if event.change == FeedChange::Unknown) {

@@ -6,16 +6,19 @@ use holdfast_api::{EventId, FeedChange, FeedEvent};
 
 use super::limits::MAX_WAITING_EVENTS;
 
-/// Of each order and each SKU one event is under way at a time. So a failing event delays only those that must follow it.
+/// Of each order and each SKU one event is under way at a time. So a failing event delays only those that must follow it. An order also waits
+/// for the events of the order that it replaces: otherwise a shop would ship the new order, and then the old one.
 pub(super) struct Window {
     /// Earlier events were read already.
     unread: EventId,
     unaccepted: BTreeSet<EventId>,
     /// For each subject with an event under way, the events behind that one.
     queues: HashMap<Subject, VecDeque<FeedEvent>>,
+    /// The orders whose events join the queue of an earlier order of their chain, for as long as that queue exists.
+    successors: HashMap<Subject, Subject>,
 }
 
-#[derive(PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 enum Subject {
     Order(String),
     Sku(String),
@@ -24,7 +27,7 @@ enum Subject {
 
 impl Window {
     pub(super) fn new(cursor: EventId) -> Self {
-        Self { unread: cursor, unaccepted: BTreeSet::new(), queues: HashMap::new() }
+        Self { unread: cursor, unaccepted: BTreeSet::new(), queues: HashMap::new(), successors: HashMap::new() }
     }
 
     pub(super) fn has_room(&self) -> bool {
@@ -37,9 +40,9 @@ impl Window {
         if event.id() < self.unread {
             return None;
         }
-        self.pass(event.id());
+        self.pass(&event);
         self.unaccepted.insert(event.id());
-        let subject = subject(&event);
+        let subject = self.queue_of(subject(&event));
         if let Some(queue) = self.queues.get_mut(&subject) {
             queue.push_back(event);
             return None;
@@ -49,7 +52,9 @@ impl Window {
     }
 
     /// Moves past an event of the feed without sending it.
-    pub(super) fn pass(&mut self, EventId { index, position }: EventId) {
+    pub(super) fn pass(&mut self, event: &FeedEvent) {
+        self.link(event);
+        let EventId { index, position } = event.id();
         let next = position.checked_add(1).map_or(EventId { index: index + 1, position: 0 }, |position| EventId { index, position });
         self.unread = self.unread.max(next);
     }
@@ -57,10 +62,11 @@ impl Window {
     /// Notes that the receiver has accepted `event`, and returns the event that waited for that.
     pub(super) fn accepted(&mut self, event: &FeedEvent) -> Option<FeedEvent> {
         self.unaccepted.remove(&event.id());
-        let subject = subject(event);
+        let subject = self.queue_of(subject(event));
         let next = self.queues.get_mut(&subject)?.pop_front();
         if next.is_none() {
             self.queues.remove(&subject);
+            self.successors.retain(|_, queue| *queue != subject);
         }
         next
     }
@@ -68,6 +74,20 @@ impl Window {
     /// The receiver has accepted every event before this one.
     pub(super) fn cursor(&self) -> EventId {
         self.unaccepted.first().copied().unwrap_or(self.unread)
+    }
+
+    fn queue_of(&self, subject: Subject) -> Subject {
+        self.successors.get(&subject).cloned().unwrap_or(subject)
+    }
+
+    /// Lets an order join the queue of the one that it replaces, unless it has events under way in a queue of its own.
+    fn link(&mut self, event: &FeedEvent) {
+        let FeedEvent::Change(change) = event else { return };
+        let Some(old) = change.change.order().and_then(|order| order.replaces.clone()) else { return };
+        let (new, queue) = (subject(event), self.queue_of(Subject::Order(old)));
+        if self.queues.contains_key(&queue) && !self.queues.contains_key(&new) {
+            self.successors.entry(new).or_insert(queue);
+        }
     }
 }
 
@@ -89,7 +109,7 @@ fn subject(event: &FeedEvent) -> Subject {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_api::{ChangeEvent, Time};
+    use holdfast_api::{ChangeEvent, OrderInfo, OrderStatus, Time};
 
     use super::*;
 
@@ -106,6 +126,24 @@ mod tests {
         assert_eq!((window.accepted(&first), window.cursor()), (Some(second.clone()), second.id()));
         assert_eq!((window.accepted(&second), window.cursor()), (None, EventId { index: 8, position: 0 }));
         assert!(window.queues.is_empty());
+    }
+
+    fn confirmed(position: u16, id: &str, replaces: Option<&str>) -> FeedEvent {
+        let mut order = OrderInfo::new(id.into(), OrderStatus::Confirmed, "ann".into(), Vec::new(), Time(0), 1, 7);
+        order.replaces = replaces.map(Into::into);
+        FeedEvent::Change(ChangeEvent::new(EventId { index: 7, position }, Time(0), FeedChange::of_status(order)))
+    }
+
+    #[test]
+    fn an_order_waits_for_all_that_it_has_replaced() {
+        let [first, unsent, third] = [confirmed(0, "a", None), confirmed(1, "b", Some("a")), confirmed(2, "c", Some("b"))];
+        let mut window = Window::new(first.id());
+        assert_eq!(window.push(first.clone()), Some(first.clone()));
+        window.pass(&unsent);
+        assert_eq!(window.push(third.clone()), None);
+        assert_eq!(window.accepted(&first), Some(third.clone()));
+        assert_eq!(window.accepted(&third), None);
+        assert!(window.queues.is_empty() && window.successors.is_empty());
     }
 
     #[test]

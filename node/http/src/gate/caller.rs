@@ -104,6 +104,12 @@ impl<P: Port> Caller<P> {
         request.with(options)
     }
 
+    /// The option that puts a house sale or a write-off into the audit log, if the request is one and the cluster's level records them.
+    pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
+        let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::CHAINS;
+        is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
+    }
+
     /// Whether this node can serve now; otherwise the reason.
     pub(crate) fn readiness(&self) -> Result<(), String> {
         self.gate.readiness()

@@ -158,10 +158,13 @@ impl Seen {
     }
 }
 
-/// The order of a place, with its seats.
+/// The order of a place, with its seats and links.
 pub(super) async fn order_of<P: Port>(caller: &Caller<P>, at: OrderRef) -> Result<OrderInfo, Reply> {
-    let found = Box::pin(orders::find_order(caller, at)).await?;
-    let mut options = core::OrderOptions::NONE;
+    let mut found = Box::pin(orders::find_noted(caller, at)).await?;
+    if caller.port.inventory().is_replaced(at) {
+        found = Box::pin(orders::find_whole(caller, at)).await?;
+    }
+    let mut options: core::OrderOptions = found.notes().filter(core::OrderOption::is_link).collect();
     options.set_seats(&found.seats);
     orders::to_api(caller, (&found.order, &found.retired), &options, found.status, found.index)
 }

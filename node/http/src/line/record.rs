@@ -7,6 +7,7 @@ use holdfast_inventory::{self as core, Fate};
 pub(super) fn of(place: &core::Place) -> Option<TicketRecord> {
     let mut record = TicketRecord::new(place.at.ticket.0, fate(place));
     (record.by, record.changed_by) = (place.mark.by.map(party), place.mark.changed_by.map(party));
+    record.exchanged_by = place.exchanged_by.map(party);
     (record.fate != TicketFate::Waiting || record.changed_by.is_some()).then_some(record)
 }
 

@@ -79,8 +79,13 @@ pub(super) fn check(
         None => json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split(),
     };
     check_key(&key).map_err(|error| Reply::malformed_at(format!("{at}/idempotency_key"), format!("The idempotency key {error}.")))?;
-    let changes =
-        [("replaces", order.replaces.is_some()), ("house", order.house), ("any_age", order.any_age), ("restock", order.restock.is_some())];
+    let changes = [
+        ("replaces", order.replaces.is_some()),
+        ("if_units", order.if_units.is_some()),
+        ("house", order.house),
+        ("any_age", order.any_age),
+        ("restock", order.restock.is_some()),
+    ];
     if let Some((field, _)) = changes.into_iter().find(|(_, is_there)| *is_there) {
         return Err(Reply::malformed_at(format!("{at}/{field}"), format!("A batch takes no order with {field}. Send it by itself.")));
     }

@@ -151,7 +151,7 @@ pub(crate) async fn place<P: Port>(
     let admitted = content.purchase.admit(caller, limited, content.deadline, &ask, &content.lines)?;
     let (Answered { answer, given }, pass) = match admitted {
         // Boxed, because every waiting order would have the memory for it.
-        Admitted::ToDesk(pass) if is_change => (Box::pin(replace::submit(caller, ask, terms.any_age)).await?, pass),
+        Admitted::ToDesk(pass) if is_change => (Box::pin(replace::submit(caller, ask, terms)).await?, pass),
         Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
         Admitted::Answered(answer) => ((*answer).into(), None),
     };

@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use holdfast_api::ProblemType;
 use holdfast_inventory::{
-    Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOptions, OrderRef, Seated, Seats, SkuId, Stamp, Status,
+    HoldNotes, Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOption, OrderOptions, OrderRef, Seated, Seats, SkuId, Stamp,
+    Status,
 };
 use holdfast_storage::{Missing, Place, StoredOrder};
 
@@ -32,6 +33,8 @@ pub(crate) struct Found {
     pub(crate) stamp: Stamp,
     /// What only the order log has. [`find`] reads it only if it needs the log anyway.
     history: Option<Box<History>>,
+    /// What the state has of the options of a hold.
+    hold_notes: Option<HoldNotes>,
 }
 
 struct History {
@@ -62,6 +65,18 @@ impl Found {
         self.history.as_ref().map_or(&NO_OPTIONS, |history| &history.options)
     }
 
+    /// Its reference, payment and links, as far as they were read: see [`find_noted`].
+    pub(crate) fn notes(&self) -> impl Iterator<Item = OrderOption> {
+        use OrderOption::{Payment, Reference, ReplacedBy, Replaces};
+        let logged = self.options().iter().filter(|option| matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_)));
+        logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options))
+    }
+
+    /// The order that it has replaced, if its notes were read.
+    pub(super) fn replaces(&self) -> Option<OrderRef> {
+        self.notes().find_map(|note| if let OrderOption::Replaces(order) = note { Some(order) } else { None })
+    }
+
     fn of(stored: StoredOrder, retired: Vec<SkuId>, status: Status, index: LogIndex, stamp: Stamp) -> Self {
         let accepted_hold = match stored.accepted_status {
             Status::Held { until, .. } => Millis(until.0.saturating_sub(stored.order.created.0)),
@@ -70,7 +85,7 @@ impl Found {
         let StoredOrder { order, accepted_lines, accepted_seats, options, .. } = stored;
         let seats = options.seats().to_vec();
         let history = Some(Box::new(History { accepted_lines, accepted_seats, accepted_hold, options }));
-        Self { order: Arc::new(order), seats, retired, status, index, stamp, history }
+        Self { order: Arc::new(order), seats, retired, status, index, stamp, history, hold_notes: None }
     }
 }
 
@@ -79,6 +94,7 @@ struct Known {
     /// `None` if the state has dropped the order: the order log then has it.
     status: Option<Status>,
     content: Option<(Arc<Order>, Vec<Seated>)>,
+    hold_notes: Option<HoldNotes>,
     index: LogIndex,
     stamp: Stamp,
 }
@@ -99,11 +115,29 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
     let known = known(&caller.port.inventory(), order);
     match (known.status, known.content) {
         // A SKU with holds cannot be retired.
-        (Some(status), Some((order, seats))) => {
-            Ok(Found { order, seats, retired: Vec::new(), status, index: known.index, stamp: known.stamp, history: None })
-        }
+        (Some(status), Some((order, seats))) => Ok(Found {
+            order,
+            seats,
+            retired: Vec::new(),
+            status,
+            index: known.index,
+            stamp: known.stamp,
+            history: None,
+            hold_notes: known.hold_notes,
+        }),
         (status, _) => in_log(caller, order, status).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
     }
+}
+
+/// Finds an order with its [notes](Found::notes), and reads the order log for them only if the state lacks them. A hold must be payable
+/// while this node lacks its page, so it is then found without notes.
+pub(crate) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
+    let found = find(caller, order).await?;
+    if found.hold_notes.is_some() || found.history.is_some() {
+        return Ok(found);
+    }
+    // Boxed, because every waiting confirm would have the memory for it.
+    Ok(Box::pin(find_whole(caller, order)).await.unwrap_or(found))
 }
 
 /// Finds an order with its options and the lines that were accepted.
@@ -174,6 +208,7 @@ fn known(inventory: &Inventory, order: OrderRef) -> Known {
     Known {
         status: now.as_ref().map(|now| now.status.status),
         content: now.as_ref().and_then(|now| Some((Arc::clone(now.content?), now.seats.to_vec()))),
+        hold_notes: now.as_ref().and_then(|now| now.notes.cloned()),
         index: inventory.last_index(),
         stamp: inventory.clock(),
     }

@@ -5,6 +5,7 @@ mod ask;
 pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
+mod chain;
 pub(crate) mod create;
 mod erase;
 mod find;
@@ -30,7 +31,7 @@ mod terms;
 pub(crate) mod transition;
 mod wishes;
 
-pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_lost};
+pub(crate) use find::{awaits_options, behind, blocking, find_noted, find_whole, is_lost};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
@@ -55,7 +56,7 @@ endpoints! {
         ],
         newer_problems: &[
             K::NotGoods, K::PresaleFull, K::SeatTaken, K::NotTogether, K::UnknownSeat, K::UnknownStop, K::NoPlan, K::OrderReplaced, K::OrderErased,
-            K::NoWriteOff,
+            K::NoWriteOff, K::OrderStale, K::ChainTooLong,
         ],
         counter: Some(|metrics| &metrics.orders),
     }

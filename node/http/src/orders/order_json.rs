@@ -167,7 +167,10 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions, seal: Option<&Seal
             | OrderOption::PaymentHash(_)
             | OrderOption::Former(_)
             | OrderOption::House
-            | OrderOption::WriteOff => {}
+            | OrderOption::WriteOff
+            | OrderOption::NewestOrder(_)
+            | OrderOption::CartBegan(_)
+            | OrderOption::Audited(_) => {}
         }
     }
 }

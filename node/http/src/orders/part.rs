@@ -42,7 +42,7 @@ pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap,
     let said: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
     let part = said.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
     let options = (said.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
-    Ok(Said { part, any_age: said.any_age, options })
+    Ok(Said { part, any_age: said.any_age, options, hides_payment: false })
 }
 
 impl Returned {

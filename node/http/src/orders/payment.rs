@@ -2,18 +2,22 @@
 //!
 //! A shop refunds on `refund_required` and on nothing else. So every refusal that proves that the payment bought nothing has it. An error of
 //! the request or of its key proves nothing: the order may be confirmed.
+//!
+//! A payment stays with its order when that is replaced. Its notice may be repeated to any order of the chain, and then changes nothing.
 
 use axum::body::Body;
 use holdfast_api::limits::MAX_PAYMENT_BYTES;
 use holdfast_api::{ConfirmOrder, OrderStatus, ProblemType};
-use holdfast_inventory::{OrderOption, OrderOptions, OrderRef};
+use holdfast_inventory::{Level, OrderOption, OrderOptions, OrderRef, Status};
 use http::HeaderMap;
 
-use super::find::find_whole;
+use super::chain::{Chain, Has};
+use super::find::{self, Found};
 use crate::app::App;
 use crate::gate::Caller;
+use crate::planted::{self, Planted};
 use crate::port::Port;
-use crate::reply::Reply;
+use crate::reply::{Reply, problem};
 use crate::request::{asked, body, json};
 
 /// Reads the body of a confirm.
@@ -36,23 +40,102 @@ pub(super) fn parse(bytes: &[u8]) -> Result<OrderOptions, Reply> {
     Ok(OrderOption::Payment(id.into()).into())
 }
 
+/// What the chain of an order says of the payment in a confirm.
+pub(super) enum Notice {
+    /// The order alone decides.
+    Own,
+    /// Another order has the payment, so this one must not keep it.
+    Repeated,
+    /// The order is replaced, and may keep the payment if this last order of its chain is still confirmed.
+    Late(OrderRef),
+}
+
+/// Whether a confirm of this order must look at its chain. The orders before a hold were holds, and have no payments.
+pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -> bool {
+    let at = found.order.at;
+    match found.status {
+        Status::Confirmed => found.replaces().is_some() && app.port.inventory().is_paid_by(at, payment) != Some(true),
+        Status::Cancelled => takes_late_payment(app, at),
+        _ => false,
+    }
+}
+
+/// Whether the order was replaced, and the state could still keep a payment for it.
+pub(super) fn takes_late_payment<P: Port>(app: &App<P>, order: OrderRef) -> bool {
+    let inventory = app.port.inventory();
+    inventory.level() >= Level::CHAINS
+        && inventory.is_replaced(order)
+        && !inventory.has_payment(order)
+        && !planted::is(Planted::ReplacedDropsPayment)
+}
+
+/// Looks for the payment in the order's chain. Another node may have acknowledged it a moment ago, so this node first catches up.
+pub(super) async fn in_chain<P: Port>(caller: &Caller<P>, order: OrderRef, payment: &str) -> Result<Notice, Reply> {
+    caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    let chain = Chain::read(caller, order).await?;
+    Ok(match chain.newest().map(|newest| newest.order.at) {
+        _ if chain.others_have(caller, payment) == Has::Yes => Notice::Repeated,
+        Some(newest) if newest != order && takes_late_payment(caller, order) => Notice::Late(newest),
+        _ => Notice::Own,
+    })
+}
+
+/// Whether a payment must go back, and why.
+type Verdict = (bool, &'static str);
+
 /// The refusal of a confirm, which says whether the payment must go back.
 pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: Reply) -> Reply {
-    let (is_required, detail) = match (refusal.kind.released(), refusal.problem.order_status) {
-        (Some(ProblemType::UnknownOrder), _) => (true, "This order does not exist. Refund the buyer if you took a payment."),
-        (Some(ProblemType::OrderState), Some(OrderStatus::Released)) if caller.port.inventory().is_replaced(order) => {
-            (true, "The order was replaced before it was paid. Refund the buyer if you took a payment, and let her pay for the new order.")
-        }
-        (Some(ProblemType::OrderState), Some(OrderStatus::Released)) => {
-            (true, "The order was released. Refund the buyer if you took a payment.")
-        }
-        (Some(ProblemType::OrderState), Some(OrderStatus::Cancelled)) => match paid(caller, order, payment).await {
-            Ok(paid) => of_cancelled(paid, payment.is_some()),
-            Err(error) => return error,
-        },
-        _ => return refusal,
+    let verdict = match (refusal.kind.released(), refusal.problem.order_status) {
+        (Some(ProblemType::UnknownOrder), _) => Ok(Some((true, "This order does not exist. Refund the buyer if you took a payment."))),
+        (Some(ProblemType::OrderState), Some(status)) => judge(caller, order, status, payment).await,
+        _ => Ok(None),
     };
-    refusal.with(|problem| (problem.refund_required, problem.detail) = (Some(is_required), detail.into()))
+    match verdict {
+        Ok(Some((is_required, detail))) => {
+            refusal.with(|problem| (problem.refund_required, problem.detail) = (Some(is_required), detail.into()))
+        }
+        Ok(None) => refusal,
+        Err(error) => error,
+    }
+}
+
+/// None if the refusal says it all. The node has applied the entry that refused the confirm, so it knows the chain as it was then.
+async fn judge<P: Port>(caller: &Caller<P>, order: OrderRef, status: OrderStatus, payment: Option<&str>) -> Result<Option<Verdict>, Reply> {
+    let found = find::find(caller, order).await?;
+    let is_replaced = caller.port.inventory().is_replaced(order) || found.options().replaced_by().is_some();
+    let own = match status {
+        OrderStatus::Released if is_replaced => Some((
+            true,
+            "The order was replaced before it was paid. Refund the buyer if you took a payment, and let her pay for the new order.",
+        )),
+        OrderStatus::Released => Some((true, "The order was released. Refund the buyer if you took a payment.")),
+        OrderStatus::Cancelled => Some(of_cancelled(paid(caller, order, payment).await?, payment.is_some())),
+        _ => None,
+    };
+    let Some(payment) = payment.filter(|_| is_replaced || found.replaces().is_some()) else { return Ok(own) };
+    if caller.port.inventory().is_paid_by(order, payment) == Some(true) || found.options().payment() == Some(payment) {
+        return Ok(own);
+    }
+    Ok(of_chain(caller, &Chain::read(caller, order).await?, payment).or(own))
+}
+
+/// What the rest of its chain says of a payment that the order lacks. None if the order alone decides.
+fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdict> {
+    let own = &chain.own;
+    let has_none = own.options().payment().is_none() && !own.order.is_erased() || takes_late_payment(app, own.order.at);
+    let is_too_late = own.status == Status::Cancelled && own.options().replaced_by().is_some() && chain.newest().is_some_and(has_ended);
+    match chain.others_have(app, payment) {
+        Has::Yes => Some((false, "Another order of this chain of replacements has the payment. Do not refund it for this notice.")),
+        Has::Perhaps => Some((false, "An order of this chain is erased or unreadable, and may have the payment. Check your own records.")),
+        Has::No => (has_none && is_too_late).then_some((
+            true,
+            "The order was replaced, and the last order of its chain was cancelled before this payment came. Refund it.",
+        )),
+    }
+}
+
+fn has_ended(newest: &Found) -> bool {
+    newest.status == Status::Cancelled && !planted::is(Planted::KeepAfterCancel)
 }
 
 /// What is known of the payment of a cancelled order.
@@ -65,7 +148,7 @@ struct Paid {
     is_replaced: bool,
 }
 
-fn of_cancelled(paid: Paid, names_payment: bool) -> (bool, &'static str) {
+fn of_cancelled(paid: Paid, names_payment: bool) -> Verdict {
     match paid {
         Paid { is_replaced: true, has_same_id: Some(false), .. } if names_payment => {
             (true, "Another payment confirmed the order, which was replaced since. Refund this one.")
@@ -95,7 +178,7 @@ async fn paid<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str
     if let Some(paid) = remembered {
         return Ok(paid);
     }
-    let found = find_whole(caller, order).await?;
+    let found = find::find_whole(caller, order).await?;
     let has_same_id = found.options().payment().map(|kept| payment == Some(kept));
     Ok(Paid { has_same_id, is_erased: found.order.is_erased(), is_replaced: found.options().replaced_by().is_some() })
 }

@@ -26,6 +26,8 @@ pub(super) struct ReceivedOrder<'a> {
     pub(super) presale: Option<String>,
     #[serde(default, deserialize_with = "not_null")]
     pub(super) replaces: Option<String>,
+    #[serde(default, deserialize_with = "optional_whole")]
+    pub(super) if_units: Option<u64>,
     #[serde(default)]
     pub(super) any_age: bool,
     pub(super) restock: Option<bool>,
@@ -50,9 +52,11 @@ pub(super) struct ReceivedKeyed<'a> {
     reference: Option<String>,
     metadata: Option<MetadataText>,
     presale: Option<String>,
-    /// Read only to be refused with the reason, like the next three.
+    /// Read only to be refused with the reason, like the next four.
     #[serde(default, deserialize_with = "not_null")]
     replaces: Option<String>,
+    #[serde(default, deserialize_with = "optional_whole")]
+    if_units: Option<u64>,
     #[serde(default)]
     house: bool,
     #[serde(default)]
@@ -63,11 +67,24 @@ pub(super) struct ReceivedKeyed<'a> {
 impl<'a> ReceivedKeyed<'a> {
     /// The key, and the order without it.
     pub(super) fn split(self) -> (Cow<'a, str>, ReceivedOrder<'a>) {
-        let Self { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, house, any_age, restock } =
-            self;
+        let Self {
+            idempotency_key,
+            buyer,
+            lines,
+            confirm,
+            hold_ttl_ms,
+            reference,
+            metadata,
+            presale,
+            replaces,
+            if_units,
+            house,
+            any_age,
+            restock,
+        } = self;
         (
             idempotency_key,
-            ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, any_age, restock, house },
+            ReceivedOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata, presale, replaces, if_units, any_age, restock, house },
         )
     }
 }

@@ -2,25 +2,35 @@
 //!
 //! Apply reads no disk, so the request carries the old order as this node has read it. The node never judges its status: a retry finds it
 //! replaced, and must get the new order all the same.
+//!
+//! The node does judge what only it can read: the sender's `if_units`, the names of retired SKUs and the length of the chain. Apply refuses
+//! a request whose old order has changed since that read, so the verdict still holds when the order is replaced.
 
+use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{Answer, Ask, Former, OrderOption, OrderOptions, OrderRef, Refusal, Status, mask_order};
+use holdfast_inventory::{
+    Answer, Ask, Former, Level, Line, OrderOption, OrderOptions, OrderRef, Refusal, Request, Stamp, Status, mask_order,
+};
 
+use super::chain::Side;
 use super::find::{self, Found};
 use super::received::ReceivedOrder;
+use super::terms::Terms;
 use super::{any_age, create};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
+use crate::planted::{self, Planted};
 use crate::port::{Answered, Port};
-use crate::reply::Reply;
+use crate::reply::{Reply, problem};
 
 /// Checks the fields of a change, and adds them to the order's options.
 pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &mut OrderOptions) -> Result<(), Reply> {
     if let Some(id) = &order.replaces {
         options.set(OrderOption::Replaces(app.seal()?.open(id).map_err(pointed)?));
-    } else if order.any_age {
-        return Err(Reply::malformed_at("/any_age", "any_age is about the order in replaces. Name that order, or leave any_age out."));
+    } else if let Some(field) = order.any_age.then_some("any_age").or(order.if_units.map(|_| "if_units")) {
+        let detail = format!("{field} is about the order in replaces. Name that order, or leave {field} out.");
+        return Err(Reply::malformed_at(format!("/{field}"), detail));
     }
     if order.restock == Some(false) {
         if order.replaces.is_none() || !order.confirm {
@@ -44,14 +54,18 @@ pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &m
 }
 
 /// Submits a change, again if the old order was changed after this node had read it.
-pub(super) async fn submit<P: Port>(caller: &Caller<P>, ask: Ask, at_any_age: bool) -> Result<Answered, Reply> {
-    let Some(old) = ask.request.options().replaces() else { return Ok(caller.port.submit(ask).await) };
-    let signed = caller.signed(ask.request.clone());
+pub(super) async fn submit<P: Port>(caller: &Caller<P>, ask: Ask, terms: &Terms) -> Result<Answered, Reply> {
+    let (mut asked, at_any_age) = (ask.request.options().clone(), terms.any_age);
+    asked.extend(caller.audit_option(&asked));
+    let (old, request) = (asked.replaces(), ask.request.clone().with(asked));
+    let Some(old) = old else { return Ok(caller.port.submit(Ask { request, ..ask }).await) };
+    let signed = caller.signed(request);
+    let lines = if let Request::Order(order) = signed.bare() { &order.lines[..] } else { &[] };
     for _ in 0..if at_any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
         let mut options = signed.options().clone();
         // A retry needs no old order, whose page may be lost by now.
         if ask.key.is_none_or(|key| caller.port.inventory().find_key(key).is_none()) {
-            options.set(former(caller, old, at_any_age).await.map_err(pointed)?);
+            options.extend(about_old(caller, old, lines, terms).await?);
         }
         let answered = caller.port.submit(Ask { request: signed.clone().with(options), ..ask }).await;
         match answered.answer {
@@ -59,22 +73,77 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, ask: Ask, at_any_age: bo
             Answer::Refused { refusal: Refusal::UnknownOrder | Refusal::Replaced | Refusal::OrderState { .. }, .. } => {
                 return Err(explain(caller, old, at_any_age, answered.answer).await);
             }
+            Answer::Refused { refusal: Refusal::HoldTooLong { most, .. }, .. } if most.0 > 0 && terms.hold_ttl().is_some() => {
+                let detail = format!("The longest hold counts from the first order that was replaced, so {most} are left. Ask for less.");
+                return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
+            }
             _ => return Ok(answered),
         }
     }
     Err(find::behind())
 }
 
-async fn former<P: Port>(caller: &Caller<P>, order: OrderRef, at_any_age: bool) -> Result<OrderOption, Reply> {
-    let (found, forgotten) = if at_any_age {
-        any_age::read(caller, order).await.map(|(found, option)| (found, OrderOptions::from(option).forgotten()))?
-    } else {
-        (find::find(caller, order).await?, None)
-    };
+/// Reads and judges the order that `lines` are to replace. Returns what apply needs of it.
+async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
+    let mut old = read_old(caller, order, terms.any_age).await?;
+    // An order only loses units, so a node that sees more than the sender did is behind.
+    if terms.if_units.is_some_and(|seen| units(&old.0) > seen.into()) {
+        caller.port.linearize().await.map_err(problem::of_unavailable)?;
+        old = read_old(caller, order, terms.any_age).await?;
+    }
+    let (found, forgotten) = old;
     // The buyer may have been erased since the read, and no log must get the name again.
     let mut content = (*found.order).clone();
     mask_order(&mut content, caller.port.inventory().erased());
-    Ok(Former::option(&content, &found.seats, forgotten))
+    let mut options = vec![Former::option(&content, &found.seats, forgotten.forgotten())];
+    // Apply gives the better answer for an order that has ended.
+    if matches!(found.status, Status::Released | Status::Cancelled) {
+        return Ok(options);
+    }
+    let at = |refusal: Reply| refusal.at(found.index, found.stamp);
+    check_units(&found, terms.if_units.map(Into::into)).and_then(|()| check_names(caller, &found, lines)).map_err(at)?;
+    if caller.port.inventory().level() >= Level::CHAINS {
+        let Side { orders: earlier, is_whole } = Side::before(caller, &found).await?;
+        if earlier.len() + 1 >= MAX_CHAIN_ORDERS {
+            let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. End this order, and place a new one.");
+            return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
+        }
+        // If the first order is lost, the hold gets no more time than the old one has left.
+        let began = if is_whole { earlier.last().unwrap_or(&found).order.created } else { Stamp(0) };
+        options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(began)));
+    }
+    Ok(options)
+}
+
+/// The order, and at any age the option by which apply believes it.
+async fn read_old<P: Port>(caller: &Caller<P>, order: OrderRef, at_any_age: bool) -> Result<(Found, OrderOptions), Reply> {
+    let read = if at_any_age {
+        any_age::read(caller, order).await.map(|(found, option)| (found, option.into()))
+    } else {
+        find::find_noted(caller, order).await.map(|found| (found, OrderOptions::NONE))
+    };
+    read.map_err(pointed)
+}
+
+fn units(found: &Found) -> u64 {
+    found.order.lines.iter().map(|line| u64::from(line.units)).sum()
+}
+
+fn check_units(old: &Found, if_units: Option<u64>) -> Result<(), Reply> {
+    let now = units(old);
+    let Some(seen) = if_units.filter(|seen| *seen != now && !planted::is(Planted::IgnoreIfUnits)) else { return Ok(()) };
+    let detail = format!("The number of units in the order to replace is {now}, not {seen}. Read it again: a part may have been refunded.");
+    Err(Reply::new(ProblemKind::OrderStale, detail).with(|problem| problem.pointer = Some("/if_units".into())))
+}
+
+/// A line that repeats the name of a retired SKU would buy the SKU that has the name now.
+fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[Line]) -> Result<(), Reply> {
+    let name_of = |sku| app.names.of(sku, || app.port.inventory());
+    let is_repeated = |name: &String| lines.iter().any(|line| name_of(line.sku) == *name);
+    let Some(name) = old.retired.iter().map(|sku| name_of(*sku)).find(is_repeated) else { return Ok(()) };
+    let detail = "This line of the order to replace is of a retired SKU, and another SKU has its name now. Cancel the other units by \
+                  themselves, and place a new order.";
+    Err(Reply::unknown_sku(&name).with(|problem| problem.detail = detail.into()))
 }
 
 /// The problem for a refusal by the status of the old order. The state may have forgotten that order, and never knows its successor.

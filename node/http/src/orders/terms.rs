@@ -18,6 +18,8 @@ pub(super) struct Terms {
     pub(super) entitlement: Entitlement,
     /// Whether it may replace an order of any age.
     pub(super) any_age: bool,
+    /// The units that its sender saw in the order that it replaces.
+    pub(super) if_units: Option<u16>,
 }
 
 impl Terms {
@@ -39,8 +41,11 @@ impl Terms {
             let text = metadata.map_err(|excess| Reply::malformed_at(format!("{at}/metadata"), excess.to_string()))?;
             options.set(OrderOption::Metadata(text.into()));
         }
+        let too_many =
+            |_| Reply::malformed_at(format!("{at}/if_units"), "No order has so many units. Send the sum of its lines' quantities.");
+        let if_units = order.if_units.map(u16::try_from).transpose().map_err(too_many)?;
         let entitlement = Entitlement::of_body(at, order.presale.as_deref(), &mut options)?;
-        Ok(Self { confirm: order.confirm, options, entitlement, any_age: order.any_age })
+        Ok(Self { confirm: order.confirm, options, entitlement, any_age: order.any_age, if_units })
     }
 
     /// The Desk's request for `order` on these terms.

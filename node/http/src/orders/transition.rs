@@ -17,12 +17,13 @@ use http::HeaderMap;
 
 use super::find::{self, Found};
 use super::part::{self, Back, Returned, rest};
+use super::payment::Notice;
 use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, replace, reply, wishes};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
-use crate::port::Port;
-use crate::reply::{Reply, capacity_problems};
+use crate::port::{Port, Unavailable};
+use crate::reply::{Reply, capacity_problems, problem};
 use crate::request::body;
 use crate::request::deadline::Deadline;
 use crate::request::params::PathParam;
@@ -112,7 +113,12 @@ pub(crate) struct Said {
     pub(super) part: Option<Returned>,
     pub(super) any_age: bool,
     pub(super) options: OrderOptions,
+    /// Whether the answer leaves the order's payment out. Clients refuse a success that shows another payment than they named.
+    pub(super) hides_payment: bool,
 }
+
+/// What is left of a confirm whose payment another order of the chain has.
+static REPEATED: Said = Said { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
 
 impl Said {
     /// What a confirm says with this JSON. Any step without a body says nothing.
@@ -131,7 +137,7 @@ pub(crate) struct Stepped {
     pub(crate) changed: bool,
     /// Whether an earlier request with the same key returned these units.
     pub(super) replayed: bool,
-    /// The options of the request, which the answer repeats.
+    /// The notes of the order, and the payment of the request.
     pub(super) options: OrderOptions,
     pub(crate) index: LogIndex,
     pub(crate) stamp: Stamp,
@@ -186,16 +192,7 @@ pub(crate) async fn take<P: Port>(
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, said: &Said) -> Result<Stepped, Reply> {
     let part = said.part.as_ref();
     for _ in 0..if said.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let mut options = said.options.clone();
-        let found = if said.any_age {
-            let (found, option) = Box::pin(any_age::read(caller, order)).await?;
-            options.set(option);
-            found
-        } else if part.is_some() {
-            find::find_whole(caller, order).await?
-        } else {
-            find::find(caller, order).await?
-        };
+        let (found, said, mut options) = read(caller, order, said).await?;
         if found.order.is_erased() {
             options = masked(caller, order, &options)?;
         }
@@ -216,10 +213,36 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
         match caller.port.submit(ask).await.answer {
             // Units were returned, or the buyer was erased, after this node had read the order. The deadline ends the attempts too.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
+            // The order was replaced after this node had read it.
+            Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, .. }
+                if found.status != Status::Cancelled && said.options.payment().is_some() && payment::takes_late_payment(caller, order) => {}
             answer => return settled(caller, found, answer, deadline, step, returned, said).await,
         }
     }
     Err(find::behind())
+}
+
+/// Reads the order of a step. Returns it with what the step says once its chain is known, and with the options of its request.
+async fn read<'s, P: Port>(caller: &Caller<P>, order: OrderRef, said: &'s Said) -> Result<(Found, &'s Said, OrderOptions), Reply> {
+    let mut options = said.options.clone();
+    options.extend(caller.audit_option(&said.options));
+    let found = if said.any_age {
+        let (found, option) = Box::pin(any_age::read(caller, order)).await?;
+        options.set(option);
+        found
+    } else if said.part.is_some() {
+        Box::pin(find::find_whole(caller, order)).await?
+    } else {
+        find::find_noted(caller, order).await?
+    };
+    if let Some(id) = said.options.payment().filter(|id| payment::needs_chain(caller, &found, id)) {
+        match Box::pin(payment::in_chain(caller, order, id)).await? {
+            Notice::Own => {}
+            Notice::Repeated => return Ok((found, &REPEATED, OrderOptions::NONE)),
+            Notice::Late(newest) => options.set(OrderOption::NewestOrder(newest)),
+        }
+    }
+    Ok((found, said, options))
 }
 
 /// The options of a step on an erased order. A peer's masked page can arrive before this node has applied the erasure.
@@ -241,7 +264,7 @@ async fn settled<P: Port>(
     if said.any_age {
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
-    let mut options = said.options.only(|_| !found.order.is_erased());
+    let mut options = shown_options(&found, said);
     // A release of a replaced order shows the link. Any other return is refused.
     let link = |whole: &Found| match replace::of_replaced(caller, whole) {
         Some(replaced) if step == Step::Cancel || returned.is_some() => Err(replaced),
@@ -252,6 +275,9 @@ async fn settled<P: Port>(
     }
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
+            if !done.changed || step == Step::Cancel {
+                options.extend(Box::pin(late_payment(caller, &found, said)).await?);
+            }
             let (order, seats) = match returned.filter(|_| done.status.is_live()) {
                 Some(back) => (Arc::new(rest(&found.order, &back.lines)), back.kept_seats(&found.seats)),
                 None => (found.order, found.seats),
@@ -272,7 +298,7 @@ async fn settled<P: Port>(
         Answer::Replayed { order } => {
             // A partial return has read the order whole before, so this needs no more of the order log.
             let whole = Box::pin(find::find_whole(caller, order)).await?;
-            options.extend(whole.options().replaced_by().map(OrderOption::ReplacedBy));
+            options = shown_options(&whole, said);
             let Found { order, seats, retired, status, index, stamp, .. } = whole;
             return Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp });
         }
@@ -283,6 +309,7 @@ async fn settled<P: Port>(
         Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !said.any_age => {
             // Read again: this node may have been behind when it found the order.
             let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
+            options = shown_options(&found, said);
             options.extend(link(&found)?);
             let (status, kept) = (found.status, found.options().payment());
             let refusal = match step.on_forgotten(status) {
@@ -307,6 +334,26 @@ async fn settled<P: Port>(
     };
     let named = returned.map(|back| back.named).unwrap_or_default();
     Err(deadline.explain(wishes::explain(&named, &answer, create::refused(caller, &answer))))
+}
+
+/// The options that the answer to a step has. An erased order keeps only its links.
+fn shown_options(found: &Found, said: &Said) -> OrderOptions {
+    let notes = found.notes().filter(|note| !(said.hides_payment && matches!(note, OrderOption::Payment(_))));
+    notes.chain(said.options.iter().cloned()).filter(|option| !found.order.is_erased() || option.is_link()).collect()
+}
+
+/// The payment that an order has got since it was found. A shop refunds what the answer to its cancel shows.
+async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, said: &Said) -> Result<Option<OrderOption>, Reply> {
+    let at = found.order.at;
+    let is_shown = said.options.payment().or(found.options().payment()).is_some();
+    if is_shown || said.hides_payment || found.order.is_erased() || !caller.port.inventory().has_payment(at) {
+        return Ok(None);
+    }
+    match find::find_whole(caller, at).await {
+        Ok(whole) => Ok(whole.notes().find(|note| matches!(note, OrderOption::Payment(_)))),
+        // The step has been applied, so no error may say that it had no effect.
+        Err(_) => Err(problem::of_unavailable(Unavailable::Unknown)),
+    }
 }
 
 /// Whether a return has found its order ended, perhaps by a replacement. Only the order log knows that of a forgotten order.

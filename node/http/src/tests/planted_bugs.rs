@@ -2,13 +2,13 @@
 
 use holdfast_inventory::planted::{Catch, not_caught};
 
-use super::{any_age, buying, erasing, listing, presales, seats, watching};
+use super::{any_age, buying, erasing, listing, money, presales, seats, watching};
 use crate::planted::{Planted, plant};
 
 #[test]
 #[ignore = "plants bugs"]
 fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
-    let tests: [Catch<Planted>; 7] = [
+    let tests: [Catch<Planted>; 11] = [
         (Planted::NotFoundWithoutProof, listing::an_unknown_sku_needs_a_freshness_proof, "failed: is_stale"),
         (Planted::ReadBeforeApply, buying::an_order_is_read_where_its_entry_is_applied_and_nowhere_else, "not applied"),
         (Planted::ToldOverMissingPages, listing::a_status_on_a_missing_page_is_not_answered, "failed: is_stale"),
@@ -16,6 +16,10 @@ fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
         (Planted::PresaleFromBody, presales::only_the_claim_of_a_token_entitles_its_buyer, "named in the body"),
         (Planted::IndexAfterRead, any_age::a_cancel_that_the_order_log_lacks_yet_is_neither_repeated_nor_hidden, "returned twice"),
         (Planted::AnswerFromRequest, seats::ordering::every_answer_to_a_key_has_the_seats_that_the_order_got, "not the order's seats"),
+        (Planted::IgnoreIfUnits, money::every_buyer_has_paid_for_exactly_what_she_gets, "keeps refunded units"),
+        (Planted::NoticeIgnoresChain, money::every_buyer_has_paid_for_exactly_what_she_gets, "a known payment"),
+        (Planted::ReplacedDropsPayment, money::every_buyer_has_paid_for_exactly_what_she_gets, "no order lists"),
+        (Planted::KeepAfterCancel, money::every_buyer_has_paid_for_exactly_what_she_gets, "her balance"),
     ];
     assert_eq!(not_caught(plant, &tests), []);
 }

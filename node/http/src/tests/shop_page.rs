@@ -62,7 +62,8 @@ fn the_page_agrees_with_the_contract_about_problems() {
         assert!(is_repeated || kind.certainly_no_effect(), "{kind}: the page would say that nothing was ordered");
         let is_about_the_sale = kind.status() == 409 && !is_repeated && kind != ProblemType::OlderMember;
         // Only an order with `replaces` gets these, and the page sends none.
-        let is_of_old_order = ["order-state", "hold-expired", "order-replaced", "order-erased", "no-write-off"].contains(&kind.name());
+        let is_of_old_order =
+            ["order-state", "hold-expired", "order-replaced", "order-erased", "no-write-off", "chain-too-long"].contains(&kind.name());
         assert!(!is_about_the_sale || is_of_old_order || explained.contains(kind.to_string().as_str()), "{kind} needs a text in REFUSALS");
     }
 }

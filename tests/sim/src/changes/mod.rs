@@ -45,6 +45,23 @@ impl World {
         self.plan.has_changes() && !self.is_healed && self.nodes[at].inventory.level() >= Level::CHANGES && self.random.chance(400)
     }
 
+    /// What a node adds to a request from its order log, from [`Level::CHAINS`] on.
+    pub(super) fn read_of_chain(&self, wish: &Wish, at: usize) -> Option<OrderOption> {
+        let state = &self.nodes[at].inventory;
+        let order = wish.order().filter(|order| state.level() >= Level::CHAINS && self.ledger.orders.contains_key(order))?;
+        match wish {
+            Wish::Step { step: Operation::Pay, .. } if state.is_replaced(order) => {
+                Some(OrderOption::NewestOrder(self.ledger.changes.newest(order, state.last_index())))
+            }
+            Wish::Order { terms, .. } if terms.options.hold_ttl().is_some() => {
+                let before = |order: &OrderRef| self.ledger.changes.successors.iter().find(|(_, new)| *new == order).map(|(old, _)| *old);
+                let first = std::iter::successors(Some(order), before).last()?;
+                Some(OrderOption::CartBegan(self.ledger.orders[&first].created))
+            }
+            _ => None,
+        }
+    }
+
     /// Replaces an order, mostly a live one. Often several ways race with each other, and with a payment or a return.
     fn replace(&mut self) {
         let live = self.ledger.orders.iter().filter(|(_, sold)| sold.status().is_live()).map(|(order, _)| *order);
@@ -59,7 +76,11 @@ impl World {
         if self.random.chance(300) {
             let pay = if self.plan.pays() { Operation::Pay } else { Operation::Confirm };
             let is_paid = self.ledger.orders[&order].status() == Status::Confirmed;
-            let step = self.random.one(if is_paid { [Operation::Cancel; 3] } else { [pay, Operation::Release, Operation::Extend] });
+            let step = self.random.one(if is_paid {
+                [Operation::Cancel, Operation::Cancel, pay]
+            } else {
+                [pay, Operation::Release, Operation::Extend]
+            });
             if self.random.chance(300) { self.return_part_of(order) } else { self.intend(Wish::Step { step, order }) }
         }
     }

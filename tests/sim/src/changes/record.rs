@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Applied, BY_THE_LINE, Command, CommandOutcome, EventKind, Inventory, Line, LogIndex, MAX_CHANGES, Millis, OperatorCommand, OrderRef,
-    Outcome, PlanId, Request, Seat, Seated, SetStock, SkuId, Stamp, Status,
+    Applied, BY_THE_LINE, Command, CommandOutcome, EventKind, Inventory, Level, Line, LogIndex, MAX_CHANGES, Millis, OperatorCommand,
+    OrderRef, Outcome, PlanId, Request, Seat, Seated, SetStock, SkuId, Stamp, Status,
 };
 
 use super::credit::units_of;
@@ -25,12 +25,25 @@ pub(crate) struct Changes {
     pub(super) plans: BTreeSet<PlanId>,
     /// The plan of all maps.
     pub(super) used_plan: Option<PlanId>,
+    /// The entry from which on the level is [`Level::CHAINS`].
+    raised_at: Option<LogIndex>,
 }
 
 impl Changes {
     pub(crate) fn new(head: &Inventory) -> Self {
         let used_plan = head.plans().next().map(|plan| plan.id());
-        Self { plans: used_plan.into_iter().collect(), used_plan, ..Self::default() }
+        let raised_at = (head.level() >= Level::CHAINS).then_some(LogIndex(0));
+        Self { plans: used_plan.into_iter().collect(), used_plan, raised_at, ..Self::default() }
+    }
+
+    /// Whether the rules of [`Level::CHAINS`] hold at an entry.
+    pub(crate) fn has_chains(&self, index: LogIndex) -> bool {
+        self.raised_at.is_some_and(|raised_at| raised_at <= index)
+    }
+
+    /// The last order of a chain after an entry.
+    pub(crate) fn newest(&self, order: OrderRef, index: LogIndex) -> OrderRef {
+        self.successors.get(&order).filter(|next| next.index <= index).map_or(order, |next| self.newest(*next, index))
     }
 }
 
@@ -81,6 +94,9 @@ impl Ledger {
         (head, history): (&Inventory, &History),
         tally: &mut Tally,
     ) -> Checked {
+        if head.level() >= Level::CHAINS {
+            self.changes.raised_at.get_or_insert(applied.index);
+        }
         match (command, &applied.outcome) {
             (Some(Command::Operate(command)), outcome) => match (&**command, outcome) {
                 (OperatorCommand::SetStock(set), CommandOutcome::Sku(result)) => self.note_set_stock(set, *result, applied, head, tally),
@@ -196,7 +212,14 @@ impl Ledger {
                 let added = now.lines.iter().filter(|line| units_of(was.lines_now(), line.sku) == 0);
                 let shortest = added.filter_map(|line| Some(shop.get(line.sku)?.settings.hold_ttl)).filter(|ttl| *ttl > Millis(0)).min();
                 let ttl = attempt.wish.terms().and_then(|terms| terms.options.hold_ttl()).or(shortest);
-                let due = Status::Held { until: ttl.map_or(*until, |ttl| (now.created + ttl).min(*until)), extended: *extended };
+                // A time that is asked for may end later than the old hold, but not later than the first order could have.
+                let longest = now.lines.iter().filter_map(|line| Some(shop.get(line.sku)?.settings.longest_hold())).min();
+                let latest = attempt.options.cart_began().zip(longest).map_or(*until, |(began, longest)| (began + longest).max(*until));
+                let due = Status::Held { until: ttl.map_or(*until, |ttl| (now.created + ttl).min(latest)), extended: *extended };
+                if attempt.options.cart_began().is_some() {
+                    hold!(NoRenewal, ttl.is_some_and(|ttl| now.created + ttl <= latest), "{new} asks for {ttl:?}, past {latest}");
+                    tally.saw(Seen::HoldGranted);
+                }
                 hold!(NoRenewal, status == due, "{new} must be {due:?}, and is {status:?} after {was:?}");
                 tally.saw(Seen::HoldReplaced);
             }

@@ -45,7 +45,7 @@ impl Court<'_> {
         }
     }
 
-    /// A replacement hears of a status only if that forbids it, and an exchange of a closed sale only if that is stopped.
+    /// A replacement hears of a status only if that forbids it, and an exchange of a closed sale only if that is stopped, or is a time slot that is over.
     pub(crate) fn is_reason_for_change(&self, attempt: &Attempt, refusal: Refusal, index: LogIndex) -> Checked {
         let Some(terms) = attempt.wish.terms().filter(|_| attempt.is_change()) else { return Ok(()) };
         let confirms = terms.confirm || terms.options.hold_ttl() == Some(Millis(0));
@@ -54,7 +54,12 @@ impl Court<'_> {
             Refusal::OrderState { status: Status::Held { .. } } => confirms,
             Refusal::OrderState { status: Status::Confirmed } => !confirms,
             Refusal::HoldExpired { refund_required } => !refund_required,
-            Refusal::Closed { sku } => is_stopped(sku) || !self.ledger.credit(attempt, index).is_exchange(sku),
+            Refusal::Closed { sku } => {
+                let (credit, stamp) = (self.ledger.credit(attempt, index), self.ledger.stamp(index).unwrap_or_default());
+                let Wish::Order { lines, .. } = &attempt.wish else { return Ok(()) };
+                let enters = |line: &Line| line.sku == sku && self.ledger.enters_past_slot(&credit, *line, index, stamp);
+                is_stopped(sku) || !credit.is_exchange(sku) || self.ledger.offers.at(index).implied(lines).iter().any(enters)
+            }
             _ => true,
         };
         hold!(HonestRefusal, is_reason, "{:?} with {:?} hears {refusal:?} at {index}", attempt.wish, attempt.content);

@@ -1,6 +1,6 @@
 //! Checks that units are taken only while their whole path sells, and before an opening only within a presale.
 
-use holdfast_inventory::{Applied, Inventory, Level, Line, OrderRef, Presale, SaleState};
+use holdfast_inventory::{Applied, Inventory, Level, Line, LogIndex, OrderRef, Presale, SaleState, Stamp};
 
 use crate::changes::Credit;
 use crate::ledger::Ledger;
@@ -24,7 +24,8 @@ impl Ledger {
         for line in shop.implied(&sold.lines) {
             let offer = shop.get(line.sku);
             let state = offer.filter(|offer| !offer.stopped).map(|offer| offer.state(presale, applied.stamp));
-            let sells = state == Some(SaleState::Open) || state == Some(SaleState::Closed) && credit.is_exchange(line.sku);
+            let is_over = self.enters_past_slot(credit, line, applied.index, applied.stamp);
+            let sells = state == Some(SaleState::Open) || state == Some(SaleState::Closed) && credit.is_exchange(line.sku) && !is_over;
             if state == Some(SaleState::Closed) {
                 tally.saw(Seen::ExchangedAfterClose);
             }
@@ -51,7 +52,9 @@ impl Ledger {
         let (shop, now, needs_own) = (self.offers.at(head.last_index()), head.clock(), head.level() >= Level::CHANGES);
         for line in shop.implied(sold.lines_now()) {
             let Some(offer) = shop.get(line.sku) else { continue };
-            let is_passed = !offer.is_closed(now) && self.turns.has_waited_throughout(line.sku, head.last_index());
+            hold!(ExactStock, !offer.is_short, "{order} is confirmed late, with units of {} that are missing", line.sku);
+            let may_wait_in_vain = head.level() >= Level::CHAINS && shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
+            let is_passed = !offer.is_closed(now) && !may_wait_in_vain && self.turns.has_waited_throughout(line.sku, head.last_index());
             hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);
             if offer.opens_after(now).is_some() && (needs_own || !offer.presales().is_empty()) {
                 let mut presales = offer.presales().iter().filter(|presale| !needs_own || own == Some(&*presale.name));
@@ -65,6 +68,14 @@ impl Ledger {
             }
         }
         Ok(())
+    }
+
+    /// Whether an exchange adds units to a closed SKU while its sale goes on, and brings no house seats there.
+    pub(crate) fn enters_past_slot(&self, credit: &Credit, line: Line, index: LogIndex, at: Stamp) -> bool {
+        let shop = self.offers.at(index);
+        let top = shop.top(line.sku);
+        let is_excused = shop.is_over(top, at) || credit.house.iter().any(|seated| shop.top(seated.map) == top);
+        self.changes.has_chains(index) && credit.added(line.sku, line.units.into()) > 0 && !is_excused
     }
 
     /// Only a count that the line raises is bounded.

@@ -15,7 +15,7 @@ impl Court<'_> {
         let Wish::Order { lines, .. } = &attempt.wish else { return Ok(()) };
         let (shop, credit) = (self.ledger.offers.at(index), self.ledger.credit(attempt, index));
         let has_fewer = |line: &Line| {
-            let enough = available.min(credit.needed(line.sku, line.units.into()));
+            let enough = available.saturating_sub(credit.counted(line.sku)).min(credit.needed(line.sku, line.units.into()));
             self.ledger.numbers_at(line.sku, index).iter().all(|numbers| numbers.available() < enough)
         };
         let shorter: Vec<SkuId> = shop.implied(lines).into_iter().filter(has_fewer).map(|line| line.sku).collect();

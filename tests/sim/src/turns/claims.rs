@@ -18,6 +18,8 @@ pub(super) struct Claim {
     sku: SkuId,
     /// Each choice of each waiting place, with its quantity.
     wanted: Vec<Line>,
+    /// Whether somebody waits whom no order may pass.
+    has_waiting: bool,
     is_pending: bool,
     keeps_units: bool,
     rests_until: Stamp,
@@ -31,7 +33,8 @@ impl Turns {
             let waiting = line.places.iter().filter(|spot| spot.waits);
             let wanted = waiting.flat_map(|spot| spot.choices.iter().map(|&sku| Line { sku, units: spot.wants.0 })).collect();
             let (is_pending, keeps_units, rests_until) = (line.is_pending(), line.keeps_units(stamp), line.rests_until);
-            self.claims.push(Claim { attempt, outcome, sku, wanted, is_pending, keeps_units, rests_until });
+            let has_waiting = line.has_waiting(self.has_chains.then_some((shop, stamp)));
+            self.claims.push(Claim { attempt, outcome, sku, wanted, has_waiting, is_pending, keeps_units, rests_until });
         }
     }
 }
@@ -81,7 +84,7 @@ impl Ledger {
                     }
                 }
                 Outcome::Accepted { order, .. } => {
-                    hold!(InTurn, claim.wanted.is_empty() && !claim.keeps_units, "{order} adds units past {claim:?}");
+                    hold!(InTurn, !claim.has_waiting && !claim.keeps_units, "{order} adds units past {claim:?}");
                 }
                 Outcome::Refused(Refusal::InLine { sku, .. }) if sku == claim.sku && credit.is_exchange(sku) => {
                     let is_true = claim.is_pending || rooms.iter().any(|free| claim.can_serve(free, shop, applied.stamp));

@@ -26,7 +26,7 @@ impl Queue {
         for (ticket, spot) in (0..).map(Ticket).zip(&mut self.places) {
             let has_lost = spot.waits && !spot.choices.iter().any(|goods| may_get(spot, *goods));
             let told = head.place(PlaceRef { sku: sku.id, ticket });
-            let (choices, got) = if shop.is_sale(sku.id) { (&spot.choices[..], spot.got) } else { (&[][..], None) };
+            let (choices, got) = if shop.is_sale(sku.id) { (&spot.choices[..], spot.exchanged_for.or(spot.got)) } else { (&[][..], None) };
             let is_true = told.as_ref().is_some_and(|told| (told.is_final, &told.choices[..], told.goods) == (has_lost, choices, got));
             hold!(LosersKnow, is_true, "{spot:?} is told {told:?}; with all holds back there would be {at_most:?}");
             if has_lost && shop.goods_of(sku.id).any(|goods| may_get(spot, goods)) {

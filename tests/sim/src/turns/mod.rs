@@ -3,6 +3,7 @@
 
 mod claims;
 mod erased;
+mod exchanges;
 mod guards;
 mod losers;
 mod serving;
@@ -13,7 +14,7 @@ use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
     Applied, BatchApplied, BatchResult, BuyerErasure, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level,
     LineCommand, LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, Request, SkuId,
-    Stamp, Status, Ticket, Transitioned, draw_seed, next_roll,
+    Stamp, Ticket, draw_seed, next_roll,
 };
 
 use self::claims::Claim;
@@ -32,6 +33,8 @@ pub(super) struct Turns {
     pending: BTreeMap<SkuId, Vec<(LogIndex, bool)>>,
     /// Whether the level is [`Level::SAFEGUARDS`].
     is_guarded: bool,
+    /// Whether it is [`Level::CHAINS`].
+    has_chains: bool,
     /// What the changes of this entry have found.
     claims: Vec<Claim>,
 }
@@ -80,6 +83,8 @@ struct Spot {
     /// Its order, if the public record follows that.
     offer: Option<OrderRef>,
     mark: Mark,
+    exchanged_by: Option<Party>,
+    exchanged_for: Option<SkuId>,
 }
 
 impl Turns {
@@ -118,7 +123,7 @@ impl Turns {
         history: &History,
         tally: &mut Tally,
     ) -> Checked {
-        self.is_guarded = head.level() >= Level::SAFEGUARDS;
+        (self.is_guarded, self.has_chains) = (head.level() >= Level::SAFEGUARDS, head.level() >= Level::CHAINS);
         self.note_fates(applied, tally);
         match (command, &applied.outcome) {
             (Command::Line(command), CommandOutcome::Sku(Ok(_))) => self.note_command(command, applied.stamp)?,
@@ -139,9 +144,8 @@ impl Turns {
             },
             (Command::Batch(batch), CommandOutcome::Batch(BatchApplied { result: BatchResult::Judged(judged), .. })) => {
                 for (request, outcome) in batch.requests.iter().zip(&judged.outcomes) {
-                    if let (Some(order), Outcome::Accepted { .. }) = (request.options().replaces(), outcome) {
-                        let ended = Transitioned { order, status: Status::Cancelled, changed: true };
-                        self.note_return(Outcome::Transitioned(ended), request.options().author());
+                    if let (Some(old), Outcome::Accepted { order, .. }) = (request.options().replaces(), outcome) {
+                        self.note_replaced(old, (request, *order), shop, tally);
                     }
                     if matches!(request.bare(), Request::Release(_) | Request::Cancel(_) | Request::ReleasePart(_) | Request::CancelPart(_))
                     {
@@ -160,6 +164,7 @@ impl Turns {
                 line.note_passed_over(sku, shop, head, tally)?;
                 line.note_served(*id, shop, applied, head, tally)?;
                 line.compare(sku, shop, head)?;
+                line.compare_exchanges(*id, applied, head)?;
                 line.compare_guarded(sku, shop, head)?;
                 line.compare_losers(sku, shop, head, tally)?;
             }
@@ -218,7 +223,8 @@ impl Turns {
         }
         match (wish, outcome) {
             (Wish::Order { lines, terms, .. }, Outcome::Accepted { order, .. }) if !terms.options.is_change() => {
-                let is_kept = |line: &Queue| line.waiting() > 0 || is_guarded && line.keeps_units(stamp);
+                let is_kept =
+                    |line: &Queue| line.has_waiting(self.has_chains.then_some((shop, stamp))) || is_guarded && line.keeps_units(stamp);
                 let passed = shop.implied(lines).into_iter().find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
                 hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");
             }

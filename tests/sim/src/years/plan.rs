@@ -51,8 +51,8 @@ impl Plan {
     }
 
     /// `erases_paid`: if the run erases at all, it erases paid orders while the state remembers them.
-    pub(crate) fn use_newest_rules(&mut self, erases_paid: bool) {
-        self.rules = Level::CHANGES;
+    pub(crate) fn use_rules(&mut self, level: Level, erases_paid: bool) {
+        self.rules = level;
         if erases_paid && self.operations.contains(&Operation::Erase) {
             self.params.cancel_window = Millis(3_600_000);
             self.operations.extend([Operation::Pay, Operation::Pay, Operation::Erase].repeat(2));

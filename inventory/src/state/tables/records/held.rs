@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
-use crate::{Order, Stamp, Status};
+use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp, Status};
 
 /// A hold, with the order's content.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,6 +13,30 @@ pub(in crate::state) struct HeldOrder {
     pub(in crate::state) order: Arc<Order>,
     pub(in crate::state) until: Stamp,
     pub(in crate::state) extended: bool,
+    /// None for a hold that was read from a snapshot.
+    pub(in crate::state) notes: Option<HoldNotes>,
+}
+
+/// The options of a held order that the answer to a step repeats. They spare each confirm a read of the order log.
+///
+/// This is a cache: it is neither hashed nor written, and no rule reads it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HoldNotes {
+    reference: Option<Arc<str>>,
+    replaces: Option<OrderRef>,
+}
+
+impl HoldNotes {
+    #[inline]
+    pub(in crate::state) fn of(options: &OrderOptions) -> Self {
+        let reference = options.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(text) } else { None });
+        Self { reference: reference.cloned(), replaces: options.replaces() }
+    }
+
+    /// The notes as options.
+    pub fn options(&self) -> impl Iterator<Item = OrderOption> {
+        self.reference.clone().map(OrderOption::Reference).into_iter().chain(self.replaces.map(OrderOption::Replaces))
+    }
 }
 
 impl HeldOrder {
@@ -25,7 +49,7 @@ impl StateHash for HeldOrder {
     /// Leaves the content out: the order's own record has its fingerprint.
     #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { order: _, until, extended } = self;
+        let Self { order: _, until, extended, notes: _ } = self;
         hash.u64(until.0).u64(u64::from(*extended));
     }
 }
@@ -36,7 +60,7 @@ impl SnapshotBytes for HeldOrder {
 
     #[inline]
     fn write(&self, onto: &mut Onto<'_>) {
-        let Self { order, until, extended } = self;
+        let Self { order, until, extended, notes: _ } = self;
         onto.order(order);
         onto.number(until.0);
         onto.chunk([u8::from(*extended)]);
@@ -44,7 +68,7 @@ impl SnapshotBytes for HeldOrder {
 
     #[inline]
     fn read(rest: &mut Rest<'_>) -> Option<Self> {
-        Some(Self { order: Arc::new(rest.order()?), until: Stamp(rest.number()?), extended: rest.flag()? })
+        Some(Self { order: Arc::new(rest.order()?), until: Stamp(rest.number()?), extended: rest.flag()?, notes: None })
     }
 }
 
@@ -61,6 +85,7 @@ mod tests {
             order: Arc::new(order),
             until: Stamp(until),
             extended,
+            notes: None,
         })
     }
 

@@ -7,28 +7,42 @@ use holdfast_client::api::{OrderInfo, OrderStatus};
 use holdfast_client::{Client, ClientError};
 
 use super::report::{Action, Earlier, Entry};
-use crate::limits::{CANCELS_AT_ONCE, MAX_FOLLOWED_ORDERS};
+use crate::limits::{CANCELS_AT_ONCE, LAG_PAUSE, LAGGING_READS, MAX_FOLLOWED_ORDERS};
 
 /// Adds the earlier orders, with their payments, to each entry of a confirmed order.
 pub(super) async fn find_payments(client: &Client, entries: &mut [Entry]) -> Result<(), ClientError> {
     let paid = entries.iter_mut().filter(|entry| entry.replaces.is_some() && entry.action != Action::Release);
-    stream::iter(paid).map(Ok).try_for_each_concurrent(CANCELS_AT_ONCE, |entry| look_back(client, entry)).await
+    stream::iter(paid).map(Ok).try_for_each_concurrent(CANCELS_AT_ONCE, |entry| look_back(client, entry, 0)).await
 }
 
-async fn look_back(client: &Client, entry: &mut Entry) -> Result<(), ClientError> {
-    let mut next = entry.replaces.clone();
+/// Reads the payments again after the cancel, which `cancelled` has answered. A notice may have brought one since the order was listed. After the
+/// cancel of a whole order, a later notice calls for its own refund.
+pub(super) async fn complete_payments(client: &Client, entry: &mut Entry, cancelled: OrderInfo) -> Result<(), ClientError> {
+    if cancelled.payment.is_some() {
+        entry.set_payment(cancelled.payment);
+    }
+    // They stay marked if the read fails: no later run lists this order.
+    entry.earlier.iter_mut().for_each(|earlier| earlier.is_unread |= earlier.payment.is_none());
+    if entry.earlier.iter().any(|earlier| earlier.is_unread) { look_back(client, entry, cancelled.index).await } else { Ok(()) }
+}
+
+/// Reads the earlier orders as they were at `index` or later.
+async fn look_back(client: &Client, entry: &mut Entry, index: u64) -> Result<(), ClientError> {
+    let (mut next, mut earlier) = (entry.replaces.clone(), Vec::new());
     while let Some(id) = next.take() {
-        let read = if entry.earlier.len() < MAX_FOLLOWED_ORDERS { read(client, &id).await? } else { None };
+        let read = if earlier.len() < MAX_FOLLOWED_ORDERS { read(client, &id, index).await? } else { None };
         match read {
             // A hold, as were all orders before it.
             Some(order) if order.status == OrderStatus::Released => {}
-            Some(OrderInfo { reference, payment, replaces, erased, .. }) => {
-                entry.earlier.push(Earlier { order: id, reference, payment, is_unread: erased });
+            Some(OrderInfo { reference, payment, replaces, erased, index: read_at, .. }) => {
+                let is_unread = erased || payment.is_none() && read_at < index;
+                earlier.push(Earlier { order: id, reference, payment, is_unread });
                 next = replaces;
             }
-            None => entry.earlier.push(Earlier { order: id, reference: None, payment: None, is_unread: true }),
+            None => earlier.push(Earlier { order: id, reference: None, payment: None, is_unread: true }),
         }
     }
+    entry.earlier = earlier;
     let own = entry.payment.take();
     entry.set_payment(own);
     Ok(())
@@ -52,10 +66,14 @@ pub(super) async fn successors(client: &Client, entries: &[Entry], first: usize)
     Ok(found)
 }
 
-/// None if its history is lost, which must not keep other orders from being cancelled.
-async fn read(client: &Client, id: &str) -> Result<Option<OrderInfo>, ClientError> {
-    match client.order_info(id).await {
-        Err(ClientError::Refused(_)) => Ok(None),
-        read => read.map(Some),
+/// None if its history is lost, which must not keep other orders from being cancelled. Waits a little for a node that is behind `index`.
+async fn read(client: &Client, id: &str, index: u64) -> Result<Option<OrderInfo>, ClientError> {
+    let mut pauses = 0..LAGGING_READS;
+    loop {
+        match client.order_info(id).await {
+            Ok(order) if order.payment.is_none() && order.index < index && pauses.next().is_some() => tokio::time::sleep(LAG_PAUSE).await,
+            Err(ClientError::Refused(_)) => return Ok(None),
+            read => return read.map(Some),
+        }
     }
 }

@@ -243,7 +243,7 @@ impl Job<'_> {
                 }
                 Ok(order) => {
                     (entry.action, entry.note) = (if order.status == OrderStatus::Expired { Action::Gone } else { done }, String::new());
-                    return Ok(());
+                    return if done == Action::Cancelled { links::complete_payments(self.client, entry, order).await } else { Ok(()) };
                 }
                 Err(ClientError::Refused(problem)) if concerns_one_order(&problem) => problem,
                 Err(error) => {

@@ -1,0 +1,167 @@
+//! A winner who exchanges her order has still won: her place follows her to the new order. From [`Level::CHAINS`] on.
+//!
+//! An exchange keeps its buyer and at least as many units under the line's SKU. Any other replacement counts as a return.
+//!
+//! Staff could favour a friend by moving a winner to another size. So the record notes the units that each exchange has freed. They count
+//! as the last of their SKU to be sold. If a later rank gets one, the winner's [`Mark`](crate::Mark) says that the author of the exchange changed her turn.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::state::Inventory;
+use crate::state::hashing::{Domain, Keyed};
+use crate::state::limits::PAGE_PLACES;
+use crate::state::requests::exchange::units_of;
+use crate::{Author, Fate, Level, Line, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
+
+/// The latest exchange of one ticket. Written and hashed as it is: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Exchange {
+    pub(super) order: OrderRef,
+    /// The first goods of that order under the line's SKU.
+    pub(super) goods: SkuId,
+    /// Whether an operator made any exchange of the ticket. Otherwise a shop made them.
+    by_operator: bool,
+}
+
+impl Exchange {
+    pub(super) fn by(self) -> Party {
+        if self.by_operator { Party::Operator } else { Party::Shop }
+    }
+}
+
+/// A part of a snapshot. Written as it is: append variants, never fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) enum ExchangesPart {
+    Latest(Vec<(Ticket, Exchange)>),
+    Freed(SkuId, Vec<Ticket>),
+}
+
+/// The exchanges of one line.
+#[derive(Clone)]
+pub(super) struct Exchanges {
+    latest: BTreeMap<Ticket, Exchange>,
+    /// For each SKU, one ticket for each unit that an exchange has freed and the line has not passed on.
+    freed: BTreeMap<SkuId, Vec<Ticket>>,
+    /// Sum of the hashes of all entries of both.
+    sum: u128,
+    secret: Secret,
+}
+
+impl Exchanges {
+    pub(super) fn new(secret: Secret) -> Self {
+        Self { latest: BTreeMap::new(), freed: BTreeMap::new(), sum: 0, secret }
+    }
+
+    /// Adds nothing while there is no exchange.
+    pub(super) fn hash_into(&self, hash: &mut Keyed) {
+        if !self.latest.is_empty() {
+            hash.u128(self.sum);
+        }
+    }
+
+    pub(super) fn of(&self, ticket: Ticket) -> Option<Exchange> {
+        self.latest.get(&ticket).copied()
+    }
+
+    pub(super) fn parts(&self) -> Vec<ExchangesPart> {
+        let latest: Vec<_> = self.latest.iter().map(|(ticket, exchange)| (*ticket, *exchange)).collect();
+        let freed =
+            self.freed.iter().flat_map(|(sku, all)| all.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Freed(*sku, chunk.to_vec())));
+        latest.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Latest(chunk.to_vec())).chain(freed).collect()
+    }
+
+    /// Adds a part of a snapshot to a line of `places` places; false if it is malformed.
+    pub(super) fn push_part(&mut self, part: ExchangesPart, places: u32) -> bool {
+        match part {
+            ExchangesPart::Latest(all) => {
+                all.into_iter().all(|(ticket, exchange)| ticket.0 < places && self.set(ticket, exchange).is_none())
+            }
+            ExchangesPart::Freed(sku, tickets) => tickets.into_iter().all(|ticket| {
+                self.free(sku, ticket);
+                self.latest.contains_key(&ticket)
+            }),
+        }
+    }
+
+    fn set(&mut self, ticket: Ticket, exchange: Exchange) -> Option<Exchange> {
+        let before = self.latest.insert(ticket, exchange);
+        let hash_of = |exchange: Exchange| hash(&self.secret, &(0_u8, ticket, exchange));
+        self.sum = self.sum.wrapping_sub(before.map_or(0, hash_of)).wrapping_add(hash_of(exchange));
+        before
+    }
+
+    fn free(&mut self, sku: SkuId, ticket: Ticket) {
+        let freed = self.freed.entry(sku).or_default();
+        self.sum = self.sum.wrapping_add(hash(&self.secret, &(1_u8, sku, freed.len() as u64, ticket)));
+        freed.push(ticket);
+    }
+
+    /// Removes and returns the ticket of one freed unit, if the SKU has more of them than `left`.
+    fn take_freed(&mut self, sku: SkuId, left: u64) -> Option<Ticket> {
+        let freed = self.freed.get_mut(&sku).filter(|freed| freed.len() as u64 > left)?;
+        let ticket = freed.pop()?;
+        self.sum = self.sum.wrapping_sub(hash(&self.secret, &(1_u8, sku, freed.len() as u64, ticket)));
+        Some(ticket)
+    }
+}
+
+fn hash(secret: &Secret, entry: &impl Serialize) -> u128 {
+    Keyed::new(secret, Domain::Record).bytes(&codec::encode(entry)).wide()
+}
+
+impl Inventory {
+    /// Lets a place follow its order to the one that has just replaced it for the same buyer.
+    pub(in crate::state) fn follow_exchange(
+        &mut self,
+        old: (OrderRef, &[Line]),
+        (order, lines): (OrderRef, &[Line]),
+        options: &OrderOptions,
+    ) {
+        let Some(place) = self.place_of_offer(old.0, old.1).filter(|_| self.level >= Level::CHAINS) else { return };
+        let (had, has) = (self.with_implied(old.1), self.with_implied(lines));
+        let goods = lines.iter().map(|line| line.sku).find(|sku| self.top(*sku) == place.sku);
+        let Some(goods) = goods.filter(|_| units_of(&has, place.sku) >= units_of(&had, place.sku)) else { return };
+        let freed = had.iter().map(|line| Line { units: line.units.saturating_sub(units_of(&has, line.sku)), ..*line });
+        let freed: Vec<Line> = freed.filter(|line| self.top(line.sku) == place.sku && !options.writes_off()).collect();
+        let pools: Vec<_> = has.iter().filter_map(|line| Some((line.sku, self.skus.get(line.sku)?.pool))).collect();
+
+        self.change_mark(place, |mark| mark.with(Some(Fate::Paid), None));
+        self.lines.change(place.sku, |line| {
+            let by_operator =
+                matches!(options.author(), Author::Operator(_)) || line.exchanges.of(place.ticket).is_some_and(|last| last.by_operator);
+            line.record.push_offer(order, place.ticket);
+            line.exchanges.set(place.ticket, Exchange { order, goods, by_operator });
+            for Line { sku, units } in freed {
+                (0..units).for_each(|_| line.exchanges.free(sku, place.ticket));
+            }
+            // It may have taken what another exchange has freed.
+            for (sku, pool) in pools {
+                while line.exchanges.take_freed(sku, pool).is_some() {}
+            }
+        });
+    }
+
+    /// Marks the exchanges whose freed units the place at `rank` is about to get.
+    pub(super) fn pass_on_freed(&mut self, sale: SkuId, rank: Rank, served: Line) {
+        if self.lines.get(sale).is_none_or(|line| line.exchanges.latest.is_empty()) {
+            return;
+        }
+        let pools: Vec<_> = self.upwards(served.sku).map(|sku| (sku.id, sku.pool)).collect();
+        let mut givers = Vec::new();
+        self.lines.change(sale, |line| {
+            for (sku, pool) in pools {
+                // Direct orders have taken these.
+                while line.exchanges.take_freed(sku, pool).is_some() {}
+                while let Some(ticket) = line.exchanges.take_freed(sku, pool.saturating_sub(served.units.into())) {
+                    let is_earlier = line.turns.as_ref().is_some_and(|turns| turns.rank(ticket) < rank);
+                    givers.extend(line.exchanges.of(ticket).filter(|_| is_earlier).map(|exchange| (ticket, exchange.by())));
+                }
+            }
+        });
+        for (ticket, by) in givers {
+            self.change_mark(PlaceRef { sku: sale, ticket }, |mark| mark.changed(Some(by)));
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! What [`Level::CHAINS`] writes, with a fixture of its own.
+
+use holdfast_inventory::*;
+
+use super::{Line as Written, hex, run};
+use crate::changes::{adding, paid, writing_off};
+use crate::seats::Venue;
+use crate::world::through_bytes;
+
+const FIXTURE: &str = include_str!("../../fixtures/chains.txt");
+
+fn all() -> Vec<Written> {
+    let (venue, [shoe, small, large]) = Venue::shoes(2);
+    let (mut venue, mut written) = (venue.with_chains(), Vec::new());
+    let mut note = |name: &str, venue: &Venue| {
+        written.push((format!("events of {name}"), codec::encode(&venue.events)));
+        written.push((format!("digest after {name}"), venue.state().digest().to_be_bytes().to_vec()));
+    };
+    venue.open_line(shoe, LineOrder::Arrival, None);
+    let place = venue.join(shoe, "eve", (small, 1), true);
+    let old = venue.offer(place).unwrap();
+    let new = venue.replace(old, paid("eve", &[(large, 2)])).unwrap();
+    note("an exchange", &venue);
+    let options = [OrderOption::NewestOrder(new), OrderOption::CartBegan(Stamp(70_000)), OrderOption::Audited(Who::new("web.1"))];
+    venue.ask(adding(adding(venue.step(old, Request::Confirm), OrderOption::Payment("pay-1".into())), options[0].clone())).unwrap_err();
+    note("a late payment", &venue);
+    venue.ask(adding(writing_off(venue.part(new, 1, crate::seats::best(large))), options[2].clone())).unwrap();
+    note("a write-off", &venue);
+    venue.set_stock(SetStock { close_if_short: true, ..venue.count(large, 0) }).unwrap();
+    note("a shortfall", &venue);
+    (0..5).for_each(|_| venue.pass(0));
+    note("a hash of the state", &venue);
+    let is_new = |(name, _): &Written| [17, 24].iter().any(|kind| name.ends_with(&format!("of kind {kind}")));
+    let parts = run::parts("", &through_bytes(venue.state())).into_iter().filter(is_new).collect();
+    [vec![("options".into(), codec::encode(&options))], written, parts].concat()
+}
+
+#[test]
+fn they_are_written_as_they_always_were() {
+    let written: Vec<String> = all().into_iter().map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
+    assert!(written.iter().eq(FIXTURE.lines()), "written is:\n{}", written.join("\n"));
+}

@@ -1,0 +1,98 @@
+//! A chain of replacements: the orders that have replaced one another. Only the order log has their links.
+
+use holdfast_api::limits::MAX_CHAIN_ORDERS;
+use holdfast_inventory::{OrderRef, Status};
+
+use super::find::{self, Found};
+use crate::app::App;
+use crate::gate::Caller;
+use crate::limits::MAX_LOG_READS;
+use crate::planted::{self, Planted};
+use crate::port::Port;
+use crate::reply::Reply;
+
+/// The orders on one side of an order, nearest first.
+pub(super) struct Side {
+    pub(super) orders: Vec<Found>,
+    /// False if history is lost there, or if the chain grew past the bound below level 12.
+    pub(super) is_whole: bool,
+}
+
+/// One order with the orders before and after it.
+pub(super) struct Chain {
+    pub(super) own: Found,
+    earlier: Side,
+    later: Side,
+}
+
+/// Whether an order or a chain has a payment.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Has {
+    No,
+    /// A payment was erased, or an order could not be read.
+    Perhaps,
+    Yes,
+}
+
+impl Side {
+    /// The orders that `order` has replaced.
+    pub(super) async fn before<P: Port>(caller: &Caller<P>, order: &Found) -> Result<Self, Reply> {
+        Self::walk(caller, order, Found::replaces).await
+    }
+
+    async fn walk<P: Port>(caller: &Caller<P>, from: &Found, link: fn(&Found) -> Option<OrderRef>) -> Result<Self, Reply> {
+        let (mut orders, mut next) = (Vec::new(), link(from));
+        while let Some(order) = next.filter(|_| orders.len() < MAX_CHAIN_ORDERS) {
+            match find::find_whole(caller, order).await {
+                Ok(found) => {
+                    next = link(&found);
+                    orders.push(found);
+                }
+                Err(_) if find::is_lost(caller, order) => break,
+                Err(behind) => return Err(behind),
+            }
+        }
+        Ok(Self { orders, is_whole: next.is_none() })
+    }
+}
+
+impl Chain {
+    /// Reads the chain of an order as this node has it.
+    pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Self, Reply> {
+        for _ in 0..MAX_LOG_READS {
+            let own = find::find_whole(caller, order).await?;
+            let mut later = Side::walk(caller, &own, |found| found.options().replaced_by()).await?;
+            let last = later.orders.last().unwrap_or(&own).order.at;
+            let lacks_link = later.is_whole && caller.port.inventory().is_replaced(last);
+            // Unless the link is in a gap of history, the order was replaced just after it was read.
+            if !lacks_link || find::is_lost(caller, last) {
+                later.is_whole &= !lacks_link;
+                return Ok(Self { earlier: Side::before(caller, &own).await?, own, later });
+            }
+        }
+        Err(find::behind())
+    }
+
+    /// The last order, if it could be read.
+    pub(super) fn newest(&self) -> Option<&Found> {
+        self.later.is_whole.then(|| self.later.orders.last().unwrap_or(&self.own))
+    }
+
+    /// Whether another order than its own has this payment.
+    pub(super) fn others_have<P: Port>(&self, app: &App<P>, payment: &str) -> Has {
+        let others = self.earlier.orders.iter().chain(&self.later.orders).filter(|_| !planted::is(Planted::NoticeIgnoresChain));
+        let unread = if self.earlier.is_whole && self.later.is_whole { Has::No } else { Has::Perhaps };
+        others.map(|order| has(app, order, payment)).fold(unread, Has::max)
+    }
+}
+
+/// The state has the fingerprint of a payment also if the order is erased, or a page of it lost.
+fn has<P: Port>(app: &App<P>, found: &Found, payment: &str) -> Has {
+    let inventory = app.port.inventory();
+    let (at, was_paid) = (found.order.at, matches!(found.status, Status::Confirmed | Status::Cancelled));
+    match inventory.is_paid_by(at, payment).unwrap_or_else(|| found.options().payment() == Some(payment)) {
+        true => Has::Yes,
+        false if was_paid && found.order.is_erased() && inventory.order(at).is_none() => Has::Perhaps,
+        false => Has::No,
+    }
+}

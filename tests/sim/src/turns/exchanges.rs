@@ -1,0 +1,55 @@
+//! What [`Level::CHAINS`](holdfast_inventory::Level::CHAINS) adds to the lines: a place follows its winner's exchange, and buyers who wait only
+//! for goods that are over hold nobody back.
+
+use holdfast_inventory::{
+    Applied, Fate, Inventory, Line, OrderRef, Outcome, PlaceRef, Request, SkuId, Stamp, Status, Ticket, Transitioned,
+};
+
+use super::guards::party;
+use super::{Queue, Turns, served};
+use crate::offers::Shop;
+use crate::tally::{Seen, Tally};
+use crate::violation::{Checked, hold};
+
+impl Turns {
+    /// Notes that `request` has replaced the order `old` by `new`.
+    pub(super) fn note_replaced(&mut self, old: OrderRef, (request, new): (&Request<'_>, OrderRef), shop: Shop<'_>, tally: &mut Tally) {
+        let (author, has_chains) = (request.options().author(), self.has_chains);
+        self.note_return(Outcome::Transitioned(Transitioned { order: old, status: Status::Cancelled, changed: true }), author);
+        let (Request::Order(order), Some(former)) = (request.bare(), request.options().former()) else { return };
+        for (sku, line) in &mut self.lines {
+            let units = |lines: &[Line]| lines.iter().filter(|line| shop.top(line.sku) == *sku).map(|line| line.units).sum::<u32>();
+            let follows = has_chains && *former.buyer == *order.buyer && units(&order.lines) >= units(&former.lines).max(1);
+            if let Some(spot) = line.places.iter_mut().find(|spot| follows && spot.offer == Some(old)) {
+                (spot.offer, spot.mark.fate, spot.mark.by) = (Some(new), Some(Fate::Paid), None);
+                spot.exchanged_by = spot.exchanged_by.max(Some(party(author)));
+                spot.exchanged_for = order.lines.iter().map(|line| line.sku).find(|goods| shop.top(*goods) == *sku);
+                tally.saw(Seen::PlaceFollowed);
+            }
+        }
+    }
+}
+
+impl Queue {
+    /// Whether somebody waits; with `hours`, for goods that are not over.
+    pub(super) fn has_waiting(&self, hours: Option<(Shop<'_>, Stamp)>) -> bool {
+        let is_over = |goods: &SkuId| hours.is_some_and(|(shop, at)| shop.is_over(*goods, at));
+        self.places.iter().any(|spot| spot.waits && !spot.choices.iter().all(is_over))
+    }
+
+    /// A place has its winner's newest order. Its exchange may come to count as a change, but only in an entry that serves somebody.
+    pub(super) fn compare_exchanges(&mut self, sku: SkuId, applied: &Applied, head: &Inventory) -> Checked {
+        let has_served = served(applied).any(|(place, _)| place.sku == sku);
+        for (ticket, spot) in (0..).map(Ticket).zip(&mut self.places).filter(|(_, spot)| spot.exchanged_by.is_some()) {
+            let place = head.place(PlaceRef { sku, ticket });
+            let is_true = |place: &holdfast_inventory::Place| {
+                place.exchanged_by == spot.exchanged_by && place.order.is_none_or(|order| Some(order) == spot.offer)
+            };
+            hold!(TrueRecord, place.as_ref().is_some_and(is_true), "{sku} has {place:?} for {spot:?}");
+            if has_served && place.is_some_and(|place| place.mark.changed_by == spot.exchanged_by) {
+                spot.mark.changed_by = spot.mark.changed_by.max(spot.exchanged_by);
+            }
+        }
+        Ok(())
+    }
+}
