@@ -118,7 +118,9 @@ impl Shopkeeper {
             actor.insist(&Request::get("/readyz").at(node)).await?;
         }
         let mut all = open(&[(forgets, Feature::OldOrders), (has_past, Feature::Erasures)]).await?;
-        all.extend(open(&[(self.plan.changes_orders(self.seed), Feature::Changes)]).await?);
+        // Money raises the level at once, so the other half of the runs leave that to their first change.
+        let has_changes = self.plan.changes_orders(self.seed);
+        all.extend(open(&[(has_changes, Feature::Changes), (has_changes && self.seed.is_multiple_of(2), Feature::Money)]).await?);
         if has_past {
             self.progress.errands.borrow_mut().push(Errand::Sleep(Duration::from_mins(actor.number(DOWN_FOR_MINUTES))));
         }

@@ -9,6 +9,7 @@ use holdfast_client::oracle::{Closing, Judgement, Ledger, Terms, judge_with_sale
 use memchr::memmem;
 
 use crate::changes::CHANGED;
+use crate::money::PRICED;
 use crate::seats::SEATED;
 use crate::shop::HELD;
 use crate::ware::{ASIDE, audit};
@@ -30,6 +31,8 @@ pub struct Feed {
     pub(crate) seasons: Vec<ChangeEvent>,
     /// The events of SKUs whose orders are replaced.
     pub(crate) changes: Vec<ChangeEvent>,
+    /// The events of SKUs with a price.
+    pub(crate) priced: Vec<ChangeEvent>,
     /// The index of its last event.
     pub(crate) end: u64,
 }
@@ -38,7 +41,8 @@ impl Feed {
     /// Adds the next event. Its text must not name one of the `erased` buyers.
     pub fn push(&mut self, event: &Event, text: &[u8], recorder: &Recorder, erased: &[String]) -> Result<()> {
         ensure!(past::name_in(text, erased).is_none(), "I5: the change feed has an erased name: {}", String::from_utf8_lossy(text));
-        for (name, events) in [(SEATED, &mut self.seats), (past::SEASON, &mut self.seasons), (CHANGED, &mut self.changes)] {
+        let Self { seats, seasons, changes, priced, .. } = self;
+        for (name, events) in [(SEATED, seats), (past::SEASON, seasons), (CHANGED, changes), (PRICED, priced)] {
             events.extend(memmem::find(text, name.as_bytes()).map(|_| serde_json::from_slice(text)).transpose()?);
         }
         if memmem::find(text, ASIDE.as_bytes()).is_some() {

@@ -8,6 +8,7 @@ use crate::changes::Changes;
 use crate::closing::Feed;
 use crate::keys::Keys;
 use crate::lines::{Choices, Queue};
+use crate::money::Money;
 use crate::past::{Guests, OldOrders, Season};
 use crate::payments::Payments;
 use crate::seats::{SeatLine, Theatre};
@@ -44,6 +45,9 @@ pub enum Feature {
     /// Replacements, house seats, write-offs, stock that is set and plans that are removed. The driver may let the cluster forget its first
     /// orders.
     Changes,
+    /// A shop with prices, whose buyers change their orders. Some have won in a line, buy in a presale or are erased. The driver may let the
+    /// cluster forget its first orders.
+    Money,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -68,6 +72,7 @@ enum State {
     OldOrders(OldOrders),
     Erasures(Guests),
     Changes(Box<Changes>),
+    Money(Money),
 }
 
 impl Feature {
@@ -93,6 +98,7 @@ impl Feature {
             Self::OldOrders => State::OldOrders(OldOrders::open(actor).await?),
             Self::Erasures => State::Erasures(Guests::open(actor).await?),
             Self::Changes => State::Changes(Box::pin(Changes::open(actor)).await?.into()),
+            Self::Money => State::Money(Box::pin(Money::open(actor)).await?),
         })
     }
 }
@@ -114,6 +120,7 @@ impl Workload {
             State::OldOrders(orders) => orders.play(actor).boxed_local(),
             State::Erasures(guests) => guests.play(actor).boxed_local(),
             State::Changes(changes) => changes.play().boxed_local(),
+            State::Money(money) => money.play(actor).boxed_local(),
         };
         played.await.context(self.name.clone())
     }
@@ -146,6 +153,7 @@ impl Workload {
                 State::Erasures(guests) => guests.check(actor, *node, feed).await,
                 State::Retiring(season) => season.check(feed),
                 State::Changes(changes) => changes.check(feed),
+                State::Money(money) => money.check(feed),
                 State::Keys(_) | State::Tour(_) | State::Settings => Ok(()),
             };
             checked.with_context(|| format!("{} at node {node}", self.name))

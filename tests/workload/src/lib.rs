@@ -10,7 +10,7 @@
 //! | `request`, `recorder` | requests and answers; their history for the oracle |
 //! | `ware`, `shop`, `buyer`, `life` | SKUs; those of every run; orders and their steps; what ordinary buyers do |
 //! | `feature` | the list of workloads, and their phases |
-//! | `changes`, `keys`, `lines`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
+//! | `changes`, `keys`, `lines`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
 //! | `half_broken` | what must hold while the links of one node half work |
 //! | `closing` | the end of a run: feeds, audits and the oracle |
 
@@ -24,6 +24,7 @@ pub mod keys;
 pub mod life;
 pub mod limits;
 mod lines;
+mod money;
 pub mod past;
 pub mod payments;
 pub mod recorder;

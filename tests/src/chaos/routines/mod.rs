@@ -26,7 +26,7 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 12] = [
+const FEATURES: [(FaultKind, Feature); 13] = [
     (F28, Feature::Keys),
     (F30, Feature::Line),
     (F33, Feature::Payments),
@@ -39,6 +39,7 @@ const FEATURES: [(FaultKind, Feature); 12] = [
     (F43, Feature::Seats),
     (F43, Feature::SeatLine),
     (F45, Feature::Changes),
+    (F45, Feature::Money),
 ];
 
 /// The routines of a round, and what they did.

@@ -60,7 +60,7 @@ pub(super) fn judge(calls: &[Call], feed: &[ChangeEvent], stocks: &BTreeMap<&str
     for call in calls.iter().filter(|call| !call.answer.is_null()) {
         let checked = match call.step() {
             _ if call.sku().is_some() => stock::check_call(&counts, call),
-            Some((id, "confirm")) => story.life(id).and_then(|life| money::check_notice(life, call)),
+            Some((id, "confirm")) => story.life(id).and_then(|life| money::check_notice(&story, life, call)),
             _ => orders::check_call(&story, call),
         };
         let about = || call.step().map(|(id, _)| id).or(call.replaces()).and_then(|id| story.lives.get(id));
@@ -131,6 +131,12 @@ impl<'a> Story<'a> {
         let mut story = Self { lives: BTreeMap::new(), effective: BTreeMap::new() };
         for (event, order) in feed.iter().filter_map(|event| Some((event, event.change.order()?))) {
             let life = story.lives.entry(&order.id).or_default();
+            // A replaced order gets its payment after its end.
+            if let (FeedChange::OrderAmended { .. }, Some(end), true) = (&event.change, life.events.last_mut(), order.replaced_by.is_some())
+            {
+                end.1 = order;
+                continue;
+            }
             life.events.push((event.index, order));
             match &event.change {
                 FeedChange::OrderReduced { returned, .. } => life.returns.push((event.index, returned)),
@@ -138,7 +144,8 @@ impl<'a> Story<'a> {
                 _ => {}
             }
         }
-        for call in calls.iter().filter(|call| !call.is_first || call.problem().is_none()) {
+        // A replaced order refuses the confirm whose payment it keeps.
+        for call in calls.iter().filter(|call| !call.is_first || call.problem().is_none() || call.answer["refund_required"] == false) {
             if let Some(name) = call.body["reference"].as_str().or(call.step().map(|(id, _)| id)) {
                 story.effective.entry(name).or_default().push(call);
             }

@@ -14,15 +14,24 @@ pub(super) fn check_life(story: &Story<'_>, life: &Life<'_>) -> Result<()> {
     Ok(())
 }
 
-/// An order without a payment was confirmed at once. Any notice may be that of its payment, also after it was replaced.
-pub(super) fn check_notice(life: &Life<'_>, call: &Call) -> Result<()> {
+/// An order without a payment was confirmed at once. Any notice may be that of its payment, also after it was replaced,
+/// until the last order of its chain is cancelled.
+pub(super) fn check_notice(story: &Story<'_>, life: &Life<'_>, call: &Call) -> Result<()> {
     let (order, is_accepted) = (life.last(), call.problem().is_none());
     let is_own = |payment: &String| call.body["payment"] == *payment;
     let has_bought = life.had(Confirmed) && order.payment.as_ref().map_or(is_accepted || order.replaced_by.is_some(), is_own);
     if is_accepted {
         ensure!(has_bought, "I38: a payment is accepted, and has bought nothing");
     } else {
-        ensure!(call.answer["refund_required"] == !has_bought, "I38: `refund_required` must be {}", !has_bought);
+        let chain = std::iter::successors(Some(life), |life| story.lives.get(life.last().replaced_by.as_deref()?));
+        let ended_at = chain.last().and_then(Life::ended_at).filter(|_| order.payment.is_none());
+        let is_required = match ended_at {
+            Some(end) if Some(end) <= call.answer["index"].as_u64() => true,
+            // The node reads the chain after the refusal.
+            Some(_) if call.answer["refund_required"] == true => true,
+            _ => !has_bought,
+        };
+        ensure!(call.answer["refund_required"] == is_required, "I38: `refund_required` must be {is_required}");
     }
     Ok(())
 }

@@ -63,7 +63,7 @@ fn check_shown(story: &Story<'_>, call: &Call, shown: &OrderInfo) -> Result<()> 
     match step {
         None => ensure!(call.body["reference"] == json!(life.first().reference), "I8: a key gets the order of another"),
         Some("") => ensure!(has_ended(shown.status) || life.ended_at().is_none_or(|end| end > shown.index), "I37: an ended order is live"),
-        // Its repetition shows the order as it is now, without links.
+        // Its repetition shows the order as it is now.
         _ if !call.body["lines"].is_null() => {
             ensure!(!life.returns.is_empty(), "I5: the feed lacks a partial return");
             return Ok(());
