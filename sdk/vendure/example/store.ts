@@ -25,6 +25,7 @@ const provider = new PaymentMethodHandler({
   args: {},
   createPayment: (_ctx, _order, amount, _args, metadata) => ({ amount, state: metadata.state ?? "Settled", metadata }),
   settlePayment: () => ({ success: true }),
+  cancelPayment: () => ({ success: true }),
   createRefund: (_ctx, _input, _amount, _order, payment) => ({ state: payment.metadata.refund ?? "Settled" }),
 });
 
@@ -36,16 +37,24 @@ export interface Store extends Pick<VendureConfig, "plugins" | "dbConnectionOpti
   products: string[];
 }
 
-/** Starts Vendure, and fills its database if that is empty. */
-export function open({ port, password, products, ...config }: Store): Promise<INestApplication> {
+/** For the server and its worker. */
+export function configOf({ port, password, plugins, dbConnectionOptions }: Store): VendureConfig {
   process.env.VENDURE_DISABLE_TELEMETRY = "true";
-  return bootstrap({
-    ...config,
+  return {
+    plugins,
+    dbConnectionOptions,
     apiOptions: { hostname: "127.0.0.1", port, cors: false, csrfPrevention: true },
     authOptions: { tokenMethod: "bearer", requireVerification: false, superadminCredentials: { identifier: "superadmin", password } },
     paymentOptions: { paymentMethodHandlers: [provider] },
     logger: new DefaultLogger({ level: LogLevel.Warn }),
-  }).then((app) => fill(app, products).then(() => app));
+  };
+}
+
+/** Starts Vendure, and fills its database if that is empty. */
+export async function open(store: Store): Promise<INestApplication> {
+  const app = await bootstrap(configOf(store));
+  await fill(app, store.products);
+  return app;
 }
 
 async function fill(app: INestApplication, products: string[]): Promise<void> {

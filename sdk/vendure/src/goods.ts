@@ -8,6 +8,10 @@ export interface Units {
 /** Units by the id of their variant. */
 export type Goods = Record<string, Units>;
 
+export function total(units: readonly Units[]): number {
+  return units.reduce((sum, { quantity }) => sum + quantity, 0);
+}
+
 /** One line for each SKU that has units, sorted by SKU. Several variants may share one. */
 export function linesOf(units: Goods | readonly Units[]): Units[] {
   const sums = new Map<string, number>();

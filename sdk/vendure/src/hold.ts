@@ -1,17 +1,24 @@
 // Gives a cart its hold. This runs inside a transaction that may roll back, so each step must find what an earlier one left behind.
 
-import { createHash } from "node:crypto";
 import { type Order, type Orders, RefusedError } from "holdfast-sdk";
 import { surplus, type Units } from "./goods.js";
-import { MAX_ENDED_HOLDS } from "./limits.js";
+import { MAX_ENDED_HOLDS, MAX_OTHER_HOLDS } from "./limits.js";
+import { isRefusal, LONGEST, place, replacing } from "./place.js";
+
+const LONG = { hold_ttl_ms: LONGEST, metadata: { long: true } };
+const SHORTAGES = ["buyer-limit", "sold-out", "insufficient-stock"];
 
 export interface Cart {
   /** Vendure's code of the order. */
   code: string;
   buyer: string;
   lines: Units[];
+  /** Whether it gets the longest hold that its SKUs allow. */
+  isLong?: boolean;
   /** Whether the cart may take this offer of a line. */
   mayAdopt(offer: Order): Promise<boolean>;
+  /** Whether the cart may end this hold of another cart of its buyer. */
+  mayTakeOver(hold: Order): Promise<boolean>;
 }
 
 export interface Hold {
@@ -23,26 +30,52 @@ export interface Hold {
 
 /** Keeps, adopts, replaces or creates the hold. `last` is the last committed result. A refusal leaves the old hold as it was. */
 export async function hold(orders: Pick<Orders, "get" | "page" | "create">, cart: Cart, last: Hold, signal?: AbortSignal): Promise<Hold> {
-  const { code, buyer, lines } = cart;
   const known = await held(orders, last.holdId, signal);
-  const result = (order: Order, attempt = last.attempt) => ({ holdId: order.id, attempt, expiresAt: order.expires_at });
-  if (known && fits(known, cart)) return result(known);
+  const serves = (order: Order) => fits(order, cart) && (!cart.isLong || isLong(order) || isOffer(order));
+  if (known && serves(known)) return result(known, last.attempt);
 
   // An offer cannot be replaced. It stays the buyer's until it expires.
   let old = known && !isOffer(known) ? known : undefined;
-  for (const order of (await orders.page({ buyer, status: "held" }, { signal })).orders) {
-    const isOwn = order.reference === code;
-    if (fits(order, cart) && (isOwn || (isOffer(order) && (await cart.mayAdopt(order))))) return result(order);
+  const others: Order[] = [];
+  for (const order of (await orders.page({ buyer: cart.buyer, status: "held" }, { signal })).orders) {
+    const isOwn = order.reference === cart.code;
+    if (serves(order) && (isOwn || (isOffer(order) && (await cart.mayAdopt(order))))) return result(order, last.attempt);
     if (isOwn) old ??= order;
+    else if (!isOffer(order) && !isLong(order)) others.push(order);
   }
 
-  const request = { buyer, lines, reference: code, ...(old && { replaces: old.id }) };
-  for (let attempt = last.attempt; attempt <= last.attempt + MAX_ENDED_HOLDS; attempt++) {
-    const order = await orders.create(request, { idempotencyKey: `${code}/${attempt}/${digest(request)}`, signal });
+  try {
+    return await create(orders, cart, old, last.attempt, signal);
+  } catch (error) {
+    // Only the longer time was refused.
+    if (old && fits(old, cart) && isRefusal(error)) return result(old, last.attempt);
+    if (old || !(error instanceof RefusedError && SHORTAGES.includes(error.code ?? ""))) throw error;
+    // Her own hold may be in the way. The replacement keeps its deadline, so changing carts gains no time.
+    for (const other of others.slice(0, MAX_OTHER_HOLDS)) {
+      if (!(await cart.mayTakeOver(other))) continue;
+      try {
+        return await create(orders, cart, other, last.attempt, signal);
+      } catch (next) {
+        if (!(next instanceof RefusedError)) throw next;
+      }
+    }
+    throw error;
+  }
+}
+
+async function create(orders: Pick<Orders, "create">, cart: Cart, old: Order | undefined, first: number, signal?: AbortSignal) {
+  const { code, buyer, lines } = cart;
+  const request = { buyer, lines, reference: code, ...(old && replacing(old)), ...(cart.isLong && LONG) };
+  for (let attempt = first; attempt <= first + MAX_ENDED_HOLDS; attempt++) {
+    const order = await place(orders, request, `${code}/${attempt}`, signal);
     if (order.status === "held") return result(order, attempt);
     if (order.status === "confirmed") throw new Error(`Holdfast's order ${order.id} is confirmed before its payment.`);
   }
   throw new Error(`More than ${MAX_ENDED_HOLDS} holds of this order have ended.`);
+}
+
+function result(order: Order, attempt: number): Hold {
+  return { holdId: order.id, attempt, expiresAt: order.expires_at };
 }
 
 /** The order, if it is still held. */
@@ -64,6 +97,6 @@ export function isOffer(order: Order): boolean {
   return order.node === 0;
 }
 
-export function digest(value: unknown): string {
-  return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 32);
+function isLong(order: Order): boolean {
+  return order.metadata?.long === true;
 }

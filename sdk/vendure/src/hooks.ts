@@ -1,28 +1,40 @@
 // Where Vendure calls the plugin.
 
 import {
+  Customer,
   defaultPaymentProcess,
   type EventBus,
   type FulfillmentHandler,
   LanguageCode,
+  LoginEvent,
   type Order,
+  OrderEvent,
   OrderLineEvent,
   PaymentMethodEligibilityChecker,
+  ProductVariantEvent,
+  type ProductVariantService,
   type RuntimeVendureConfig,
+  UserInputError,
 } from "@vendure/core";
+import type { Changes } from "./changes.js";
 import { Checkout } from "./checkout.js";
-import { Stock, skuOf } from "./stock.js";
+import { Payments } from "./payments.js";
+import { isWebhook } from "./request.js";
+import { searchTask } from "./search.js";
+import { onSale, Stock, skuOf } from "./stock.js";
 
 export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
-  const { customFields, orderOptions, catalogOptions, paymentOptions } = config;
+  const { customFields, orderOptions, catalogOptions, paymentOptions, schedulerOptions } = config;
   const english = (value: string) => [{ languageCode: LanguageCode.en, value }];
   let checkout: Checkout;
+  let payments: Payments;
   let stock: Stock;
 
   // These are the caller's own lists, and Vendure calls this twice if it migrates before it starts.
   customFields.ProductVariant = [...customFields.ProductVariant];
   orderOptions.process = [...orderOptions.process];
   orderOptions.orderInterceptors = [...orderOptions.orderInterceptors];
+  schedulerOptions.tasks = [...(schedulerOptions.tasks ?? []), searchTask];
 
   customFields.ProductVariant.push({
     name: "holdfastSku",
@@ -37,14 +49,17 @@ export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
   orderOptions.process.push({
     init(injector) {
       checkout = injector.get(Checkout);
+      payments = injector.get(Payments);
       stock = injector.get(Stock);
     },
-    onTransitionStart: async (_, to, { ctx, order }) =>
-      to === "ArrangingPayment" && !isCopy(order) ? checkout.begin(ctx, order) : undefined,
+    // A webhook moves the order after the charge. A refusal would lose the record of the payment.
+    onTransitionStart: async (from, to, { ctx, order }) =>
+      to === "ArrangingPayment" && !isCopy(order) && !isWebhook(ctx) ? checkout.begin(ctx, order, from === "Draft") : undefined,
     async onTransitionEnd(from, to, { ctx, order }) {
       if (isCopy(order)) return;
-      if (to === "PaymentAuthorized" || to === "PaymentSettled") await checkout.paid(ctx, order, from === "ArrangingPayment");
-      if (to === "Cancelled") await checkout.cancelled(ctx, order);
+      if (to === "PaymentAuthorized" || to === "PaymentSettled") await payments.paid(ctx, order, from === "ArrangingPayment");
+      if (to === "Cancelled") await payments.cancelled(ctx, order);
+      if (from === "Modifying") await payments.review(ctx, order);
     },
   });
 
@@ -53,15 +68,19 @@ export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
     ...(paymentOptions.process ?? [defaultPaymentProcess]),
     {
       async onTransitionEnd(from, to, { ctx, order }) {
-        if ((to === "Authorized" || to === "Settled") && from !== "Authorized" && !isCopy(order)) await checkout.charged(ctx, order);
+        if ((to === "Authorized" || to === "Settled") && from !== "Authorized" && !isCopy(order)) await payments.charged(ctx, order);
       },
     },
   ];
 
   orderOptions.orderInterceptors.push({
     willAddItemToOrder: (_ctx, _order, { productVariant, quantity }) => stock.whyNotInCart(productVariant, quantity),
-    willAdjustOrderLine: (_ctx, _order, { orderLine, quantity }) =>
-      quantity > orderLine.quantity ? stock.whyNotInCart(orderLine.productVariant, quantity) : undefined,
+    async willAdjustOrderLine(ctx, order, { orderLine, quantity }) {
+      if (quantity > orderLine.quantity) return stock.whyNotInCart(orderLine.productVariant, quantity);
+      if (quantity === 0) await checkout.removing(ctx, order, orderLine);
+    },
+    // `removeAllOrderLines` has no event.
+    willRemoveItemFromOrder: (ctx, order, line) => checkout.removing(ctx, order, line),
   });
 
   const display = catalogOptions.stockDisplayStrategy;
@@ -71,30 +90,55 @@ export function configure(config: RuntimeVendureConfig): RuntimeVendureConfig {
     async getStockLevel(ctx, variant, saleable) {
       const sku = skuOf(variant);
       if (sku === undefined) return display.getStockLevel(ctx, variant, saleable);
-      const units = await stock.of(sku);
-      return display.getStockLevel(ctx, variant, units?.state === "open" ? Math.min(units.available, saleable) : 0);
+      return display.getStockLevel(ctx, variant, Math.min(onSale(await stock.of(sku)), saleable));
     },
   };
 
-  // Not on every method: where the provider has charged already, a refusal would lose the record of the payment.
+  // Where the provider has charged already, a refusal would lose the record of the payment. So a webhook passes, and the shop chooses
+  // the methods.
   const checker = new PaymentMethodEligibilityChecker({
     code: "holdfast-hold",
     description: english("Holdfast still holds the order's units"),
     args: {},
-    check: async (ctx, order) => (await checkout.check(ctx, order)) ?? true,
+    check: async (ctx, order) => isWebhook(ctx) || ((await checkout.check(ctx, order)) ?? true),
   });
   paymentOptions.paymentMethodEligibilityCheckers = [...(paymentOptions.paymentMethodEligibilityCheckers ?? []), checker];
   return config;
 }
 
 /** Blocking handlers run in the transaction of their event, and an error rolls it back. */
-export function listen(events: EventBus, checkout: Checkout): void {
+export function listen(events: EventBus, checkout: Checkout, changes: Changes, variants: ProductVariantService): void {
   events.registerBlockingEventHandler({
     event: OrderLineEvent,
     id: "holdfast-lines",
     async handler({ ctx, order, orderLine, type }) {
-      if (type === "cancelled") await checkout.reduced(ctx, order);
-      else if (type === "updated" && order.state === "Modifying") await checkout.refuseGrowth(ctx, order, orderLine.productVariant.id);
+      if (type === "cancelled") await changes.reduced(ctx, order);
+      else if (type === "updated" && order.state === "Modifying") await changes.updated(ctx, order, orderLine.productVariant.id);
+    },
+  });
+  events.registerBlockingEventHandler({
+    event: OrderEvent,
+    id: "holdfast-changes",
+    async handler({ ctx, entity: order, type, input }) {
+      if (type !== "updated" || isCopy(order)) return;
+      if (input instanceof Customer) await changes.moved(ctx, order, input);
+      else if (input && "dryRun" in input) await changes.modified(ctx, order, !!(input.refund || input.refunds?.length));
+    },
+  });
+  events.registerBlockingEventHandler({
+    event: LoginEvent,
+    id: "holdfast-sign-in",
+    handler: ({ ctx, user }) => checkout.signedIn(ctx, user),
+  });
+  events.registerBlockingEventHandler({
+    event: ProductVariantEvent,
+    id: "holdfast-tracking",
+    async handler({ ctx, entity, input }) {
+      const inputs = Array.isArray(input) ? input : [];
+      if (!inputs.some((one) => typeof one === "object" && one.customFields?.holdfastSku)) return;
+      for (const variant of entity)
+        if (skuOf(variant) && (await variants.getSaleableStockLevel(ctx, variant)) < Number.MAX_SAFE_INTEGER)
+          throw new UserInputError(`Holdfast SKU: set trackInventory of ${variant.sku} to FALSE, or Vendure's own stock limits it too.`);
     },
   });
 }
@@ -103,10 +147,10 @@ export function listen(events: EventBus, checkout: Checkout): void {
  * The handler, which now refuses unconfirmed orders. Vendure turns that into an error result. A `FulfillmentEvent` would come after the
  * handler has shipped, and an error there would roll back the payment of a shop that fulfills when it is paid.
  */
-export function guard(handler: FulfillmentHandler, checkout: Checkout): FulfillmentHandler {
+export function guard(handler: FulfillmentHandler, changes: Changes): FulfillmentHandler {
   const guarded: FulfillmentHandler = Object.create(handler);
   guarded.createFulfillment = async (ctx, orders, ...rest) => {
-    await checkout.refuseUnconfirmed(ctx, orders);
+    await changes.refuseUnconfirmed(ctx, orders);
     return handler.createFulfillment(ctx, orders, ...rest);
   };
   return guarded;

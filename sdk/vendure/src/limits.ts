@@ -21,5 +21,13 @@ export const BACKOFF_STEP_MS = 5000;
 export const MAX_BACKOFF_MS = 30_000;
 /** Staff are alerted when a row has failed this often, which takes at least 75 s. */
 export const ALERT_AFTER_TRIES = 6;
+/** Most SKUs of one order, as in Holdfast. */
+export const MAX_SKUS = 16;
+/** Most holds of the buyer's other carts that one checkout tries to take over. */
+export const MAX_OTHER_HOLDS = 3;
+/** A replacement asks for this much less than the time that its chain had left, because that time shrinks until the request arrives. */
+export const HOLD_MARGIN_MS = 1000;
+/** Mollie's plugin needs two database connections for a webhook. Ten at once would wait for each other in the default pool, for good. */
+export const MAX_MOLLIE_WEBHOOKS = 4;
 /** Most variants of one place in a line, as in Holdfast. */
 export const MAX_CHOICES = 4;

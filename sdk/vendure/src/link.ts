@@ -1,16 +1,21 @@
 // One row for each Vendure order with Holdfast's variants. It commits with the order and says what Holdfast must have, so it is the outbox.
 
 import { type DeepPartial, EntityId, type ID, Order, VendureEntity } from "@vendure/core";
-import { Column, Entity, Index, ManyToOne } from "typeorm";
+import { Column, Entity, type FindOptionsWhere, Index, IsNull, ManyToOne } from "typeorm";
 import type { Goods } from "./goods.js";
 
 /**
  * held → paid → confirmed
+ * held or paid → late → paid: paid without a fitting hold, and given a new one
+ * confirmed → changing → confirmed: staff added units or changed the customer
  * held → abandoned: cancelled before the payment
- * held, paid or abandoned → refunding → refunded: paid without the units
+ * held, late or abandoned → refunding → refunded: paid without the units
  * refunded → refunding: paid once more
  */
-export type Status = "held" | "paid" | "confirmed" | "abandoned" | "refunding" | "refunded";
+export type Status = "held" | "late" | "paid" | "confirmed" | "changing" | "abandoned" | "refunding" | "refunded";
+
+/** The order is placed, and no refund has begun. */
+export const PLACED: Status[] = ["late", "paid", "confirmed", "changing"];
 
 @Entity("holdfast_link")
 export class HoldfastLink extends VendureEntity {
@@ -29,7 +34,7 @@ export class HoldfastLink extends VendureEntity {
   @Column("varchar", { nullable: true, unique: true })
   holdId!: string | null;
 
-  /** The buyer of the hold. A guest can change the order's customer afterwards. */
+  /** The buyer of the hold, and from the payment on that of the order. A guest can change the order's customer in between. */
   @Column("varchar", { nullable: true })
   buyer!: string | null;
 
@@ -43,7 +48,7 @@ export class HoldfastLink extends VendureEntity {
   @Column("varchar")
   status!: Status;
 
-  /** The units that were held, less those that were cancelled. After the payment they only shrink. */
+  /** The units that were held, and from the payment on those of the order. */
   @Column("simple-json")
   goods!: Goods;
 
@@ -72,4 +77,9 @@ export class HoldfastLink extends VendureEntity {
 /** The columns that hand a changed row to the outbox. */
 export function due() {
   return { dueMs: Date.now(), tries: 0, isReported: false, revision: () => "revision + 1" };
+}
+
+/** Finds the row of this hold, if nothing was paid for it. A partly paid order is due, because the outbox watches it. */
+export function unpaid(holdId: string): FindOptionsWhere<HoldfastLink> {
+  return { holdId, status: "held", dueMs: IsNull() };
 }

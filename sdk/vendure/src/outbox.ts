@@ -3,16 +3,16 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from "@nestjs/common";
-import { EventBus, Logger, Order, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core";
+import { Logger, Order, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core";
 import { Holdfast } from "holdfast-sdk";
 import { type FindOptionsWhere, LessThanOrEqual, Not } from "typeorm";
-import { HoldfastConfirmedEvent } from "./confirmed.js";
-import { linesOf } from "./goods.js";
 import { held } from "./hold.js";
 import { ALERT_AFTER_TRIES, BACKOFF_STEP_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
-import { due, HoldfastLink } from "./link.js";
+import { HoldfastLink, PLACED } from "./link.js";
+import { isRefusal } from "./place.js";
 import { Refunds } from "./refund.js";
-import { confirm, reduce, release } from "./settle.js";
+import { Sales } from "./sales.js";
+import { release } from "./settle.js";
 import { Staff } from "./staff.js";
 import { LOG } from "./stock.js";
 
@@ -27,7 +27,7 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Refunds) private readonly refunds: Refunds,
     @Inject(Staff) private readonly staff: Staff,
-    @Inject(EventBus) private readonly events: EventBus,
+    @Inject(Sales) private readonly sales: Sales,
     @Inject(RequestContextService) private readonly contexts: RequestContextService,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
@@ -83,31 +83,23 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
 
   async #failed({ id, status, isReported }: HoldfastLink, order: Order, tries: number, error: unknown): Promise<void> {
     const failure = `Order ${order.code} is ${status}, and try ${tries} failed: ${error}`;
-    if (tries < ALERT_AFTER_TRIES || isReported) return Logger.warn(failure, LOG);
-    await this.staff.alert(await this.#context(order), order, `The Holdfast plugin keeps failing, and will try again. ${failure}`);
+    const isRefused = status === "changing" && isRefusal(error);
+    if ((tries < ALERT_AFTER_TRIES && !isRefused) || isReported) return Logger.warn(failure, LOG);
+    const advice = isRefused
+      ? "Holdfast refuses a change of this order, so it cannot ship. Change it back, or cancel it."
+      : "The Holdfast plugin keeps failing, and will try again.";
+    await this.staff.alert(await this.#context(order), order, `${advice} ${failure}`);
     await this.#links.update({ id }, { isReported: true });
   }
 
   async #send(link: HoldfastLink, order: Order): Promise<void> {
-    const { orders } = this.holdfast;
     const { signal } = this.#stop;
-    const { id, holdId, status, goods } = link;
-    if (status === "abandoned" || status === "refunding") await release(orders, holdId, signal);
-    if (status === "refunding") await this.refunds.refund(await this.#context(order), link, order);
-    if (status === "held" || status === "abandoned") await this.staff.checkPayments(await this.#context(order), order);
-    if (holdId === null) return;
-
-    if (status === "paid") {
-      // One payment id for all tries and all payments of the order.
-      const isSold = await confirm(orders, holdId, order.code, signal);
-      // If staff have cancelled Holdfast's units meanwhile, the buyer misses nothing.
-      if (!isSold && linesOf(goods).length > 0) return void (await this.#links.update({ id, status }, { status: "refunding", ...due() }));
-      const event = new HoldfastConfirmedEvent(await this.#context(order), order.id);
-      const { affected } = await this.#links.update({ id, status }, { status: "confirmed" });
-      if (affected && order.state !== "Cancelled") await this.events.publish(event);
-      if (!isSold) return;
-    }
-    if (status === "paid" || status === "confirmed") await reduce(orders, holdId, goods, signal);
+    const { holdId, status } = link;
+    const ctx = await this.#context(order);
+    if (status === "abandoned" || status === "refunding") await release(this.holdfast.orders, holdId, signal);
+    if (status === "refunding") await this.refunds.refund(ctx, link, order);
+    if (status === "held" || status === "abandoned") await this.staff.checkPayments(ctx, order);
+    if (PLACED.includes(status)) await this.sales.send(ctx, link, order, signal);
   }
 
   #context(order: Order): Promise<RequestContext> {

@@ -1,18 +1,36 @@
 // The entry for Vendure's configuration.
 
 import { Inject, type OnApplicationBootstrap, type OnModuleDestroy, type OnModuleInit } from "@nestjs/common";
-import { ConfigService, EventBus, Logger, PluginCommonModule, VendurePlugin } from "@vendure/core";
+import { APP_INTERCEPTOR } from "@nestjs/core";
+import { ConfigService, EventBus, Logger, PluginCommonModule, ProductVariantService, VendurePlugin } from "@vendure/core";
 import { Holdfast, type HoldfastOptions } from "holdfast-sdk";
-import { buyerOf, Checkout } from "./checkout.js";
+import { Changes } from "./changes.js";
+import { Checkout, LONG_HOLD, type LongHold } from "./checkout.js";
 import { configure, guard, listen } from "./hooks.js";
+import { Intents } from "./intents.js";
 import { HoldfastLink } from "./link.js";
+import { adminSchema, OrderResolver, RefusalResolver } from "./order-api.js";
 import { Outbox } from "./outbox.js";
+import { Payments } from "./payments.js";
+import { Providers } from "./providers.js";
 import { Refunds } from "./refund.js";
+import { buyerOf } from "./request.js";
+import { Sales } from "./sales.js";
+import { Search } from "./search.js";
 import { ShopResolver, schema } from "./shop-api.js";
 import { Staff } from "./staff.js";
 import { LOG, Stock } from "./stock.js";
+import { Webhooks } from "./webhooks.js";
+
+export interface HoldfastPluginOptions extends HoldfastOptions {
+  /** Whether a buyer's checkout gets the longest hold that its SKUs allow, as for a bank transfer. Default: no. */
+  longHold?: LongHold;
+}
+
+const SERVICES = [Stock, Staff, Search, Checkout, Payments, Changes, Providers, Sales, Refunds, Outbox];
 
 let settings: HoldfastOptions | undefined;
+let longHold: LongHold | undefined;
 
 function connect(): Holdfast {
   if (!settings?.api?.length) throw new Error("Configure the plugin with HoldfastPlugin.init({ api, key }).");
@@ -25,16 +43,23 @@ function connect(): Holdfast {
   compatibility: "^3.8.2",
   imports: [PluginCommonModule],
   entities: [HoldfastLink],
-  providers: [{ provide: Holdfast, useFactory: connect }, Stock, Staff, Checkout, Refunds, Outbox],
-  shopApiExtensions: { schema, resolvers: [ShopResolver] },
+  providers: [
+    { provide: Holdfast, useFactory: connect },
+    { provide: LONG_HOLD, useFactory: (): LongHold => longHold ?? (() => false) },
+    { provide: APP_INTERCEPTOR, useClass: Intents },
+    { provide: APP_INTERCEPTOR, useClass: Webhooks },
+    ...SERVICES,
+  ],
+  shopApiExtensions: { schema, resolvers: [ShopResolver, OrderResolver, RefusalResolver] },
+  adminApiExtensions: { schema: adminSchema, resolvers: [OrderResolver, RefusalResolver] },
   configuration: configure,
 })
 export class HoldfastPlugin implements OnModuleInit, OnApplicationBootstrap, OnModuleDestroy {
   readonly #stop = new AbortController();
 
   /** Takes the options of the SDK's client. `key` is a shop's key. */
-  static init(options: HoldfastOptions): typeof HoldfastPlugin {
-    settings = options;
+  static init(options: HoldfastPluginOptions): typeof HoldfastPlugin {
+    ({ longHold, ...settings } = options);
     return HoldfastPlugin;
   }
 
@@ -42,14 +67,16 @@ export class HoldfastPlugin implements OnModuleInit, OnApplicationBootstrap, OnM
     @Inject(ConfigService) private readonly config: ConfigService,
     @Inject(EventBus) private readonly events: EventBus,
     @Inject(Checkout) private readonly checkout: Checkout,
+    @Inject(Changes) private readonly changes: Changes,
+    @Inject(ProductVariantService) private readonly variants: ProductVariantService,
     @Inject(Holdfast) private readonly holdfast: Holdfast,
   ) {}
 
   onModuleInit(): void {
-    listen(this.events, this.checkout);
+    listen(this.events, this.checkout, this.changes, this.variants);
     // Not in `configure`, which would miss the handlers of later plugins.
     const { shippingOptions } = this.config;
-    shippingOptions.fulfillmentHandlers = shippingOptions.fulfillmentHandlers.map((handler) => guard(handler, this.checkout));
+    shippingOptions.fulfillmentHandlers = shippingOptions.fulfillmentHandlers.map((handler) => guard(handler, this.changes));
   }
 
   /**

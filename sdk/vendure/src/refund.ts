@@ -7,18 +7,20 @@ import {
   type Order,
   OrderService,
   type Payment,
+  PaymentMethodService,
   type RequestContext,
   TransactionalConnection,
 } from "@vendure/core";
 import { HoldfastLink } from "./link.js";
 import { Staff, unrefunded } from "./staff.js";
 
-const REASON = "Holdfast had no hold for this order when it was paid.";
+const REASON = "Holdfast had no units for this order when it was paid.";
 
 @Injectable()
 export class Refunds {
   constructor(
     @Inject(OrderService) private readonly orders: OrderService,
+    @Inject(PaymentMethodService) private readonly methods: PaymentMethodService,
     @Inject(Staff) private readonly staff: Staff,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
@@ -63,13 +65,20 @@ export class Refunds {
     return true;
   }
 
-  /** False if the provider refused, if its handler cannot refund, or if the outcome of an earlier try is unknown. */
+  /** False if the provider refused, if its handler cannot refund or cancel, or if the outcome of an earlier try is unknown. */
   async #payBack(ctx: RequestContext, payment: Payment, isFirst: boolean): Promise<boolean> {
-    if (payment.state === "Authorized") return !isGraphQlErrorResult(await this.orders.cancelPayment(ctx, payment.id));
+    if (payment.state === "Authorized")
+      return (await this.#canCancel(ctx, payment)) && !isGraphQlErrorResult(await this.orders.cancelPayment(ctx, payment.id));
     const amount = unrefunded(payment);
     if (payment.state !== "Settled" || amount <= 0) return true;
     if (!isFirst) return false;
     const refund = await this.orders.refundOrder(ctx, { paymentId: payment.id, amount, reason: REASON });
     return !isGraphQlErrorResult(refund) && (refund.state === "Settled" || (refund.state === "Pending" && !!refund.transactionId));
+  }
+
+  /** Without a `cancelPayment` in the handler, Vendure reports success and tells the provider nothing. Only a private field shows that. */
+  async #canCancel(ctx: RequestContext, payment: Payment): Promise<boolean> {
+    const { handler } = await this.methods.getMethodAndOperations(ctx, payment.method);
+    return Reflect.get(handler, "cancelPaymentFn") !== undefined;
   }
 }

@@ -1,8 +1,8 @@
-// What the outbox sends. Each call may be repeated, also by two processes at once.
+// The calls for a paid or ended order. Each call may be repeated, also by two processes at once.
 
-import { type Orders, RefusedError } from "holdfast-sdk";
+import { type Order, type Orders, RefusedError } from "holdfast-sdk";
 import { type Goods, linesOf, surplus } from "./goods.js";
-import { digest } from "./hold.js";
+import { digest, place, replacing } from "./place.js";
 
 /** Returns false if the payment must be refunded. Any error leaves that open. */
 export async function confirm(orders: Pick<Orders, "confirm">, id: string, payment: string, signal?: AbortSignal): Promise<boolean> {
@@ -15,15 +15,36 @@ export async function confirm(orders: Pick<Orders, "confirm">, id: string, payme
   }
 }
 
-/** Cancels the units that a confirmed order has beyond `wanted`. */
-export async function reduce(orders: Pick<Orders, "get" | "cancel" | "cancelUnits">, id: string, wanted: Goods, signal?: AbortSignal) {
+/** The newest order of this one's chain of replacements. A transaction that was rolled back may have added to the chain. */
+export async function newest(orders: Pick<Orders, "get">, id: string, signal?: AbortSignal): Promise<Order> {
   const order = await orders.get(id, { signal });
+  return order.replaced_by ? newest(orders, order.replaced_by, signal) : order;
+}
+
+/** Cancels the units that a confirmed order has beyond `wanted`. */
+export async function reduce(orders: Pick<Orders, "cancel" | "cancelUnits">, order: Order, wanted: Goods, signal?: AbortSignal) {
+  const { id } = order;
   if (order.status === "held") throw new Error("This node has not applied the confirm yet.");
   const extra = surplus(order.lines, wanted);
   if (order.status !== "confirmed" || extra.length === 0) return;
   if (linesOf(wanted).length === 0) return void (await orders.cancel(id, { anyAge: true, signal }));
   // The key names the units before the return. Of two returns that were computed from the same units, only one takes effect.
   await orders.cancelUnits(id, extra, { anyAge: true, idempotencyKey: `${id}/${digest(linesOf(order.lines))}`, signal });
+}
+
+export interface Purchase {
+  /** Vendure's code of the order. */
+  code: string;
+  buyer: string | null;
+  goods: Goods;
+}
+
+/** Replaces a confirmed order if it lacks units or has another buyer. Returns the order that has all the units. */
+export async function exchange(orders: Pick<Orders, "create">, order: Order, wanted: Purchase, signal?: AbortSignal): Promise<Order> {
+  const [buyer, lines] = [wanted.buyer ?? order.buyer, linesOf(wanted.goods)];
+  const isCovered = order.status === "confirmed" && surplus(lines, order.lines).length === 0;
+  if (lines.length === 0 || (isCovered && (order.erased || order.buyer === buyer))) return order;
+  return place(orders, { buyer, lines, reference: wanted.code, confirm: true, any_age: true, ...replacing(order) }, order.id, signal);
 }
 
 /** Ends a hold, unless it has ended. */

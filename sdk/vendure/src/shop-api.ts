@@ -1,7 +1,6 @@
-// What the plugin adds to Vendure's Shop API: lines and draws, and the end of a hold.
+// What the plugin adds to Vendure's Shop API for lines and draws.
 
 import { Inject } from "@nestjs/common";
-import { Args, Mutation, Parent, Query, ResolveField, Resolver } from "@nestjs/graphql";
 import {
   Allow,
   Ctx,
@@ -9,7 +8,6 @@ import {
   ForbiddenError,
   type ID,
   IllegalOperationError,
-  type Order,
   Permission,
   ProductVariantService,
   type RequestContext,
@@ -17,9 +15,11 @@ import {
 } from "@vendure/core";
 import { parse } from "graphql";
 import { Holdfast, type LinePlace, RefusedError } from "holdfast-sdk";
-import { buyerOf, Checkout, reasonOf, soon, UNAVAILABLE } from "./checkout.js";
+import { Args, Mutation, Query, Resolver } from "./decorators.js";
 import { MAX_CHOICES } from "./limits.js";
-import { Stock, skuOf } from "./stock.js";
+import { orderTypes } from "./order-api.js";
+import { buyerOf, reasonOf, soon } from "./request.js";
+import { Stock, skuOf, UNAVAILABLE } from "./stock.js";
 
 export const schema = parse(`
   "A customer's place in a line or a draw."
@@ -45,10 +45,7 @@ export const schema = parse(`
     "Joins with one variant, or with up to four of one sale, best first. It can be repeated."
     joinHoldfastLine(productVariantIds: [ID!]!, quantity: Int! = 1): HoldfastPlace!
   }
-  extend type Order {
-    "When the hold of this unpaid order ends. Null if it has none."
-    holdfastExpiresAt: DateTime
-  }
+  ${orderTypes}
 `);
 
 interface Wish {
@@ -59,20 +56,14 @@ interface Wish {
   choices: { id: ID; sku: string }[];
 }
 
-@Resolver("Order")
+@Resolver()
 export class ShopResolver {
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
-    @Inject(Checkout) private readonly checkout: Checkout,
     @Inject(Stock) private readonly stock: Stock,
     @Inject(CustomerService) private readonly customers: CustomerService,
     @Inject(ProductVariantService) private readonly variants: ProductVariantService,
   ) {}
-
-  @ResolveField()
-  holdfastExpiresAt(@Ctx() ctx: RequestContext, @Parent() order: Order) {
-    return this.checkout.expiry(ctx, order.id);
-  }
 
   @Mutation()
   @Allow(Permission.Authenticated)

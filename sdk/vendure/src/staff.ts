@@ -1,17 +1,34 @@
 // Alerts for the cases that need a person.
 
 import { Inject, Injectable } from "@nestjs/common";
-import { Logger, type Order, OrderService, type Payment, type RequestContext } from "@vendure/core";
+import {
+  Logger,
+  type Order,
+  OrderHistoryEntry,
+  OrderService,
+  type Payment,
+  type RequestContext,
+  TransactionalConnection,
+} from "@vendure/core";
 import { LOG } from "./stock.js";
 
 @Injectable()
 export class Staff {
-  constructor(@Inject(OrderService) private readonly orders: OrderService) {}
+  constructor(
+    @Inject(OrderService) private readonly orders: OrderService,
+    @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
+  ) {}
 
   /** Logs an error, and adds a private note to the order. */
   async alert(ctx: RequestContext, order: Order, note: string): Promise<void> {
     Logger.error(note, LOG);
     await this.orders.addNoteToOrder(ctx, { id: order.id, note, isPublic: false });
+  }
+
+  /** The same, unless the order has this note. */
+  async alertOnce(ctx: RequestContext, order: Order, note: string): Promise<void> {
+    const notes = await this.connection.getRepository(ctx, OrderHistoryEntry).findBy({ order: { id: order.id } });
+    if (!notes.some(({ data }) => data?.note === note)) await this.alert(ctx, order, note);
   }
 
   /** Alerts if this order, which has no hold, keeps any money. */

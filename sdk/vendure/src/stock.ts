@@ -6,9 +6,12 @@ import { type Availability, Holdfast, RefusedError } from "holdfast-sdk";
 import { AVAILABILITY_KEPT_MS, FAIL_FAST_MS, REQUEST_TIMEOUT_MS } from "./limits.js";
 
 export const LOG = "HoldfastPlugin";
+export const UNAVAILABLE = "holdfast-unavailable";
 
 interface Reading {
   value?: Availability;
+  /** Holdfast has answered that it has no such SKU. */
+  isUnknown?: boolean;
   at: number;
   next?: Promise<Availability | undefined>;
 }
@@ -28,6 +31,17 @@ export class Stock {
     if (age < AVAILABILITY_KEPT_MS) return last.value;
     last.next ??= this.#read(sku);
     return !last.value && age < FAIL_FAST_MS ? undefined : last.next;
+  }
+
+  /** The code for the storefront, if `of` has no answer for one of these SKUs. */
+  async whyUnread(skus: string[]): Promise<string | undefined> {
+    const stocks = await Promise.all(skus.map((sku) => this.of(sku)));
+    if (stocks.includes(undefined)) return skus.some((sku) => this.#readings.get(sku)?.isUnknown) ? "holdfast-unknown-sku" : UNAVAILABLE;
+  }
+
+  /** The first of these SKUs that has no hold time. Holdfast would sell it before the payment. */
+  async instant(skus: string[]): Promise<string | undefined> {
+    return (await Promise.all(skus.map((sku) => this.of(sku)))).find((stock) => stock?.hold_ttl_ms === 0)?.sku;
   }
 
   /** The code for the storefront, if a cart's line cannot have this many units. */
@@ -56,13 +70,20 @@ export class Stock {
   }
 
   async #read(sku: string): Promise<Availability | undefined> {
+    let isUnknown = false;
     const value = await this.#ask(sku).catch((error) => {
+      isUnknown = error instanceof RefusedError && error.code === "unknown-sku";
       Logger.warn(`Cannot read the availability of ${sku}: ${error}`, LOG);
       return undefined;
     });
-    this.#readings.set(sku, { value, at: performance.now() });
+    this.#readings.set(sku, { value, isUnknown, at: performance.now() });
     return value;
   }
+}
+
+/** The units that a new order can get. */
+export function onSale(units: Availability | undefined): number {
+  return units?.state === "open" ? units.available : 0;
 }
 
 /** The variant's SKU in Holdfast, if it has one. */

@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OutcomeUnknownError } from "holdfast-sdk";
+import { type CreateOrder, OutcomeUnknownError } from "holdfast-sdk";
 import { Gate } from "../src/gate.js";
 import { linesOf } from "../src/goods.js";
 import { type Cart, hold } from "../src/hold.js";
-import { confirm, reduce } from "../src/settle.js";
+import { LONGEST, place } from "../src/place.js";
+import { confirm, exchange, newest, reduce } from "../src/settle.js";
 import { fakeOrders, refusal } from "./fake.js";
 
 const NONE = { holdId: null, attempt: 0 };
@@ -16,6 +17,7 @@ const cart = (quantity: number, more: Partial<Cart> = {}) => ({
   buyer: "ann",
   lines: [tees(quantity)],
   mayAdopt: async () => true,
+  mayTakeOver: async () => true,
   ...more,
 });
 
@@ -93,14 +95,73 @@ test("only refund_required calls for a refund", async () => {
 test("two returns that saw the same units cannot add up", async () => {
   const { calls, add } = fakeOrders();
   const order = Object.assign(add({ buyer: "ann", lines: [tees(4)] }), { status: "confirmed" });
-  const [first, second] = await Promise.allSettled([reduce(calls, order.id, { 1: tees(3) }), reduce(calls, order.id, { 1: tees(2) })]);
-  assert.deepEqual([first.status, second.status, order.lines], ["fulfilled", "rejected", [tees(3)]]);
-  await reduce(calls, order.id, { 1: tees(2) });
-  await reduce(calls, order.id, { 1: tees(2) });
+  const reducing = async (left: number) => {
+    const seen = await newest(calls, order.id);
+    return () => reduce(calls, seen, { 1: tees(left) });
+  };
+  const [first, second] = await Promise.allSettled([await reducing(3), await reducing(2)].map((go) => go()));
+  assert.deepEqual([first?.status, second?.status, order.lines], ["fulfilled", "rejected", [tees(3)]]);
+  await (await reducing(2))();
+  await (await reducing(2))();
   assert.deepEqual(order.lines, [tees(2)]);
 });
 
 test("a return is not finished by a node that lacks the confirm", async () => {
   const { calls, add } = fakeOrders();
-  await assert.rejects(reduce(calls, add({ buyer: "ann", lines: [tees(2)] }).id, {}), /not applied/);
+  await assert.rejects(reduce(calls, add({ buyer: "ann", lines: [tees(2)] }), {}), /not applied/);
+});
+
+test("a cart takes over its buyer's other hold only if that is in the way, and if it may", async () => {
+  const { calls, all } = fakeOrders();
+  const create: typeof calls.create = (body, options) =>
+    body.replaces || all.length === 0 ? calls.create(body, options) : Promise.reject(refusal("buyer-limit"));
+  const limited = { ...calls, create };
+  await hold(limited, cart(1), NONE);
+  await assert.rejects(hold(limited, cart(1, { code: "B", mayTakeOver: async () => false }), NONE), { code: "buyer-limit" });
+  await hold(limited, cart(1, { code: "B", isLong: true }), NONE);
+  await assert.rejects(hold(limited, cart(1, { code: "C" }), NONE), { code: "buyer-limit" });
+  assert.deepEqual(
+    all.map((order) => `${order.reference} ${order.status}`),
+    ["A released", "B held"],
+  );
+});
+
+test("a hold is made long once", async () => {
+  const { calls, all } = fakeOrders();
+  const long = await hold(calls, cart(1, { isLong: true }), await hold(calls, cart(1), NONE));
+  assert.deepEqual([await hold(calls, cart(1, { isLong: true }), long), all.length], [long, 2]);
+});
+
+test("the longest hold is learned from refusals, and is never 0, which would confirm", async () => {
+  const asked = async (more: Partial<CreateOrder>, ...limits: number[]) => {
+    const times: unknown[] = [];
+    const create = async (body: CreateOrder) => {
+      times.push(body.hold_ttl_ms);
+      if (limits.length > 0) throw refusal("malformed", { status: 400, pointer: "/hold_ttl_ms", limit: limits.shift() });
+      return { ...fakeOrders().add({ buyer: "ann", lines: [] }), replayed: false };
+    };
+    await place({ create }, { buyer: "ann", lines: [], hold_ttl_ms: LONGEST, ...more }, "A");
+    return times.slice(1);
+  };
+  assert.deepEqual(await asked({}, 9000, 5000), [9000, 5000]);
+  assert.deepEqual(await asked({ replaces: "o0" }, 9000, 1000), [8000, undefined]);
+  await assert.rejects(asked({}, 9000, 9000), { code: "malformed" });
+});
+
+test("a replacement cannot bring back units that were returned since it read the order", async () => {
+  const { calls, add, all } = fakeOrders();
+  const order = add({ buyer: "ann", lines: [tees(2)], confirm: true });
+  const seen = await newest(calls, order.id);
+  await reduce(calls, seen, { 1: tees(1) });
+  await assert.rejects(exchange(calls, seen, { code: "A", buyer: "bob", goods: { 1: tees(2) } }), { code: "order-stale" });
+  assert.equal(all.length, 1);
+});
+
+test("a replacement works at nodes that do not know if_units", async () => {
+  const { calls } = fakeOrders();
+  const create: typeof calls.create = (body, options) =>
+    JSON.stringify(body).includes("if_units")
+      ? Promise.reject(refusal("malformed", { status: 400, pointer: "/if_units" }))
+      : calls.create(body, options);
+  assert.equal((await hold({ ...calls, create }, cart(2), await hold(calls, cart(1), NONE))).holdId, "o1");
 });

@@ -1,7 +1,7 @@
 // Orders in memory, with Holdfast's rules for keys and replacements. It has no stock. The trial has real nodes.
 
 import { type CreateOrder, type Order, type Orders, type Problem, RefusedError, type ReturnLine } from "holdfast-sdk";
-import { surplus } from "../src/goods.js";
+import { surplus, total } from "../src/goods.js";
 
 export function refusal(code: string, fields: Problem = {}): RefusedError {
   return new RefusedError({ type: `urn:holdfast:problem:${code}`, status: 409, ...fields });
@@ -22,11 +22,17 @@ export function fakeOrders() {
     if (first.request !== request) throw refusal("idempotency-key-reused", { status: 422 });
     return structuredClone(find(first.id));
   };
-  const add = ({ buyer, lines, reference, replaces }: CreateOrder, node = 1) => {
-    if (replaces) find(replaces).status = "released";
+  const add = (
+    { buyer, lines, reference, replaces, confirm, metadata, if_units }: CreateOrder & { if_units?: number | null },
+    node = 1,
+  ) => {
+    const id = `o${all.length}`;
+    if (replaces && typeof if_units === "number" && if_units !== total(find(replaces).lines)) throw refusal("order-stale", { status: 412 });
+    if (replaces) Object.assign(find(replaces), { status: confirm ? "cancelled" : "released", replaced_by: id });
     const units = lines.map(({ sku, quantity }) => ({ sku, quantity }));
     const times = { created_at: "1970-01-01T00:00:00Z", expires_at: "1970-01-01T00:10:00Z" };
-    const order: Order = { id: `o${all.length}`, status: "held", buyer, lines: units, reference, replaces, node, index: 1, ...times };
+    const status = confirm ? "confirmed" : "held";
+    const order: Order = { id, status, buyer, lines: units, reference, replaces, metadata, node, index: 1, ...times };
     all.push(order);
     return order;
   };
@@ -36,6 +42,7 @@ export function fakeOrders() {
     page: async (query) => ({ orders: all.filter((order) => order.buyer === query?.buyer && order.status === query.status), index: 1 }),
     async confirm(id, body) {
       if (find(id).status === "expired") throw refusal("hold-expired", { refund_required: true });
+      if (find(id).status === "released") throw refusal("order-state", { refund_required: true });
       return Object.assign(find(id), { status: "confirmed", payment: body?.payment });
     },
     async release(id) {

@@ -107,7 +107,12 @@ test("an event says once that an order can ship, and never for one that is refun
   assert.equal(((await orders.createFulfillment(ctx, { lines, handler })) as { state?: string }).state, "Pending");
 
   await links().update({ orderId }, { dueMs: 0 });
-  t.mock.method(holdfast.orders, "confirm", () => Promise.reject(refusal("hold-expired", { refund_required: true })));
+  const create = t.mock.method(holdfast.orders, "create");
+  t.mock.method(holdfast.orders, "confirm", (id: string) => {
+    fake.find(id).status = "expired";
+    create.mock.mockImplementation(() => Promise.reject(refusal("sold-out")));
+    return fake.calls.confirm(id, {});
+  });
   await paid(1);
   await sent();
   assert.deepEqual([events.length, String(orderId)], [1, order.id]);

@@ -113,6 +113,12 @@ function alerts(t: TestContext) {
   };
 }
 
+/** Somebody else has bought the units. Returns the function that frees them. */
+function sellOut(t: TestContext): () => void {
+  const create = t.mock.method(holdfast.orders, "create", () => Promise.reject(refusal("sold-out", { sku: "tee" })));
+  return () => create.mock.restore();
+}
+
 /** Makes the outbox try the row now, and waits until that try has begun. */
 async function hurry(order: Result, tries: number): Promise<void> {
   await links().update({ orderId: order.id }, { dueMs: 0, tries, revision: () => "revision + 1" });
@@ -176,10 +182,11 @@ test("confirms that have piled up are sent side by side", async (t) => {
   assert.equal(most, 2);
 });
 
-test("an expired hold stops a charge, and a late payment goes back", async () => {
+test("an expired hold stops a charge, and a late payment goes back if the units are gone", async (t) => {
   for (const metadata of [{}, { state: "Authorized" }, { refund: "Failed" }]) {
     const { guest, order, hold } = await atCheckout({ [TEE]: 1, [SOCKS]: 1 });
     hold().status = "expired";
+    const free = sellOut(t);
     assert.equal((await guest.pay("card")).reason, "holdfast-hold-expired");
     await guest.pay("hosted", metadata);
     assert.equal(await sent(order), "refunded");
@@ -188,7 +195,32 @@ test("an expired hold stops a charge, and a late payment goes back", async () =>
     const refunds = metadata.state ? [] : [{ state: metadata.refund ?? "Settled", total: amount }];
     assert.deepEqual([state, payments], ["Cancelled", [{ state: metadata.state ? "Cancelled" : "Settled", amount, refunds }]]);
     assert.equal(history.items.length, metadata.refund ? 1 : 0);
+    free();
   }
+});
+
+test("a late payment buys units that are free, also after an outage", async (t) => {
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  hold().status = "expired";
+  const down = t.mock.method(holdfast.orders, "create", () => Promise.reject(new UnavailableError("down")));
+  await guest.pay("hosted");
+  while (down.mock.callCount() === 0) await sleep(50);
+  down.mock.restore();
+  await hurry(order, 0);
+  assert.deepEqual([await sent(order), hold().status, hold().payment], ["confirmed", "confirmed", order.code]);
+});
+
+test("staff learn of an authorization that its handler cannot cancel", async (t) => {
+  const alerted = alerts(t);
+  const cancel = Reflect.get(provider(), "cancelPaymentFn");
+  t.after(() => Reflect.set(provider(), "cancelPaymentFn", cancel));
+  Reflect.set(provider(), "cancelPaymentFn", undefined);
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  hold().status = "expired";
+  sellOut(t);
+  await guest.pay("hosted", { state: "Authorized" });
+  assert.deepEqual([await sent(order), (await read(order)).payments[0]?.state], ["refunded", "Authorized"]);
+  await alerted(order, /may not have been returned/);
 });
 
 test("a refund whose answer is lost is not asked for again", async (t) => {
@@ -196,6 +228,7 @@ test("a refund whose answer is lost is not asked for again", async (t) => {
   refund.mock.mockImplementationOnce(() => Promise.reject(new Error("lost")));
   const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
   hold().status = "expired";
+  sellOut(t);
   await guest.pay("hosted");
   assert.deepEqual([await sent(order), refund.mock.callCount()], ["refunded", 1]);
   assert.match((await read(order)).history.items[0]?.data.note ?? "", /may not have been returned/);
@@ -218,6 +251,7 @@ test("a payment that comes after a refund goes back too, and the first is not re
   const ctx = await app.get(RequestContextService).create({ apiType: "admin" });
   const stale = (await app.get(OrderService).findOne(ctx, order.id)) ?? assert.fail("no order");
   hold().status = "expired";
+  sellOut(t);
   await guest.pay("hosted");
   await sent(order);
   await app.get(PaymentService).createPayment(ctx, stale, 100, "hosted", {});
@@ -252,13 +286,15 @@ test("a partial payment keeps its hold, and staff learn of it if the hold ends",
   await alerted(order, /has a payment/);
 });
 
-test("a payment goes back if the guest changed after the hold, unless she checked out again", async () => {
-  for (const isRenewed of [false, true]) {
+test("a guest who changed after the hold buys under her new name, or is refunded if Holdfast refuses her", async (t) => {
+  for (const how of ["hosted", "card", "refused"]) {
     const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+    const first = hold();
     await guest.fill(`other${guests++}`, {});
-    if (isRenewed) await guest.ask('mutation { transitionOrderToState(state: "AddingItems") { __typename } }').then(() => guest.checkOut());
-    await guest.pay("hosted");
-    assert.deepEqual([await sent(order), hold().status], isRenewed ? ["confirmed", "confirmed"] : ["refunded", "released"]);
+    if (how === "refused") sellOut(t);
+    await guest.pay(how === "card" ? "card" : "hosted");
+    const ends = how === "refused" ? ["refunded", "released", true] : ["confirmed", "confirmed", false];
+    assert.deepEqual([await sent(order), hold().status, hold().buyer === first.buyer, first.status], [...ends, "released"]);
   }
 });
 
@@ -295,29 +331,72 @@ test("a hold is extended before a charge only if it ends soon", async (t) => {
   assert.deepEqual([extend.mock.callCount(), await sent(order)], [1, "confirmed"]);
 });
 
-test("an order that is paid with more units than its hold is refunded", async () => {
-  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
-  // As after a request that added a unit while another began the checkout.
-  await app.get(TransactionalConnection).rawConnection.query("UPDATE order_line SET quantity = 2 WHERE orderId = ?", [order.id]);
-  await guest.pay("hosted");
-  assert.deepEqual([await sent(order), hold().status], ["refunded", "released"]);
+test("an order that is paid with more units than its hold gets them, or is refunded", async (t) => {
+  for (const isFree of [true, false]) {
+    const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+    // As after a request that added a unit while another began the checkout.
+    await app.get(TransactionalConnection).rawConnection.query("UPDATE order_line SET quantity = 2 WHERE orderId = ?", [order.id]);
+    if (!isFree) sellOut(t);
+    await guest.pay("hosted");
+    const ends = isFree ? ["confirmed", "confirmed", 2] : ["refunded", "released", 1];
+    assert.deepEqual([await sent(order), hold().status, hold().lines[0]?.quantity], ends);
+  }
 });
 
-test("staff can take units from a paid order, and cannot add any", async () => {
-  const { guest, order, hold } = await atCheckout({ [TEE]: 3 });
+/** A paid order in the state `Modifying`. */
+async function modifying(units: Record<number, number>) {
+  const { guest, order, hold } = await atCheckout(units);
   await guest.pay("card");
-  await sent(order);
+  if (TEE in units) await sent(order);
   await admin.ask(`mutation { transitionOrderToState(id: ${order.id}, state: "Modifying") { __typename } }`);
   const line = (await read(order)).lines[0]?.id;
-  const modify = (change: string) => admin.ask(`mutation { modifyOrder(input: { orderId: ${order.id}, ${change} }) { __typename } }`);
-  const to = (quantity: number) => `adjustOrderLines: [{ orderLineId: ${line}, quantity: ${quantity} }]`;
-  await assert.rejects(modify(`dryRun: false, ${to(4)}`), /cannot get more units/);
-  await assert.rejects(modify(`dryRun: false, addItems: [{ productVariantId: ${INSTANT}, quantity: 1 }]`), /cannot get more units/);
-  await modify(`dryRun: true, ${to(1)}`);
-  const payment = await admin.ask<{ payments: Result[] }>(`{ order(id: ${order.id}) { payments { id } } }`);
-  await modify(`dryRun: false, ${to(2)}, refunds: [{ paymentId: ${payment.payments[0]?.id}, amount: 11900 }]`);
+  const { payments } = await admin.ask<{ payments: Result[] }>(`{ order(id: ${order.id}) { payments { id } } }`);
+  return {
+    order,
+    hold,
+    modify: (change: string) => admin.ask(`mutation { modifyOrder(input: { orderId: ${order.id}, ${change} }) { __typename } }`),
+    to: (quantity: number) => `adjustOrderLines: [{ orderLineId: ${line}, quantity: ${quantity} }]`,
+    refund: `refunds: [{ paymentId: ${payments[0]?.id}, amount: 11900 }]`,
+  };
+}
+
+test("staff can take units from a paid order, and add those that Holdfast grants", async (t) => {
+  const { order, hold, modify, to, refund } = await modifying({ [TEE]: 3 });
+  const free = sellOut(t);
+  await assert.rejects(modify(`dryRun: false, ${to(4)}`), /holdfast-sold-out for tee/);
+  free();
+  await assert.rejects(modify(`dryRun: true, ${to(104)}`), /holdfast-insufficient-stock for tee/);
+  for (const quantity of [1, 4]) await modify(`dryRun: true, ${to(quantity)}`);
+  await modify(`dryRun: false, ${to(2)}, ${refund}`);
   await sent(order);
-  assert.deepEqual(hold().lines, [{ sku: "tee", quantity: 2 }]);
+  assert.deepEqual([hold().lines, hold().replaces], [[{ sku: "tee", quantity: 2 }], undefined]);
+  await modify(`dryRun: false, ${to(5)}`);
+  assert.deepEqual([await sent(order), hold().status, hold().lines], ["confirmed", "confirmed", [{ sku: "tee", quantity: 5 }]]);
+});
+
+test("an order without Holdfast's units cannot get any", async () => {
+  const { modify } = await modifying({ [SOCKS]: 1 });
+  await assert.rejects(modify(`dryRun: false, addItems: [{ productVariantId: ${TEE}, quantity: 1 }]`), /cannot get more units/);
+});
+
+test("the outbox completes a change that Holdfast has not answered", async (t) => {
+  const { order, hold, modify, to } = await modifying({ [TEE]: 1 });
+  t.mock.method(holdfast.orders, "create").mock.mockImplementationOnce(() => Promise.reject(new UnavailableError("down")));
+  await modify(`dryRun: false, ${to(2)}`);
+  assert.deepEqual([await sent(order), hold().lines], ["confirmed", [{ sku: "tee", quantity: 2 }]]);
+});
+
+test("a refused change with a refund stays, with a note, until staff take it back", async (t) => {
+  const alerted = alerts(t);
+  const { order, hold, modify, to, refund } = await modifying({ [TEE]: 3 });
+  sellOut(t);
+  await modify(`dryRun: false, ${to(1)}, addItems: [{ productVariantId: ${INSTANT}, quantity: 1 }], ${refund}`);
+  while (!(await links().existsBy({ orderId: order.id, status: "changing", isReported: true }))) await sleep(50);
+  await alerted(order, /refuses a change/);
+  const { lines, payments } = await read(order);
+  assert.equal(payments[0]?.refunds.length, 1);
+  await modify(`dryRun: false, adjustOrderLines: [{ orderLineId: ${lines[1]?.id}, quantity: 0 }], ${refund}`);
+  assert.deepEqual([await sent(order), hold().lines], ["confirmed", [{ sku: "tee", quantity: 1 }]]);
 });
 
 test("a cancelled checkout releases its hold, and a cancelled order its units", async () => {

@@ -1,0 +1,114 @@
+// What staff do with a placed order, inside Vendure's transactions.
+//
+// More units or another customer replace Holdfast's order before the commit, so that a refusal can undo the change. If Holdfast does not
+// answer, the change commits and the outbox goes on with it. After a rollback, the outbox finds the replacement by `replaced_by`.
+
+import { Inject, Injectable } from "@nestjs/common";
+import {
+  type Customer,
+  type ID,
+  IllegalOperationError,
+  Logger,
+  type Order,
+  OrderLine,
+  type RequestContext,
+  TransactionalConnection,
+} from "@vendure/core";
+import { Holdfast } from "holdfast-sdk";
+import { In } from "typeorm";
+import { linesOf } from "./goods.js";
+import { due, HoldfastLink, PLACED } from "./link.js";
+import { isRefusal } from "./place.js";
+import { buyerOf, goodsOf, soon } from "./request.js";
+import { exchange, newest } from "./settle.js";
+import { LOG, Stock } from "./stock.js";
+
+const UNCONFIRMED = "Holdfast has not confirmed this order.";
+const NOTHING_TO_REPLACE = "This order has no units of Holdfast, so it cannot get more units from it. Create another order.";
+
+@Injectable()
+export class Changes {
+  constructor(
+    @Inject(Holdfast) private readonly holdfast: Holdfast,
+    @Inject(Stock) private readonly stock: Stock,
+    @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
+  ) {}
+
+  /** Units were cancelled. */
+  async reduced(ctx: RequestContext, order: Order): Promise<void> {
+    const link = await this.#lock(ctx, order);
+    if (!link) return;
+    const lines = (await this.#lines(ctx, order)).filter((line) => line.productVariantId in link.goods);
+    await this.#links(ctx).update({ id: link.id }, { goods: goodsOf(lines, link.goods) });
+  }
+
+  /** `modifyOrder` changed a line. It may be a dry run, and other lines may follow. */
+  async updated(ctx: RequestContext, order: Order, variantId: ID): Promise<void> {
+    const link = await this.#lock(ctx, order);
+    const had = link?.goods ?? {};
+    const units = goodsOf(await this.#lines(ctx, order), had)[variantId];
+    const added = (units?.quantity ?? 0) - (had[variantId]?.quantity ?? 0);
+    if (!units || added <= 0) return;
+    if (link?.status === "late" || link?.status === "paid") throw new IllegalOperationError(UNCONFIRMED);
+    if (!link?.holdId) throw new IllegalOperationError(NOTHING_TO_REPLACE);
+    // A change back needs no free units, because Holdfast's order still has them.
+    if (link.status === "confirmed") {
+      // Vendure refunds a lower price before `modified` runs, so the likely refusal must come here.
+      const unread = await this.stock.whyUnread([units.sku]);
+      const isShort = !unread && ((await this.stock.of(units.sku))?.available ?? 0) < added;
+      if (unread || isShort) throw new IllegalOperationError(`${unread ?? "holdfast-insufficient-stock"} for ${units.sku}`);
+    }
+    await this.#links(ctx).update({ id: link.id }, { status: "changing", goods: { ...had, [variantId]: units } });
+  }
+
+  /** `modifyOrder` is complete. If it has refunded money, a rollback would lose the record of that. */
+  async modified(ctx: RequestContext, order: Order, hasRefund: boolean): Promise<void> {
+    const link = await this.#lock(ctx, order);
+    if (link?.status === "changing") await this.#replace(ctx, link, order, !hasRefund);
+  }
+
+  /** The order has another customer. */
+  async moved(ctx: RequestContext, order: Order, customer: Customer): Promise<void> {
+    const link = await this.#lock(ctx, order);
+    if (!link || linesOf(link.goods).length === 0) return;
+    if (link.status === "late" || link.status === "paid") throw new IllegalOperationError(UNCONFIRMED);
+    const change = { status: "changing" as const, buyer: buyerOf(customer.id) };
+    await this.#links(ctx).update({ id: link.id }, change);
+    await this.#replace(ctx, Object.assign(link, change), order, true);
+  }
+
+  async refuseUnconfirmed(ctx: RequestContext, orders: Order[]): Promise<void> {
+    const links = await this.#links(ctx).findBy({ orderId: In(orders.map((order) => order.id)) });
+    if (links.some((link) => link.status !== "confirmed")) throw new IllegalOperationError(UNCONFIRMED);
+  }
+
+  async #replace(ctx: RequestContext, { id, holdId, buyer, goods }: HoldfastLink, { code }: Order, mayRefuse: boolean): Promise<void> {
+    if (holdId === null) return;
+    const [{ orders }, signal] = [this.holdfast, soon()];
+    try {
+      const old = await newest(orders, holdId, signal);
+      if (mayRefuse && old.status === "cancelled" && linesOf(goods).length > 0) throw new IllegalOperationError(NOTHING_TO_REPLACE);
+      const sold = await exchange(orders, old, { code, buyer, goods }, signal);
+      await this.#links(ctx).update({ id }, { status: "confirmed", holdId: sold.id });
+    } catch (error) {
+      if (error instanceof IllegalOperationError) throw error;
+      if (mayRefuse && isRefusal(error)) throw new IllegalOperationError(`holdfast-${error.code} for ${error.problem.sku ?? code}`);
+      Logger.warn(`The change of order ${code} is left to the outbox: ${error}`, LOG);
+    }
+  }
+
+  /** Hands the row of a placed order to the outbox. That locks it, so that later reads include a concurrent change. */
+  async #lock(ctx: RequestContext, order: Order): Promise<HoldfastLink | null> {
+    const links = this.#links(ctx);
+    const { affected } = await links.update({ orderId: order.id, status: In(PLACED) }, due());
+    return affected ? links.findOneBy({ orderId: order.id }) : null;
+  }
+
+  #links(ctx: RequestContext) {
+    return this.connection.getRepository(ctx, HoldfastLink);
+  }
+
+  #lines(ctx: RequestContext, order: Order): Promise<OrderLine[]> {
+    return this.connection.getRepository(ctx, OrderLine).find({ where: { order: { id: order.id } }, relations: { productVariant: true } });
+  }
+}

@@ -1,0 +1,98 @@
+// Makes Holdfast have what a placed order has, for the outbox. Two processes may do this for one row at once, so each step commits only if
+// the row is still as it was read.
+
+import { Inject, Injectable } from "@nestjs/common";
+import { EventBus, type Order, type RequestContext, TransactionalConnection } from "@vendure/core";
+import { Holdfast } from "holdfast-sdk";
+import { IsNull } from "typeorm";
+import { HoldfastConfirmedEvent } from "./confirmed.js";
+import { linesOf } from "./goods.js";
+import { type Cart, type Hold, hold } from "./hold.js";
+import { MAX_SKUS } from "./limits.js";
+import { due, HoldfastLink, unpaid } from "./link.js";
+import { isRefusal } from "./place.js";
+import { confirm, exchange, newest, reduce, release } from "./settle.js";
+import { Stock } from "./stock.js";
+
+@Injectable()
+export class Sales {
+  constructor(
+    @Inject(Holdfast) private readonly holdfast: Holdfast,
+    @Inject(Stock) private readonly stock: Stock,
+    @Inject(EventBus) private readonly events: EventBus,
+    @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
+  ) {}
+
+  async send(ctx: RequestContext, link: HoldfastLink, order: Order, signal: AbortSignal): Promise<void> {
+    if (link.status === "paid" || link.status === "late") {
+      if (!(await this.#sell(link, order, signal))) return;
+      if (order.state !== "Cancelled") await this.events.publish(new HoldfastConfirmedEvent(ctx, order.id));
+    }
+    if (link.holdId === null) return;
+    const { orders } = this.holdfast;
+    let sold = await newest(orders, link.holdId, signal);
+    if (link.status === "changing" || sold.id !== link.holdId) {
+      // This waits for the transaction of a change whose replacement was just read.
+      if (!(await this.#set(link, { status: "changing" }))) return;
+      sold = await exchange(orders, sold, { code: order.code, buyer: link.buyer, goods: link.goods }, signal);
+      if (!(await this.#set(link, { status: "confirmed", holdId: sold.id }))) return;
+    }
+    await reduce(orders, sold, link.goods, signal);
+  }
+
+  /** Returns whether this call has made the row `confirmed`. */
+  async #sell(link: HoldfastLink, order: Order, signal: AbortSignal): Promise<boolean> {
+    // One payment id for all tries and all payments of the order.
+    const isSold = async () => link.holdId !== null && confirm(this.holdfast.orders, link.holdId, order.code, signal);
+    if (link.status === "paid") {
+      if (await isSold()) return this.#confirmed(link);
+      if (!(await this.#set(link, { status: "late" }))) return false;
+    }
+    // If staff have cancelled Holdfast's units meanwhile, the buyer misses nothing.
+    if (linesOf(link.goods).length === 0) {
+      await release(this.holdfast.orders, link.holdId, signal);
+      return this.#set(link, { status: "confirmed", holdId: null });
+    }
+    // A hold comes first, because one that is lost in a crash expires. A confirmed order would stay.
+    const next = await this.#holdAgain(link, order, signal);
+    if (!next) {
+      await this.#links.update({ id: link.id, status: "late", revision: link.revision }, { status: "refunding", ...due() });
+      return false;
+    }
+    if (!(await this.#set(link, { status: "paid", ...next }))) return false;
+    if (await isSold()) return this.#confirmed(link);
+    throw new Error("The new hold has ended before its confirm.");
+  }
+
+  /** Undefined if the order cannot have its units. */
+  async #holdAgain(link: HoldfastLink, { code }: Order, signal: AbortSignal): Promise<Hold | undefined> {
+    const lines = linesOf(link.goods);
+    if (link.buyer === null || lines.length > MAX_SKUS || (await this.stock.instant(lines.map((line) => line.sku)))) return;
+    const mayTakeOver: Cart["mayTakeOver"] = (other) => this.#links.existsBy(unpaid(other.id));
+    try {
+      // Nothing shows here that the payer is the winner of an offer.
+      return await hold(this.holdfast.orders, { code, buyer: link.buyer, lines, mayAdopt: async () => false, mayTakeOver }, link, signal);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+    }
+  }
+
+  /** Whatever the revision, because a later change of a paid row only takes units away. */
+  async #confirmed(link: HoldfastLink): Promise<boolean> {
+    const { id, holdId } = link;
+    link.status = "confirmed";
+    return !!(await this.#links.update({ id, status: "paid", holdId: holdId ?? IsNull() }, { status: "confirmed" })).affected;
+  }
+
+  /** False if the row has changed. It then gets another try. */
+  async #set(link: HoldfastLink, change: Pick<HoldfastLink, "status"> & Partial<Hold>): Promise<boolean> {
+    const { id, revision, status, holdId } = link;
+    const { affected } = await this.#links.update({ id, revision, status, holdId: holdId ?? IsNull() }, change);
+    Object.assign(link, change);
+    return !!affected;
+  }
+
+  get #links() {
+    return this.connection.rawConnection.getRepository(HoldfastLink);
+  }
+}
