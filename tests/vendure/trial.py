@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""The plugin for Vendure at real nodes with keys: a rush under faults, each way that a checkout ends, limits, a draw, and the example."""
+"""The plugin for Vendure at real nodes with keys: an upgrade, a rush under faults, each way that a checkout ends, Stripe and Mollie."""
 
 import os
 import random
-import secrets
 import socket
 import threading
 import time
@@ -13,13 +12,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from typing import Any
 
-from harness import HOST, NODES, Checks, Cluster, arguments, blocks, call, running, until
-from vendure import Failed, Server, Session, install, postgresql
+import order_cases
+import provider_cases
+from harness import HOST, NODES, Checks, Cluster, arguments, blocks, run, running, until
+from storefront import CAP_M, CAP_S, DROP, LAST, SHOE_42, SHOE_43, SOCKS, TEE, Shop
+from vendure import Failed, Server, Session, install, swap_plugin
 
-PRODUCTS = ["socks", "drop", "last", "shoe-42", "shoe-43", "tee", "cap-s", "cap-m"]
-SOCKS, DROP, LAST, SHOE_42, SHOE_43, TEE, CAP_S, CAP_M = range(1, len(PRODUCTS) + 1)
 BUYERS, PAIRS, RUSH_SECONDS = 200, 20, 600
 # Each is armed when so many payments were tried. sdk/vendure/test/faulty.ts has the points.
 FAULTS = {
@@ -32,75 +31,6 @@ FAULTS = {
 KILL_LEADER_AT_ACCEPTED = 8
 # Payments begin this far apart, so that the faults fall between them.
 PAYMENT_GAP_SECONDS = 0.7
-
-
-class Shop:
-    def __init__(self, cluster: Cluster, checks: Checks) -> None:
-        self.cluster, self.that = cluster, checks.that
-        self.key = cluster.ask_for_keys()
-        self.faults = cluster.dir / "shop/faults"
-        self.faults.mkdir()
-        password = secrets.token_hex(8)
-        self.settings = {"api": cluster.urls("api"), "key": self.key, "password": password, "products": PRODUCTS}
-        self.settings |= {"socket": str(postgresql(cluster))}
-        self.server = Server(cluster, self.settings | {"port": cluster.base_port}, "new")
-        self.admin = Session(self.server, "admin-api")
-        self.admin.do(f'login(username: "superadmin", password: "{password}")')
-
-    def guest(self, name: str, units: dict[int, int]) -> Session:
-        return Session(self.server).fill(units, name)
-
-    def read(self, path: str, listener: str = "api") -> Any:
-        found: dict[str, Any] = {}
-
-        def is_read() -> bool:
-            found.update(call(f"{self.cluster.url(self.cluster.up()[0], listener)}/v1/{path}", credential=self.cluster.operator_key))
-            return True
-
-        until(path, is_read)
-        return found
-
-    def units(self, sku: str) -> tuple[int, int]:
-        """Available and held."""
-        stock = self.read(f"skus/{sku}/availability?consistency=linearizable")
-        return stock["available"], stock["held"]
-
-    def reaches(self, sku: str, available: int, held: int, what: str) -> None:
-        with suppress(TimeoutError):
-            until(what, lambda: self.units(sku) == (available, held), lambda _: time.sleep(0.2))
-        self.that(self.units(sku) == (available, held), what)
-
-    def level(self, variant: int) -> str:
-        return str(Session(self.server).ask(f"{{ product(id: {variant}) {{ variants {{ stockLevel }} }} }}")["variants"][0]["stockLevel"])
-
-    def orders(self) -> list[Any]:
-        fields = "id code state customer { id } lines { id quantity productVariant { sku } } payments { id amount refunds { state total } }"
-        return list(self.admin.ask(f"{{ orders(options: {{ take: 1000 }}) {{ items {{ {fields} }} }} }}")["items"])
-
-    def order(self, code: str) -> Any:
-        return next(order for order in self.orders() if order["code"] == code)
-
-    def differences(self) -> list[str]:
-        """A paid order has the same buyer and units in both systems. No other has any, or keeps its buyer's money."""
-        listed = self.read("orders?limit=1000", "admin")
-        assert not listed.get("next")
-        live = [order for order in listed["orders"] if order["status"] in ("held", "confirmed")]
-        theirs = Counter((o.get("payment"), o["buyer"], line["sku"], line["quantity"]) for o in live for line in o["lines"])
-        ours: Counter[Any] = Counter()
-        unrefunded = []
-        for order in self.orders():
-            if order["state"] == "PaymentSettled":
-                lines = [(line["productVariant"]["sku"], line["quantity"]) for line in order["lines"] if line["quantity"]]
-                ours.update((order["code"], f"vendure-{order['customer']['id']}", *line) for line in lines if line[0] != "socks")
-            elif any(payment["refunds"] != [{"state": "Settled", "total": payment["amount"]}] for payment in order["payments"]):
-                unrefunded.append(f"not refunded once: {order}")
-        return [*unrefunded, *(f"only Vendure: {x}" for x in ours - theirs), *(f"only Holdfast: {x}" for x in theirs - ours)]
-
-    def agree(self) -> None:
-        with suppress(TimeoutError):
-            until("agreement", lambda: not self.differences(), lambda _: time.sleep(1))
-        differences = self.differences()
-        self.that(not differences, f"both systems agree on all {len(self.orders())} orders {differences or ''}")
 
 
 class Rush:
@@ -187,6 +117,26 @@ class Rush:
         shop.cluster.serve(*set(NODES) - set(shop.cluster.up()))
 
 
+def upgrade(shop: Shop) -> None:
+    """The plugin of 0.4.0 has made the tables. The new one does not start if they need a migration."""
+    tie = shop.offer("tie", 5)
+    holder, returner, payer = (shop.guest(name, {tie: 1}) for name in ("old-a", "old-b", "old-c"))
+    codes = [guest.check_out()["code"] for guest in (holder, returner, payer)]
+    returner.pay()
+    shop.reaches("tie", 2, 2, "the plugin of 0.4.0 sells")
+    (shop.faults / "committed.kill.0").touch()
+    with suppress(Failed):
+        payer.pay()
+    shop.server.process.wait()
+    swap_plugin(shop.server.shop)
+    shop.server.start("again")
+    holder.pay()
+    shop.admin.do(f"cancelOrder(input: {{ orderId: {shop.order(codes[1])['id']} }})")
+    payment = shop.order(codes[1])["payments"][0]
+    shop.admin.do(f"refundOrder(input: {{ paymentId: {payment['id']}, amount: {payment['amount']} }})")
+    shop.reaches("tie", 3, 0, "without a migration, the new plugin goes on with its held, paid and confirmed orders")
+
+
 def abandoned(shop: Shop) -> None:
     shop.cluster.run("sku", "create", "last", "--stock", 1, "--hold-ttl-ms", 8000)
     ann, bob = shop.guest("ann", {LAST: 1}), shop.guest("bob", {LAST: 1})
@@ -209,9 +159,9 @@ def changed_cart(shop: Shop) -> None:
         shop.cluster.run("sku", "create", size, "--sale", "shoe", "--stock", 20)
     cy = shop.guest("cy", {SHOE_42: 2})
     cy.check_out()
-    cy.go_back().fill({SHOE_43: 2, SOCKS: 1}).check_out()
+    cy.go_back().fill({SHOE_43: 2, SOCKS: 1}).remove("shoe-42").check_out()
     shop.that((shop.units("shoe-42"), shop.units("shoe-43")) == ((20, 0), (18, 2)), "a changed cart at its limit: the hold follows")
-    refused = cy.go_back().fill({SHOE_42: 1, SHOE_43: 2}).check_out()
+    refused = cy.go_back().fill({SHOE_42: 1}).check_out()
     shop.that(refused == {"reason": "holdfast-buyer-limit"} and shop.units("shoe-43") == (18, 2), "a refused change keeps the old hold")
     cy.do("removeAllOrderLines")
     cy.fill({SOCKS: 1}).check_out()
@@ -221,8 +171,13 @@ def changed_cart(shop: Shop) -> None:
 def limits(shop: Shop) -> None:
     carts = [shop.guest("di", {size: 1}) for size in (SHOE_42, SHOE_43) * 5]
     with ThreadPoolExecutor(len(carts)) as pool:
-        ends = Counter(pool.map(lambda cart: cart.check_out().get("reason") or cart.pay()["state"], carts))
-    shop.that(ends == {"PaymentSettled": 2, "holdfast-buyer-limit": 8}, f"ten carts of one customer at once, with a limit of 2: {dict(ends)}")
+        # A later cart may take over the hold of an earlier one.
+        refusals = list(pool.map(lambda cart: cart.check_out().get("reason"), carts))
+        shop.that(shop.units("shoe") == (38, 2), "ten carts of one customer at once, with a limit of 2, hold two pairs")
+        results = list(pool.map(lambda cart, refusal: {"reason": refusal} if refusal else cart.pay(), carts, refusals))
+    ends = Counter(result.get("reason") or result["state"] for result in results)
+    refused = ends["holdfast-buyer-limit"] + ends["holdfast-hold-expired"]
+    shop.that((ends["PaymentSettled"], refused) == (2, 8), f"two of them are charged: {dict(ends)}")
     cart = shop.guest("ed", {SHOE_42: 1})
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(lambda _: cart.check_out(), range(4)))
@@ -242,7 +197,7 @@ def partial_refund(shop: Shop) -> None:
 
 
 def during_charge(shop: Shop) -> None:
-    def overtake(what: str, change: Callable[[Session, str], object]) -> None:
+    def overtake(change: Callable[[Session, str], object]) -> str:
         jo = shop.guest("jo", {SHOE_42: 1})
         order = jo.check_out()
         (shop.faults / "pause").touch()
@@ -252,13 +207,18 @@ def during_charge(shop: Shop) -> None:
             until("the charge", (shop.faults / "paused").exists)
             change(jo, order["id"])
         payment.result()
-        until("the refund", lambda: shop.order(order["code"])["payments"][0]["refunds"])
+        return str(order["code"])
+
+    def refunded(what: str, change: Callable[[Session, str], object]) -> None:
+        code = overtake(change)
+        until("the refund", lambda: shop.order(code)["payments"][0]["refunds"])
         shop.reaches("shoe", 36, 0, f"{what} during the charge: the payment is refunded, and the unit returns")
 
-    overtake("a cancel", lambda _, order: shop.admin.do(f"cancelOrder(input: {{ orderId: {order} }})"))
-    overtake("back to the cart", lambda jo, _: jo.do('transitionOrderToState(state: "AddingItems")'))
-    kim = '{ emailAddress: "kim@example.org", firstName: "", lastName: "" }'
-    overtake("another e-mail address", lambda jo, _: jo.do(f"setCustomerForOrder(input: {kim})"))
+    refunded("a cancel", lambda _, order: shop.admin.do(f"cancelOrder(input: {{ orderId: {order} }})"))
+    refunded("back to the cart", lambda jo, _: jo.do('transitionOrderToState(state: "AddingItems")'))
+    refunded("the address of a customer at her limit", lambda jo, _: jo.name("di"))
+    code = overtake(lambda jo, _: jo.name("kim"))
+    shop.soon("another address during the charge: that customer has the pair", lambda: shop.has_units(code))
 
 
 def draw(shop: Shop) -> None:
@@ -273,11 +233,7 @@ def draw(shop: Shop) -> None:
     tickets = [fan.ask(join)["ticket"] for fan in fans * 2]
     shop.that(tickets == [*range(6)] * 2, "six customers join a draw twice, and get one ticket each")
     shop.that(early.check_out() == {"reason": "holdfast-in-line"}, "nobody buys past the draw")
-    try:
-        refusal = str(early.ask(join))
-    except Failed as failure:
-        refusal = str(failure)
-    shop.that("not currently authorized" in refusal, "a guest cannot join")
+    shop.that("not currently authorized" in early.refusal(join), "a guest cannot join")
     shop.reaches("cap", 0, 2, "the draw offers both caps")
     ends: Counter[str] = Counter()
     for fan in fans:
@@ -323,6 +279,14 @@ def example(cluster: Cluster, clone: Path, checks: Checks) -> None:
     process.wait()
 
 
+def with_typescript_7(shop: Shop) -> None:
+    folder = shop.server.shop
+    run("npm", "install", "--ignore-scripts", "--no-audit", "typescript@7", cwd=folder)
+    loaded = run("node", "--print", 'require("holdfast-vendure").HoldfastPlugin.name', cwd=folder)
+    is_nested = not (folder / "node_modules/@nestjs/graphql").exists()
+    shop.that(loaded == "HoldfastPlugin" and is_nested, "the plugin loads beside TypeScript 7, which moves @nestjs/graphql")
+
+
 def free_base() -> int:
     """The first of 100 free ports, below those that the system gives to outgoing connections."""
     for base in random.sample(range(10_000, 20_000, 100), 100):
@@ -341,15 +305,18 @@ def main() -> None:
     with running(options.holdfast, options.base_port, access_secret=True) as cluster:
         example(cluster, install(cluster.dir), checks)
         shop = Shop(cluster, checks)
+        upgrade(shop)
         Rush(shop).run()
-        # From here on two processes share the outbox, as a server and its worker do.
-        Server(cluster, shop.settings | {"port": cluster.base_port + 1}, "again")
+        # From here on two processes share the outbox.
+        Server(cluster, shop.settings | {"port": cluster.base_port + 1}, "worker")
         for scenario in (abandoned, changed_cart, limits, partial_refund, during_charge, draw, down):
             scenario(shop)
         shop.agree()
         cluster.run("order", "cancel", shop.read("orders?status=confirmed", "admin")["orders"][0]["id"])
         until("the planted cancel", shop.differences)
         checks.that(len(shop.differences()) == 1, "a planted difference is found")
+        for case in (*order_cases.CASES, *provider_cases.CASES, with_typescript_7):
+            case(shop)
         checks.that(not any(shop.key in log.read_text() for log in cluster.dir.glob("*.log")), "no log has the shop's key")
         checks.that(not any("MaxListenersExceeded" in log.read_text() for log in cluster.dir.glob("*.log")), "Node warns of no leak")
     checks.end()

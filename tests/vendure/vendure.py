@@ -19,6 +19,8 @@ from harness import HOST, PATIENCE_SECONDS, TOP, Cluster, blocks, run, until
 ORDER = "... on Order { id code state holdfastExpiresAt }"
 # As a proxy would allow.
 IN_FLIGHT = threading.Semaphore(32)
+RELEASE_0_4 = "c2ccf60"
+PACKAGES = ("@vendure/core", "@vendure/payments-plugin", "stripe", "@mollie/api-client", "nock")
 
 
 class Failed(OSError):
@@ -26,21 +28,33 @@ class Failed(OSError):
 
 
 def install(folder: Path) -> Path:
-    """Leaves a shop in `folder`, and returns the clone that its packages came from."""
+    """Leaves a shop in `folder`, with the plugin of 0.4.0 until `swap_plugin`. Returns the clone that its packages came from."""
     clone, shop = folder / "clone", folder / "shop"
     run("git", "clone", "--quiet", TOP, clone)
     shop.mkdir()
     (shop / "package.json").write_text("{}")
-    vendure = json.loads((clone / "sdk/vendure/package.json").read_text())["devDependencies"]["@vendure/core"]
+    versions = json.loads((clone / "sdk/vendure/package.json").read_text())["devDependencies"]
     env = os.environ | {"npm_config_audit": "false"}
-    run("npm", "install", "--ignore-scripts", f"@vendure/core@{vendure}", "pg@8", cwd=shop, env=env)
+    run("npm", "install", "--ignore-scripts", *(f"{name}@{versions[name]}" for name in PACKAGES), "pg@8", cwd=shop, env=env)
     run("bash", "-ec", blocks("docs/vendure.md", "Set it up")[0].replace("CLONE", shlex.quote(str(clone))), cwd=shop, env=env)
-    for name in ("example/store.ts", "test/faulty.ts"):
-        (shop / name).parent.mkdir()
+    for name in ("example/store.ts", "test/faulty.ts", "test/providers.ts"):
+        (shop / name).parent.mkdir(exist_ok=True)
         shutil.copy(clone / "sdk/vendure" / name, shop / name)
     options = ["--strict", "--skipLibCheck", "--experimentalDecorators", "--target", "es2022", "--module", "nodenext", "--types", "node"]
     run("tsc", *options, "test/faulty.ts", cwd=shop)
+    released = clone / "sdk/vendure/released"
+    released.mkdir()
+    run("bash", "-ec", f"git archive {RELEASE_0_4}:sdk/vendure src tsconfig.json | tar -xC sdk/vendure/released", cwd=clone)
+    run("tsc", "--outDir", shop / "other-plugin", cwd=released)
+    swap_plugin(shop)
     return clone
+
+
+def swap_plugin(shop: Path) -> None:
+    installed, other = shop / "node_modules/holdfast-vendure/dist", shop / "other-plugin"
+    aside = installed.rename(shop / "aside")
+    other.rename(installed)
+    aside.rename(other)
 
 
 def postgresql(cluster: Cluster) -> Path:
@@ -119,6 +133,14 @@ class Session:
         assert "message" not in result, f"{call}: {result}"
         return result
 
+    def refusal(self, query: str) -> str:
+        """The request's error. Empty if it has none."""
+        try:
+            self.ask(query)
+        except Failed as failure:
+            return str(failure)
+        return ""
+
     def sign_up(self, name: str) -> "Session":
         password = secrets.token_hex(8)
         self.do(f'registerCustomerAccount(input: {{ emailAddress: "{name}@example.org", password: "{password}" }})')
@@ -135,14 +157,21 @@ class Session:
         for variant, quantity in units.items():
             assert self.add(variant, quantity) is None
         if guest:
-            self.do(f'setCustomerForOrder(input: {{ emailAddress: "{guest}@example.org", firstName: "", lastName: "" }})')
+            self.name(guest)
         self.do("setOrderShippingMethod(shippingMethodId: 1)")
         return self
 
+    def name(self, guest: str) -> None:
+        self.do(f'setCustomerForOrder(input: {{ emailAddress: "{guest}@example.org", firstName: "{guest}", lastName: "Guest" }})')
+
+    def remove(self, sku: str) -> "Session":
+        lines = self.ask("{ activeOrder { lines { id productVariant { sku } } } }")["lines"]
+        self.do(f"removeOrderLine(orderLineId: {next(line['id'] for line in lines if line['productVariant']['sku'] == sku)})")
+        return self
+
     def go_back(self) -> "Session":
-        """Back from the payment to an empty cart."""
+        """Back from the payment to the cart."""
         self.do('transitionOrderToState(state: "AddingItems")')
-        self.do("removeAllOrderLines")
         return self
 
     def check_out(self) -> Any:

@@ -1,0 +1,83 @@
+// The HTTP APIs of Stripe and Mollie, inside this process. No request of their clients leaves it.
+//
+// Each charge is a file `charges/ID.json`, in which the trial sets the status. Each request for a refund adds a line to `ID.refunds`.
+
+import { createHash, randomBytes } from "node:crypto";
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import nock from "nock";
+
+interface Charge {
+  id: string;
+  code: string;
+  cents: number;
+  status: string;
+  metadata: unknown;
+  webhookUrl?: string;
+}
+
+interface MollieRequest {
+  amount: { value: string };
+  description: string;
+  metadata: unknown;
+  webhookUrl: string;
+}
+
+function create(charge: Omit<Charge, "status">): Charge {
+  const file = `charges/${charge.id}.json`;
+  if (!existsSync(file)) writeFileSync(file, JSON.stringify({ ...charge, status: "open" }));
+  return read(charge.id);
+}
+
+const read = (id: string): Charge => JSON.parse(readFileSync(`charges/${id}.json`, "utf8"));
+const refund = (id: string, cents: number) => appendFileSync(`charges/${id}.refunds`, `${cents}\n`);
+const centsOf = ({ amount }: MollieRequest) => Math.round(100 * Number(amount.value));
+const mollieId = (path: string) => path.match(/tr_\w+/)?.[0] ?? "";
+
+function molliePayment({ id, code, cents, status, metadata }: Charge) {
+  const amount = { currency: "USD", value: (cents / 100).toFixed(2) };
+  return {
+    resource: "payment",
+    id,
+    description: code,
+    amount,
+    status,
+    metadata,
+    _links: { checkout: { href: `https://example.org/${id}` } },
+  };
+}
+
+export function mockProviders(): void {
+  nock.disableNetConnect();
+  nock("https://api.stripe.com")
+    .persist()
+    .post("/v1/payment_intents")
+    .reply(200, function (_, body) {
+      const form = new URLSearchParams(String(body));
+      const fields = [...form].filter(([name]) => name.startsWith("metadata["));
+      const metadata = Object.fromEntries(fields.map(([name, value]) => [name.slice("metadata[".length, -1), value]));
+      const id = `pi_${createHash("sha256").update(String(this.req.headers["idempotency-key"])).digest("hex").slice(0, 24)}`;
+      create({ id, code: metadata.orderCode ?? "", cents: Number(form.get("amount")), metadata });
+      return { id, client_secret: `${id}_secret` };
+    })
+    .post("/v1/refunds")
+    .reply(200, (_, body) => {
+      const form = new URLSearchParams(String(body));
+      refund(form.get("payment_intent") ?? "", Number(form.get("amount")));
+      return { id: "re_1", status: "succeeded" };
+    });
+  nock("https://api.mollie.com")
+    .persist()
+    .post("/v2/payments")
+    .reply(201, (_, body) => {
+      const request = body as MollieRequest;
+      const { description: code, metadata, webhookUrl } = request;
+      return molliePayment(create({ id: `tr_${randomBytes(8).toString("hex")}`, code, cents: centsOf(request), metadata, webhookUrl }));
+    })
+    .get(/^\/v2\/payments\/tr_\w+$/)
+    .reply((path) => (existsSync(`charges/${mollieId(path)}.json`) ? [200, molliePayment(read(mollieId(path)))] : [404, { status: 404 }]))
+    .post(/^\/v2\/payments\/tr_\w+\/refunds$/)
+    .reply(201, (path, body) => {
+      refund(mollieId(path), centsOf(body as MollieRequest));
+      return { resource: "refund", id: "re_1", status: "pending", _links: {} };
+    });
+}
