@@ -8,15 +8,13 @@ import { HOLD_MARGIN_MS } from "./limits.js";
 /** As `hold_ttl_ms`: the longest that the SKUs allow. A shop's key cannot read that setting, but a refusal names it. */
 export const LONGEST = Number.MAX_SAFE_INTEGER;
 
-type Request = CreateOrder & { if_units?: number | null };
-
 /** The fields that replace this order. They are refused if a part of it was returned since it was read. */
-export function replacing(old: Order): Pick<Request, "replaces" | "if_units"> {
+export function replacing(old: Order): Pick<CreateOrder, "replaces" | "if_units"> {
   return { replaces: old.id, if_units: total(old.lines) };
 }
 
 /** The idempotency key is `prefix` and a digest of the request. */
-export async function place(orders: Pick<Orders, "create">, request: Request, prefix: string, signal?: AbortSignal): Promise<Order> {
+export async function place(orders: Pick<Orders, "create">, request: CreateOrder, prefix: string, signal?: AbortSignal): Promise<Order> {
   try {
     return await orders.create(request, { idempotencyKey: `${prefix}/${digest(request)}`, signal });
   } catch (error) {
@@ -27,9 +25,10 @@ export async function place(orders: Pick<Orders, "create">, request: Request, pr
 }
 
 /** Each result asks for less than the request, so the repetitions end. */
-function amend(request: Request, { pointer, limit }: Problem): Request | undefined {
+function amend(request: CreateOrder, { pointer, limit }: Problem): CreateOrder | undefined {
   // Nodes of 0.4.0 do not know the field.
-  if (pointer === "/if_units" && request.if_units !== undefined) return { ...request, if_units: undefined };
+  const { if_units, ...older } = request;
+  if (pointer === "/if_units" && if_units !== undefined) return older;
   if (pointer !== "/hold_ttl_ms" || typeof limit !== "number" || !request.hold_ttl_ms || limit >= request.hold_ttl_ms) return;
   const time = request.replaces ? limit - HOLD_MARGIN_MS : limit;
   // 0 would confirm the order.

@@ -160,8 +160,6 @@ test("a replacement cannot bring back units that were returned since it read the
 test("a replacement works at nodes that do not know if_units", async () => {
   const { calls } = fakeOrders();
   const create: typeof calls.create = (body, options) =>
-    JSON.stringify(body).includes("if_units")
-      ? Promise.reject(refusal("malformed", { status: 400, pointer: "/if_units" }))
-      : calls.create(body, options);
+    "if_units" in body ? Promise.reject(refusal("malformed", { status: 400, pointer: "/if_units" })) : calls.create(body, options);
   assert.equal((await hold({ ...calls, create }, cart(2), await hold(calls, cart(1), NONE))).holdId, "o1");
 });

@@ -22,10 +22,7 @@ export function fakeOrders() {
     if (first.request !== request) throw refusal("idempotency-key-reused", { status: 422 });
     return structuredClone(find(first.id));
   };
-  const add = (
-    { buyer, lines, reference, replaces, confirm, metadata, if_units }: CreateOrder & { if_units?: number | null },
-    node = 1,
-  ) => {
+  const add = ({ buyer, lines, reference, replaces, confirm, metadata, if_units }: CreateOrder, node = 1) => {
     const id = `o${all.length}`;
     if (replaces && typeof if_units === "number" && if_units !== total(find(replaces).lines)) throw refusal("order-stale", { status: 412 });
     if (replaces) Object.assign(find(replaces), { status: confirm ? "cancelled" : "released", replaced_by: id });
