@@ -3,9 +3,10 @@
 import secrets
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any
+from urllib.parse import quote
 
 from harness import Checks, Cluster, call, until
 from vendure import Server, Session, postgresql
@@ -88,12 +89,17 @@ class Shop:
         history = 'history(options: { filter: { type: { eq: "ORDER_NOTE" } } }) { items { data } }'
         return [item["data"]["note"] for item in self.admin.ask(f"{{ order(id: {order['id']}) {{ {history} }} }}")["history"]["items"]]
 
+    def holdfast_orders(self) -> Iterator[Any]:
+        page = self.read("orders?limit=1000", "admin")
+        yield from page["orders"]
+        while page.get("next"):
+            page = self.read(f"orders?limit=1000&cursor={quote(page['next'])}", "admin")
+            yield from page["orders"]
+
     def unit_differences(self, orders: list[Any], statuses: tuple[str, ...], codes: list[str] | None = None) -> list[str]:
         """A paid order has the same buyer and units in both systems, and no other has any. `codes` limits Holdfast's side."""
-        listed = self.read("orders?limit=1000", "admin")
-        assert not listed.get("next")
         theirs: Counter[Any] = Counter()
-        for order in listed["orders"]:
+        for order in self.holdfast_orders():
             is_exchange = order["status"] == "confirmed" and order.get("replaces")
             code = order.get("payment") or (order["reference"] if is_exchange else None)
             if order["status"] in statuses and (codes is None or code in codes):

@@ -108,7 +108,7 @@ class Rush:
             done.result()
         print(f"       {time.monotonic() - began:.0f} s: {dict(self.seen)}")
         shop.agree()
-        paid = [order for order in shop.orders() if order["payments"]]
+        paid = [order for order in shop.orders() if order["payments"] and order["lines"][0]["productVariant"]["sku"] == "drop"]
         kept = sum(not payment["refunds"] for order in paid for payment in order["payments"])
         shop.that(kept == PAIRS, f"{BUYERS} buyers, {PAIRS} pairs: {kept} paid and not refunded, {len(paid) - kept} refunded")
         shop.that(not list(shop.faults.iterdir()) and shop.server.kills == 4, f"every hook threw; {shop.server.kills} kills of Vendure")
