@@ -17,7 +17,7 @@ import order_cases
 import provider_cases
 from harness import HOST, NODES, Checks, Cluster, arguments, blocks, run, running, until
 from storefront import CAP_M, CAP_S, DROP, LAST, SHOE_42, SHOE_43, SOCKS, TEE, Shop
-from vendure import Failed, Server, Session, install, swap_plugin
+from vendure import Failed, Server, Session, install, pinned, swap_plugin
 
 BUYERS, PAIRS, RUSH_SECONDS = 200, 20, 600
 # Each is armed when so many payments were tried. sdk/vendure/test/faulty.ts has the points.
@@ -279,12 +279,16 @@ def example(cluster: Cluster, clone: Path, checks: Checks) -> None:
     process.wait()
 
 
-def with_typescript_7(shop: Shop) -> None:
-    folder = shop.server.shop
-    run("npm", "install", "--ignore-scripts", "--no-audit", "typescript@7", cwd=folder)
+def with_typescript_7(clone: Path, checks: Checks) -> None:
+    """A new shop, because npm moves no package that is installed already."""
+    folder = clone.with_name("typescript-7")
+    folder.mkdir()
+    (folder / "package.json").write_text("{}")
+    for packages in (pinned(clone, "typescript", "@vendure/core"), list(clone.glob("sdk/*/holdfast-*.tgz"))):
+        run("npm", "install", "--ignore-scripts", "--no-audit", *packages, cwd=folder)
     loaded = run("node", "--print", 'require("holdfast-vendure").HoldfastPlugin.name', cwd=folder)
     is_nested = not (folder / "node_modules/@nestjs/graphql").exists()
-    shop.that(loaded == "HoldfastPlugin" and is_nested, "the plugin loads beside TypeScript 7, which moves @nestjs/graphql")
+    checks.that(loaded == "HoldfastPlugin" and is_nested, "the plugin loads beside TypeScript 7, which hides @nestjs/graphql from it")
 
 
 def free_base() -> int:
@@ -303,7 +307,9 @@ def main() -> None:
     options, checks = parser.parse_args(), Checks()
     os.environ["VENDURE_DISABLE_TELEMETRY"] = "true"
     with running(options.holdfast, options.base_port, access_secret=True) as cluster:
-        example(cluster, install(cluster.dir), checks)
+        clone = install(cluster.dir)
+        with_typescript_7(clone, checks)
+        example(cluster, clone, checks)
         shop = Shop(cluster, checks)
         upgrade(shop)
         Rush(shop).run()
@@ -315,7 +321,7 @@ def main() -> None:
         cluster.run("order", "cancel", shop.read("orders?status=confirmed", "admin")["orders"][0]["id"])
         until("the planted cancel", shop.differences)
         checks.that(len(shop.differences()) == 1, "a planted difference is found")
-        for case in (*order_cases.CASES, *provider_cases.CASES, with_typescript_7):
+        for case in (*order_cases.CASES, *provider_cases.CASES):
             case(shop)
         checks.that(not any(shop.key in log.read_text() for log in cluster.dir.glob("*.log")), "no log has the shop's key")
         checks.that(not any("MaxListenersExceeded" in log.read_text() for log in cluster.dir.glob("*.log")), "Node warns of no leak")

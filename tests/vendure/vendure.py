@@ -27,15 +27,20 @@ class Failed(OSError):
     """No answer, or one with errors."""
 
 
+def pinned(clone: Path, *packages: str) -> list[str]:
+    """With the versions that the plugin is developed with."""
+    versions = json.loads((clone / "sdk/vendure/package.json").read_text())["devDependencies"]
+    return [f"{name}@{versions[name]}" for name in packages]
+
+
 def install(folder: Path) -> Path:
     """Leaves a shop in `folder`, with the plugin of 0.4.0 until `swap_plugin`. Returns the clone that its packages came from."""
     clone, shop = folder / "clone", folder / "shop"
     run("git", "clone", "--quiet", TOP, clone)
     shop.mkdir()
     (shop / "package.json").write_text("{}")
-    versions = json.loads((clone / "sdk/vendure/package.json").read_text())["devDependencies"]
     env = os.environ | {"npm_config_audit": "false"}
-    run("npm", "install", "--ignore-scripts", *(f"{name}@{versions[name]}" for name in PACKAGES), "pg@8", cwd=shop, env=env)
+    run("npm", "install", "--ignore-scripts", *pinned(clone, *PACKAGES), "pg@8", cwd=shop, env=env)
     run("bash", "-ec", blocks("docs/vendure.md", "Set it up")[0].replace("CLONE", shlex.quote(str(clone))), cwd=shop, env=env)
     for name in ("example/store.ts", "test/faulty.ts", "test/providers.ts"):
         (shop / name).parent.mkdir(exist_ok=True)
