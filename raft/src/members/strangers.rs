@@ -82,7 +82,7 @@ pub(crate) async fn record(data: DataDir, mut stored: Succession, mut known: wat
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::members::hello::PROTOCOL;
+    use crate::members::hello::{FIRST_PROTOCOL, PROTOCOL};
     use crate::members::pair::{Pair, encrypted, plain};
 
     const CLUSTERS: [ClusterId; 2] = [ClusterId(8), ClusterId(9)];
@@ -99,13 +99,14 @@ mod tests {
 
     #[tokio::test]
     async fn only_the_named_cluster_stops_and_only_for_its_own_secret() {
+        let older = FIRST_PROTOCOL + holdfast_inventory::Level::SEATS.0;
         let (alarm, stop, nothing) = ((true, false), (true, true), (false, false));
         assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0], PROTOCOL).await, [stop, alarm], "the old cluster calls");
         assert_eq!(meeting([SECRET; 2], 0, CLUSTERS[1], PROTOCOL).await, [alarm, stop], "the new cluster calls");
         assert_eq!(meeting([SECRET; 2], 1, ClusterId(7), PROTOCOL).await, [alarm; 2]);
         assert_eq!(meeting([SECRET, "the secret of a thief"], 1, CLUSTERS[0], PROTOCOL).await, [nothing; 2]);
         assert_eq!(meeting(["", ""], 1, CLUSTERS[0], PROTOCOL).await, [alarm; 2], "anybody can prove no secret");
-        assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0], PROTOCOL - 1).await, [alarm; 2], "an older build cannot read the verdict");
+        assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0], older).await, [alarm; 2], "an older build cannot read the verdict");
     }
 
     #[test]

@@ -67,8 +67,8 @@ impl Definition {
         for (reason, names) in self.excepted {
             group(&format!("tests that {reason}:"), names);
         }
-        group("the tests in documentation, and the packages", self.unbuilt);
-        group("all integration and system tests but", self.included);
+        group("the tests in documentation, and these crates", self.unbuilt);
+        group("all integration and system tests, except these, which ran", self.included);
         text
     }
 

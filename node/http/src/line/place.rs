@@ -158,13 +158,10 @@ impl Seen {
     }
 }
 
-/// The order of a place, with its seats and links.
+/// The order of a place, with its seats.
 pub(super) async fn order_of<P: Port>(caller: &Caller<P>, at: OrderRef) -> Result<OrderInfo, Reply> {
-    let mut found = Box::pin(orders::find_noted(caller, at)).await?;
-    if caller.port.inventory().is_replaced(at) {
-        found = Box::pin(orders::find_whole(caller, at)).await?;
-    }
-    let mut options: core::OrderOptions = found.notes().filter(core::OrderOption::is_link).collect();
+    let found = Box::pin(orders::find_order(caller, at)).await?;
+    let mut options = core::OrderOptions::NONE;
     options.set_seats(&found.seats);
     orders::to_api(caller, (&found.order, &found.retired), &options, found.status, found.index)
 }

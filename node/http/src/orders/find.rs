@@ -66,7 +66,7 @@ impl Found {
     }
 
     /// Its reference, payment and links, as far as they were read: see [`find_noted`].
-    pub(crate) fn notes(&self) -> impl Iterator<Item = OrderOption> {
+    pub(super) fn notes(&self) -> impl Iterator<Item = OrderOption> {
         use OrderOption::{Payment, Reference, ReplacedBy, Replaces};
         let logged = self.options().iter().filter(|option| matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_)));
         logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options))
@@ -131,7 +131,7 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
 
 /// Finds an order with its [notes](Found::notes), and reads the order log for them only if the state lacks them. A hold must be payable
 /// while this node lacks its page, so it is then found without notes.
-pub(crate) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
+pub(super) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
     if found.hold_notes.is_some() || found.history.is_some() {
         return Ok(found);

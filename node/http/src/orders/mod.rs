@@ -31,7 +31,7 @@ mod terms;
 pub(crate) mod transition;
 mod wishes;
 
-pub(crate) use find::{awaits_options, behind, blocking, find_noted, find_whole, is_lost};
+pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_lost};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
