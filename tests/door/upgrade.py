@@ -410,12 +410,14 @@ def main() -> None:
                 upgrade.sells("the level is the same, so the old build starts", lambda: upgrade.start(1, "old"))
             upgrade.sells("the new build starts on that directory again", lambda: upgrade.start(1, "new"))
             upgrade.concert_sells()
-            upgrade.chain_takes_late_payments()
             upgrade.orders_change()
             upgrade.old_skus_enter_a_sale()
             upgrade.train_sells_seats()
         checks.that(not load.done(), "all this came while it sold")
         print(load.result())
+        # After the load, whose check takes an `order-amended` in the feed for a violation.
+        upgrade.chain_takes_late_payments()
+        upgrade.orders_change()
         buyers.check_none_lost(checks)
         if has_keys:
             checks.that(all(cluster.buy(node).status == 401 for node in NODES), "an order without a key is still refused")
