@@ -61,10 +61,10 @@ fn an_exchange_enters_goods_that_are_over_only_after_the_end_of_the_sale() {
         let [stays, moves] = [small, large].map(|size| venue.buy(paid("ann", &[(size, 1)])).unwrap());
         venue.close(small);
         venue.replace(stays, paid("bob", &[(small, 1)])).unwrap();
-        let moved = venue.replace(moves, paid("ann", &[(small, 1)]));
-        assert_eq!(moved.err(), is_new.then_some(Refusal::Closed { sku: small }));
+        let result = venue.replace(moves, paid("ann", &[(small, 1)]));
+        assert_eq!(result.err(), is_new.then_some(Refusal::Closed { sku: small }));
         venue.close(shoe);
-        venue.replace(moved.unwrap_or(moves), paid("ann", &[(small, 1)])).unwrap();
+        venue.replace(result.unwrap_or(moves), paid("ann", &[(small, 1)])).unwrap();
     }
 }
 

@@ -206,7 +206,9 @@ fn op() -> impl Strategy<Value = Op> {
 pub(super) async fn every_buyer_has_paid_for_exactly_what_she_gets() {
     let (shop, mut runner) = (Shop::selling(0), TestRunner::deterministic());
     shop.node.raise(Level::CHAINS, None);
-    PRICES.iter().for_each(|(sku, _)| shop.node.create(sku, 10_000, SettingsPatch::default()));
+    for (sku, _) in PRICES {
+        shop.node.create(sku, 10_000, SettingsPatch::default());
+    }
     for number in 0..CHAINS {
         let (chain, form, payments, keys, forgotten) = Default::default();
         let mut buyer = Buyer { shop: &shop, name: format!("buyer-{number}"), chain, form, payments, keys, forgotten };
