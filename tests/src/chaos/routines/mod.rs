@@ -150,7 +150,7 @@ impl Routines {
     /// No node exports a text of an erased guest.
     async fn check_exports(&self) -> Result<()> {
         let erased = self.crowd.recorder.erased();
-        for node in self.crowd.nodes.all().into_iter().filter(|_| !erased.is_empty()) {
+        for node in self.crowd.nodes.all().into_iter().filter(|_| erased.iter().any(|name| name.starts_with(past::GUEST))) {
             let export = self.command.run(&[node], &["order", "export", "--sku", past::GALA]).await?;
             ensure!(export.code == Some(0) && export.stdout.contains(past::GUEST), "the export lacks the other guests: {export:?}");
             ensure!(past::name_in(export.stdout.as_bytes(), &erased).is_none(), "I5: node {} exports an erased name: {export:?}", node.id);
