@@ -98,7 +98,7 @@ def ledger(shop: Shop, charges: list[Charge]) -> Counter[str]:
     """Counts the fates of the charges. A payment without a charge, and units that differ from Holdfast's, are further entries."""
     codes = [charge.code for charge in charges]
     orders = {order["code"]: order for order in shop.orders(codes)}
-    fates = Counter(charge.fate(orders[charge.code]) for charge in charges)
+    fates = Counter(charge.fate(orders[charge.code]) if charge.code in orders else "no order" for charge in charges)
     known = {charge.id for charge in charges}
     fates.update(f"no charge: {p}" for order in orders.values() for p in order["payments"] if p["transactionId"] not in known)
     fates.update(shop.unit_differences(list(orders.values()), ("confirmed",), codes))

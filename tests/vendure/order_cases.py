@@ -3,6 +3,7 @@
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from charges import with_address
 from harness import until
 from storefront import SOCKS, Shop
 from vendure import ORDER, Session
@@ -20,13 +21,17 @@ def record_transfer(shop: Shop, order: Any) -> None:
     shop.admin.do(f'addManualPaymentToOrder(input: {{ orderId: {order["id"]}, method: "transfer", metadata: {{}} }})')
 
 
-def draft(shop: Shop, variant: int) -> Any:
+def open_draft(shop: Shop, variant: int) -> Any:
     order = shop.admin.ask("mutation { createDraftOrder { id } }")
-    customer = '{ emailAddress: "office@example.org", firstName: "", lastName: "" }'
+    customer = '{ emailAddress: "office@example.org", firstName: "Olga", lastName: "Office" }'
     shop.admin.do(f"addItemToDraftOrder(orderId: {order['id']}, input: {{ productVariantId: {variant}, quantity: 1 }})")
     shop.admin.do(f"setCustomerForDraftOrder(orderId: {order['id']}, input: {customer})")
     shop.admin.do(f"setDraftOrderShippingMethod(orderId: {order['id']}, shippingMethodId: 1)")
-    return move(shop, order, "ArrangingPayment")
+    return order
+
+
+def draft(shop: Shop, variant: int) -> Any:
+    return move(shop, open_draft(shop, variant), "ArrangingPayment")
 
 
 def bought(shop: Shop, name: str, variant: int) -> Any:
@@ -98,13 +103,44 @@ def own_hold(shop: Shop) -> None:
     )
 
     watch = shop.offer("watch", 5, "--per-buyer-limit", 1)
-    phone, laptop, stranger = (shop.guest("two-browsers", {watch: 1}) for _ in range(3))
+    phone, laptop, stranger = (with_address(shop.guest("two-browsers", {watch: 1})) for _ in range(3))
     first, second = phone.check_out(), laptop.check_out()
     shop.that(second.get("holdfastExpiresAt") == first["holdfastExpiresAt"], "a second browser takes over the hold, with its deadline")
     shop.that(phone.pay() == {"reason": "holdfast-hold-expired"}, "the first is not charged")
     phone.pay("hosted")
     shop.soon("if it has paid already, it takes the unit back", lambda: shop.has_units(first["code"]) and shop.units("watch") == (4, 0))
     shop.that(stranger.check_out() == {"reason": "holdfast-buyer-limit"}, "a paid order is never taken over")
+
+
+def strangers_hold(shop: Shop) -> None:
+    """The others know only her e-mail address."""
+    bag = shop.offer("bag", 1)
+    owner, nowhere, elsewhere, payer = (shop.guest("well-known", {bag: 1}) for _ in range(4))
+    for other in (elsewhere, payer):
+        other.do('setOrderShippingAddress(input: { streetLine1: "Side Street 2", postalCode: "10115", countryCode: "DE" })')
+    code = payer.check_out()["code"]
+    shop.cluster.run("order", "release", next(order["id"] for order in shop.holdfast_orders() if order.get("reference") == code))
+    with_address(owner).check_out()
+    reasons = [other.check_out().get("reason") for other in (nowhere, elsewhere)]
+    shop.that(reasons == ["holdfast-sold-out"] * 2, "a guest's e-mail address does not take over her hold")
+    payer.pay("hosted")
+    shop.soon("nor does a late payment with it", lambda: shop.order(code)["payments"][0]["refunds"])
+    shop.that(owner.pay().get("state") == "PaymentSettled", "she buys the unit")
+
+
+def refused_refund(shop: Shop) -> None:
+    coat, scarf = shop.offer("coat", 5), shop.offer("scarf", 5, "--per-buyer-limit", 1)
+    bought(shop, "ola", scarf)
+    order = bought(shop, "ola", coat)
+    shop.admin.ask(f"mutation {{ updateProductVariants(input: [{{ id: {scarf}, price: 5000 }}]) {{ id }} }}")
+    move(shop, order, "Modifying")
+    change = f"addItems: [{{ productVariantId: {scarf}, quantity: 1 }}], "
+    change += f"adjustOrderLines: [{{ orderLineId: {order['lines'][0]['id']}, quantity: 0 }}], "
+    change += f"refunds: [{{ paymentId: {order['payments'][0]['id']}, amount: 5950 }}]"
+    call = f"modifyOrder(input: {{ orderId: {order['id']}, dryRun: false, {change} }})"
+    refusal = shop.admin.refusal(f"mutation {{ {call} {{ __typename }} }}")
+    is_unchanged = shop.order(order["code"]) == order | {"state": "Modifying"}
+    shop.that("holdfast-buyer-limit" in refusal and is_unchanged, "a change to a cheaper product is refused before its refund")
 
 
 def changed_after_payment(shop: Shop) -> None:
@@ -186,4 +222,14 @@ def catalog(shop: Shop) -> None:
     shop.soon("and it follows new stock by itself", lambda: indexed() == [True])
 
 
-CASES = (transfers, longer_later, changed_during_checkout, own_hold, changed_after_payment, refusals, catalog)
+CASES = (
+    transfers,
+    longer_later,
+    changed_during_checkout,
+    own_hold,
+    strangers_hold,
+    refused_refund,
+    changed_after_payment,
+    refusals,
+    catalog,
+)

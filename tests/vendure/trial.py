@@ -13,8 +13,10 @@ from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import missing_cases
 import order_cases
 import provider_cases
+from charges import with_address
 from harness import HOST, NODES, Checks, Cluster, arguments, blocks, run, running, until
 from storefront import CAP_M, CAP_S, DROP, LAST, SHOE_42, SHOE_43, SOCKS, TEE, Shop
 from vendure import Failed, Server, Session, install, pinned, swap_plugin
@@ -169,7 +171,7 @@ def changed_cart(shop: Shop) -> None:
 
 
 def limits(shop: Shop) -> None:
-    carts = [shop.guest("di", {size: 1}) for size in (SHOE_42, SHOE_43) * 5]
+    carts = [with_address(shop.guest("di", {size: 1})) for size in (SHOE_42, SHOE_43) * 5]
     with ThreadPoolExecutor(len(carts)) as pool:
         # A later cart may take over the hold of an earlier one.
         refusals = list(pool.map(lambda cart: cart.check_out().get("reason"), carts))
@@ -321,7 +323,7 @@ def main() -> None:
         cluster.run("order", "cancel", shop.read("orders?status=confirmed", "admin")["orders"][0]["id"])
         until("the planted cancel", shop.differences)
         checks.that(len(shop.differences()) == 1, "a planted difference is found")
-        for case in (*order_cases.CASES, *provider_cases.CASES):
+        for case in (*order_cases.CASES, *provider_cases.CASES, *missing_cases.CASES):
             case(shop)
         checks.that(not any(shop.key in log.read_text() for log in cluster.dir.glob("*.log")), "no log has the shop's key")
         checks.that(not any("MaxListenersExceeded" in log.read_text() for log in cluster.dir.glob("*.log")), "Node warns of no leak")

@@ -3,7 +3,7 @@
 // More units or another customer replace Holdfast's order before the commit, so that a refusal can undo the change. If Holdfast does not
 // answer, the change commits and the outbox goes on with it. After a rollback, the outbox finds the replacement by `replaced_by`.
 
-import { Inject, Injectable } from "@nestjs/common";
+import { Inject, Injectable, type OnModuleInit } from "@nestjs/common";
 import {
   type Customer,
   type ID,
@@ -11,6 +11,7 @@ import {
   Logger,
   type Order,
   OrderLine,
+  PaymentService,
   type RequestContext,
   TransactionalConnection,
 } from "@vendure/core";
@@ -27,12 +28,25 @@ const UNCONFIRMED = "Holdfast has not confirmed this order.";
 const NOTHING_TO_REPLACE = "This order has no units of Holdfast, so it cannot get more units from it. Create another order.";
 
 @Injectable()
-export class Changes {
+export class Changes implements OnModuleInit {
+  /** The orders that a running `modifyOrder` has added units to, until Holdfast is asked. Each call has its own object. */
+  readonly #grown = new WeakSet<Order>();
+
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Stock) private readonly stock: Stock,
+    @Inject(PaymentService) private readonly payments: PaymentService,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
+
+  /** `modifyOrder` refunds a lower price before its event. Holdfast must be asked while the money is still there. */
+  onModuleInit(): void {
+    const refund = this.payments.createRefund.bind(this.payments);
+    this.payments.createRefund = async (ctx, input, order, ...rest) => {
+      if (this.#grown.has(order)) await this.modified(ctx, order, false);
+      return refund(ctx, input, order, ...rest);
+    };
+  }
 
   /** Units were cancelled. */
   async reduced(ctx: RequestContext, order: Order): Promise<void> {
@@ -53,18 +67,20 @@ export class Changes {
     if (!link?.holdId) throw new IllegalOperationError(NOTHING_TO_REPLACE);
     // A change back needs no free units, because Holdfast's order still has them.
     if (link.status === "confirmed") {
-      // Vendure refunds a lower price before `modified` runs, so the likely refusal must come here.
+      // A dry run never reaches `modified`, so the likely refusal comes here.
       const unread = await this.stock.whyUnread([units.sku]);
       const isShort = !unread && ((await this.stock.of(units.sku))?.available ?? 0) < added;
       if (unread || isShort) throw new IllegalOperationError(`${unread ?? "holdfast-insufficient-stock"} for ${units.sku}`);
     }
     await this.#links(ctx).update({ id: link.id }, { status: "changing", goods: { ...had, [variantId]: units } });
+    this.#grown.add(order);
   }
 
-  /** `modifyOrder` is complete. If it has refunded money, a rollback would lose the record of that. */
+  /** `modifyOrder` has changed all lines. Once it has refunded money, a rollback would lose the record of that. */
   async modified(ctx: RequestContext, order: Order, hasRefund: boolean): Promise<void> {
+    const mayRefuse = this.#grown.delete(order) || !hasRefund;
     const link = await this.#lock(ctx, order);
-    if (link?.status === "changing") await this.#replace(ctx, link, order, !hasRefund);
+    if (link?.status === "changing") await this.#replace(ctx, link, order, mayRefuse);
   }
 
   /** The order has another customer. */

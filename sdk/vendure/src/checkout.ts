@@ -17,7 +17,7 @@ import { Gate } from "./gate.js";
 import { type Goods, linesOf } from "./goods.js";
 import { type Cart, fits, held, hold, isOffer } from "./hold.js";
 import { EXPIRY_TIMEOUT_MS, EXTEND_WITHIN_MS, MAX_SKUS } from "./limits.js";
-import { HoldfastLink, unpaid } from "./link.js";
+import { HoldfastLink, shipsAlike, unpaid } from "./link.js";
 import { buyerOf, goodsOf, reasonOf, soon } from "./request.js";
 import { release } from "./settle.js";
 import { LOG, Stock, skuOf, UNAVAILABLE } from "./stock.js";
@@ -68,7 +68,7 @@ export class Checkout {
         lines,
         isLong: isDraft || (await this.longHold(ctx, order)),
         mayAdopt: async (offer) => isTrusted && !(await links.existsBy({ holdId: offer.id })),
-        mayTakeOver: async (other) => (isTrusted || !customer.user) && links.existsBy(unpaid(other.id)),
+        mayTakeOver: async ({ id }) => (isTrusted ? links.existsBy(unpaid(id)) : !customer.user && shipsAlike(links, id, order)),
       };
       const last = link ?? { holdId: null, attempt: 0 };
       const next = await this.#gate.pass(soon(), (signal) => hold(this.holdfast.orders, cart, last, signal));
@@ -157,17 +157,17 @@ export class Checkout {
   /** The row stays, as after an expiry. */
   async #leave(ctx: RequestContext, orderId: ID): Promise<void> {
     const link = await this.#links(ctx).findOneBy({ orderId, status: "held" });
-    if (link) await this.#release(link);
+    if (link) await this.release(link);
   }
 
   /** The cart has lost all of Holdfast's variants, and goes on without Holdfast. */
   async #drop(ctx: RequestContext, link: HoldfastLink): Promise<undefined> {
     await this.#links(ctx).delete({ id: link.id, status: "held" });
-    await this.#release(link);
+    await this.release(link);
   }
 
   /** Never fails: a hold that is not released expires. */
-  async #release({ holdId }: HoldfastLink): Promise<void> {
+  async release({ holdId }: HoldfastLink): Promise<void> {
     try {
       const signal = soon();
       const order = await held(this.holdfast.orders, holdId, signal);

@@ -8,6 +8,7 @@
 // checkout, payments, changes                      an order before, at and after its payment, inside Vendure's transactions
 // request, stock, gate                             what those share
 // intents, webhooks, providers                     around the plugins of Stripe and Mollie
+// deletions                                        around the deletion of an order
 // link, outbox, sales, refund                      an order's row, and the work after its commit
 // staff, confirmed, search                         alerts, the event for other plugins, and the search index
 // hold, place, settle, goods                       the calls to Holdfast, which know nothing of Vendure

@@ -1,7 +1,7 @@
 // One row for each Vendure order with Holdfast's variants. It commits with the order and says what Holdfast must have, so it is the outbox.
 
 import { type DeepPartial, EntityId, type ID, Order, VendureEntity } from "@vendure/core";
-import { Column, Entity, type FindOptionsWhere, Index, IsNull, ManyToOne } from "typeorm";
+import { Column, Entity, type FindOptionsWhere, Index, IsNull, ManyToOne, type Repository } from "typeorm";
 import type { Goods } from "./goods.js";
 
 /**
@@ -82,4 +82,14 @@ export function due() {
 /** Finds the row of this hold, if nothing was paid for it. A partly paid order is due, because the outbox watches it. */
 export function unpaid(holdId: string): FindOptionsWhere<HoldfastLink> {
   return { holdId, status: "held", dueMs: IsNull() };
+}
+
+/** Whether this hold is unpaid, and its cart ships to the street address of `order`. An e-mail address is too easy to know. */
+export async function shipsAlike(links: Repository<HoldfastLink>, holdId: string, order: Order): Promise<boolean> {
+  const other = await links.findOne({ where: unpaid(holdId), relations: { order: true } });
+  return !!other && !!order.shippingAddress.streetLine1?.trim() && streetOf(other.order) === streetOf(order);
+}
+
+function streetOf({ shippingAddress: { streetLine1, postalCode } }: Order): string {
+  return `${streetLine1}/${postalCode ?? ""}`.replace(/\s/g, "").toLowerCase();
 }

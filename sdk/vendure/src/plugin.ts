@@ -6,6 +6,7 @@ import { ConfigService, EventBus, Logger, PluginCommonModule, ProductVariantServ
 import { Holdfast, type HoldfastOptions } from "holdfast-sdk";
 import { Changes } from "./changes.js";
 import { Checkout, LONG_HOLD, type LongHold } from "./checkout.js";
+import { Deletions } from "./deletions.js";
 import { configure, guard, listen } from "./hooks.js";
 import { Intents } from "./intents.js";
 import { HoldfastLink } from "./link.js";
@@ -27,7 +28,7 @@ export interface HoldfastPluginOptions extends HoldfastOptions {
   longHold?: LongHold;
 }
 
-const SERVICES = [Stock, Staff, Search, Checkout, Payments, Changes, Providers, Sales, Refunds, Outbox];
+const SERVICES = [Stock, Staff, Search, Checkout, Payments, Changes, Providers, Deletions, Sales, Refunds, Outbox];
 
 let settings: HoldfastOptions | undefined;
 let longHold: LongHold | undefined;

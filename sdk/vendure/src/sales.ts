@@ -9,7 +9,7 @@ import { HoldfastConfirmedEvent } from "./confirmed.js";
 import { linesOf } from "./goods.js";
 import { type Cart, type Hold, hold } from "./hold.js";
 import { MAX_SKUS } from "./limits.js";
-import { due, HoldfastLink, unpaid } from "./link.js";
+import { due, HoldfastLink, shipsAlike } from "./link.js";
 import { isRefusal } from "./place.js";
 import { confirm, exchange, newest, reduce, release } from "./settle.js";
 import { Stock } from "./stock.js";
@@ -65,12 +65,13 @@ export class Sales {
   }
 
   /** Undefined if the order cannot have its units. */
-  async #holdAgain(link: HoldfastLink, { code }: Order, signal: AbortSignal): Promise<Hold | undefined> {
+  async #holdAgain(link: HoldfastLink, order: Order, signal: AbortSignal): Promise<Hold | undefined> {
+    const { code } = order;
     const lines = linesOf(link.goods);
     if (link.buyer === null || lines.length > MAX_SKUS || (await this.stock.instant(lines.map((line) => line.sku)))) return;
-    const mayTakeOver: Cart["mayTakeOver"] = (other) => this.#links.existsBy(unpaid(other.id));
+    const mayTakeOver: Cart["mayTakeOver"] = (other) => shipsAlike(this.#links, other.id, order);
     try {
-      // Nothing shows here that the payer is the winner of an offer.
+      // Nothing shows here that the payer was signed in, or is the winner of an offer.
       return await hold(this.holdfast.orders, { code, buyer: link.buyer, lines, mayAdopt: async () => false, mayTakeOver }, link, signal);
     } catch (error) {
       if (!isRefusal(error)) throw error;

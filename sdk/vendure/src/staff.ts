@@ -2,6 +2,7 @@
 
 import { Inject, Injectable } from "@nestjs/common";
 import {
+  type ID,
   Logger,
   type Order,
   OrderHistoryEntry,
@@ -27,8 +28,12 @@ export class Staff {
 
   /** The same, unless the order has this note. */
   async alertOnce(ctx: RequestContext, order: Order, note: string): Promise<void> {
-    const notes = await this.connection.getRepository(ctx, OrderHistoryEntry).findBy({ order: { id: order.id } });
-    if (!notes.some(({ data }) => data?.note === note)) await this.alert(ctx, order, note);
+    if (!(await this.notes(ctx, order.id)).includes(note)) await this.alert(ctx, order, note);
+  }
+
+  async notes(ctx: RequestContext, orderId: ID): Promise<string[]> {
+    const entries = await this.connection.getRepository(ctx, OrderHistoryEntry).findBy({ order: { id: orderId } });
+    return entries.map(({ data }) => data?.note).filter((note) => typeof note === "string");
   }
 
   /** Alerts if this order, which has no hold, keeps any money. */

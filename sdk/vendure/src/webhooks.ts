@@ -16,6 +16,8 @@ type Handle = () => Promise<unknown>;
 
 interface Delivery {
   chargeId: string;
+  /** Stripe's plugin finds the order by this code, but pays by an id, which is not that of a placeholder. */
+  orderCode?: string;
   isRecorded?: boolean;
 }
 
@@ -40,10 +42,11 @@ export class Webhooks implements NestInterceptor, OnModuleInit {
     orders.transitionToState = (ctx, id, state) =>
       state === "ArrangingPayment" && deliveryOf(ctx) ? assertFound(orders.findOne(ctx, id, [])) : move(ctx, id, state);
 
-    orders.addPaymentToOrder = async (outer, id, input) => {
+    orders.addPaymentToOrder = async (outer, namedId, input) => {
       const delivery = deliveryOf(outer);
-      if (!delivery) return add(outer, id, input);
+      if (!delivery) return add(outer, namedId, input);
       const result = await this.connection.withTransaction(outer, async (ctx) => {
+        const id = delivery.orderCode ? (await assertFound(orders.findOneByCode(ctx, delivery.orderCode, []))).id : namedId;
         const isRepeated = await this.providers.lockAndFind(ctx, id, delivery.chargeId);
         const order = await assertFound(orders.findOne(ctx, id, []));
         if (isRepeated) return order;
@@ -68,7 +71,11 @@ export class Webhooks implements NestInterceptor, OnModuleInit {
   async #stripe(request: Request, response: Response, handle: Handle): Promise<unknown> {
     const charge = stripeCharge(request.body);
     if (!charge) return handle();
-    const delivery = this.#begin(request, charge.id);
+    const delivery = this.#begin(request, { chargeId: charge.id, orderCode: charge.orderCode });
+    const note = async () => {
+      const isLost = !delivery.isRecorded && (await this.providers.isFromStripe(request.body, request.get("stripe-signature") ?? ""));
+      if (isLost) await this.providers.noteIfLost(charge);
+    };
     // The plugin's answer waits for the note, so that Stripe repeats the webhook after a crash. Only its first answer counts.
     const { send } = response;
     let answer: { status: number; body: unknown } | undefined;
@@ -76,9 +83,9 @@ export class Webhooks implements NestInterceptor, OnModuleInit {
       answer ??= { status: response.statusCode, body };
       return response;
     };
-    const result = await handle().finally(() => Object.assign(response, { send }));
-    // Any other status may be that of a wrong signature.
-    if (answer?.status === 200 && !delivery.isRecorded) await this.providers.noteIfLost(charge);
+    const result = await handle()
+      .finally(() => Object.assign(response, { send }))
+      .finally(note);
     if (answer) response.status(answer.status).send(answer.body);
     return result;
   }
@@ -87,7 +94,7 @@ export class Webhooks implements NestInterceptor, OnModuleInit {
     const id: unknown = request.body?.id;
     const { channelToken, paymentMethodId } = request.params;
     if (typeof id !== "string" || !id || typeof channelToken !== "string" || typeof paymentMethodId !== "string") return handle();
-    const delivery = this.#begin(request, id);
+    const delivery = this.#begin(request, { chargeId: id });
     const note = async () => {
       const charge = delivery.isRecorded ? undefined : await this.providers.mollieCharge(channelToken, paymentMethodId, id);
       if (charge) await this.providers.noteIfLost(charge);
@@ -98,8 +105,7 @@ export class Webhooks implements NestInterceptor, OnModuleInit {
     return done;
   }
 
-  #begin(request: Request, chargeId: string): Delivery {
-    const delivery = { chargeId };
+  #begin(request: Request, delivery: Delivery): Delivery {
     this.#deliveries.set(request, delivery);
     return delivery;
   }

@@ -386,10 +386,23 @@ test("the outbox completes a change that Holdfast has not answered", async (t) =
   assert.deepEqual([await sent(order), hold().lines], ["confirmed", [{ sku: "tee", quantity: 2 }]]);
 });
 
-test("a refused change with a refund stays, with a note, until staff take it back", async (t) => {
+test("a change that Holdfast refuses refunds nothing", async (t) => {
+  const paidBack = t.mock.method(provider(), "createRefund");
+  const { order, hold, modify, to, refund } = await modifying({ [TEE]: 3 });
+  const change = `dryRun: false, ${to(1)}, addItems: [{ productVariantId: ${INSTANT}, quantity: 1 }], ${refund}`;
+  const free = sellOut(t);
+  await assert.rejects(modify(change), /holdfast-sold-out/);
+  assert.deepEqual([paidBack.mock.callCount(), (await read(order)).lines.length], [0, 1]);
+  free();
+  await modify(change);
+  assert.deepEqual([await sent(order), hold().lines.length, paidBack.mock.callCount()], ["confirmed", 2, 1]);
+});
+
+test("a change that Holdfast refuses only after its refund stays, with a note, until staff take it back", async (t) => {
   const alerted = alerts(t);
   const { order, hold, modify, to, refund } = await modifying({ [TEE]: 3 });
-  sellOut(t);
+  const create = t.mock.method(holdfast.orders, "create", () => Promise.reject(refusal("sold-out", { sku: "tee" })));
+  create.mock.mockImplementationOnce(() => Promise.reject(new UnavailableError("down")));
   await modify(`dryRun: false, ${to(1)}, addItems: [{ productVariantId: ${INSTANT}, quantity: 1 }], ${refund}`);
   while (!(await links().existsBy({ orderId: order.id, status: "changing", isReported: true }))) await sleep(50);
   await alerted(order, /refuses a change/);
