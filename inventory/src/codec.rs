@@ -83,9 +83,16 @@ pub fn encode_onto<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) {
 
 /// Appends the encoding of an event, faster than [`encode_onto`].
 pub fn encode_event_onto(event: &Event, bytes: &mut Vec<u8>) {
-    if !plain_event::write(event, bytes) {
-        encode_onto(event, bytes);
-    }
+    plain_event::write(event, bytes);
+}
+
+/// Encodes `value` at the start of `room`, and returns the length.
+///
+/// # Panics
+/// If `room` is too short.
+#[allow(clippy::expect_used)]
+pub fn encode_into<T: Serialize>(value: &T, room: &mut [u8]) -> usize {
+    bincode::serde::encode_into_slice(value, room, CONFIG).expect("the caller knows the longest encoding")
 }
 
 /// The length of the encoding of `value`.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Act, Level, Lines, Order, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status};
+use crate::{Act, Level, Lines, Optional, Order, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status};
 
 /// One event of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,10 +72,10 @@ pub enum EventKind {
     Noted {
         /// The order.
         order: OrderRef,
-        /// See [`OrderOption::Reference`](crate::OrderOption::Reference).
-        reference: Option<Box<str>>,
-        /// See [`OrderOption::Metadata`](crate::OrderOption::Metadata).
-        metadata: Option<Box<str>>,
+        /// See [`OrderOption::Reference`].
+        reference: Option<Arc<str>>,
+        /// See [`OrderOption::Metadata`].
+        metadata: Option<Arc<str>>,
     },
     /// A part of an order was returned, and the rest goes on.
     Reduced {
@@ -148,11 +148,26 @@ pub enum EventKind {
 
 impl EventKind {
     /// The event that annotates an order, in the oldest written form that can hold the options.
+    #[allow(clippy::needless_pass_by_value, reason = "callers make the list for the event")]
     pub fn annotated(order: OrderRef, options: OrderOptions) -> Self {
-        if options.level() > Level::SHOPS {
-            return Self::Annotated { order, options };
+        Self::annotated_with(order, options.iter())
+    }
+
+    /// Like [`annotated`](Self::annotated). The event shares the texts of the options.
+    #[inline]
+    pub(crate) fn annotated_with<'a>(order: OrderRef, options: impl Iterator<Item = &'a OrderOption> + Clone) -> Self {
+        if options.clone().any(|option| option.level() > Level::SHOPS) {
+            return Self::Annotated { order, options: options.cloned().collect() };
         }
-        Self::Noted { order, reference: options.reference().map(Into::into), metadata: options.metadata().map(Into::into) }
+        let (mut reference, mut metadata) = (None, None);
+        for option in options {
+            match option {
+                OrderOption::Reference(text) => reference = Some(Arc::clone(text)),
+                OrderOption::Metadata(text) => metadata = Some(Arc::clone(text)),
+                _ => {}
+            }
+        }
+        Self::Noted { order, reference, metadata }
     }
 
     /// The options that belong to the event before this one.

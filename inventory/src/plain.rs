@@ -39,6 +39,14 @@ impl Onto<'_> {
     }
 
     #[inline]
+    pub(crate) fn optional_text(&mut self, text: Option<&str>) {
+        self.0.push(text.is_some().into());
+        if let Some(text) = text {
+            self.text(text.as_bytes());
+        }
+    }
+
+    #[inline]
     pub(crate) fn lines(&mut self, lines: &[Line]) {
         self.number(lines.len() as u64);
         for Line { sku, units } in lines {

@@ -1,4 +1,4 @@
-//! Reads a batch of orders and steps, which nearly every entry is, and writes its orders, several times faster than serde.
+//! Reads a batch of orders and steps, which nearly every entry is, and writes its orders and confirms, several times faster than serde.
 //!
 //! The reader returns what the general reader returns, or nothing. The general reader then reads what this one does not know, and reports what is
 //! wrong.
@@ -18,8 +18,9 @@ const MOST_BYTES: usize = 1 << 20;
 /// Few requests take fewer bytes: bounds the room that is reserved for an announced number of requests.
 const REQUEST_BYTES: usize = 5;
 
-/// The number of the variant [`Request::Order`].
+/// The numbers of the variants [`Request::Order`] and [`Request::Confirm`].
 const ORDER: u8 = 0;
+const CONFIRM: u8 = 1;
 
 /// Reads a batch, with its text borrowed from `bytes`.
 pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
@@ -45,17 +46,59 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
 
 /// Appends a request of a batch.
 pub(crate) fn write_request(request: &Request<'_>, bytes: &mut Vec<u8>) {
-    let Request::Order(OrderRequest { caller, key, buyer, lines, confirm, apply_before }) = request else {
-        return codec::encode_onto(request, bytes);
-    };
     let mut onto = Onto(bytes);
-    onto.0.push(ORDER);
-    for text in [caller, key, buyer] {
-        onto.text(text.as_bytes());
+    match (request, request.bare(), request.options()) {
+        (Request::Order(order), ..) => {
+            onto.0.push(ORDER);
+            onto.order_request(order);
+        }
+        (Request::Confirm(step), ..) => {
+            onto.0.push(CONFIRM);
+            onto.step(step);
+        }
+        (Request::OrderWith(_), Request::Order(order), options) => {
+            onto.number(ORDER_WITH.into());
+            onto.order_request(order);
+            let hold_ttl = options.hold_ttl();
+            onto.0.push(hold_ttl.is_some().into());
+            if let Some(ttl) = hold_ttl {
+                onto.number(ttl.0);
+            }
+            onto.optional_text(options.reference());
+            onto.optional_text(options.metadata());
+        }
+        (Request::With(_), bare, options) => {
+            onto.number(WITH.into());
+            write_request(bare, onto.0);
+            onto.options(options);
+        }
+        _ => codec::encode_onto(request, onto.0),
     }
-    onto.lines(lines);
-    onto.0.push((*confirm).into());
-    onto.number(apply_before.0);
+}
+
+impl Onto<'_> {
+    #[inline]
+    fn order_request(&mut self, OrderRequest { caller, key, buyer, lines, confirm, apply_before }: &OrderRequest<'_>) {
+        for text in [caller, key, buyer] {
+            self.text(text.as_bytes());
+        }
+        self.lines(lines);
+        self.0.push((*confirm).into());
+        self.number(apply_before.0);
+    }
+
+    #[inline]
+    fn step(&mut self, Transition { order, content, apply_before }: &Transition<'_>) {
+        self.place(*order);
+        self.0.push(content.is_some().into());
+        if let Some(Content { buyer, lines, created, node }) = content {
+            self.text(buyer.as_bytes());
+            self.lines(lines);
+            self.number(created.0);
+            self.number(node.0);
+        }
+        self.number(apply_before.0);
+    }
 }
 
 impl<'a> Rest<'a> {
@@ -90,14 +133,9 @@ impl<'a> Rest<'a> {
         Some(With { request, options: OrderOptions::of_order(hold_ttl, reference, metadata) })
     }
 
-    /// Leaves the options to the general reader, so that a new one needs no code here.
-    #[inline(never)]
     fn with(&mut self) -> Option<With<'a>> {
         let kind = self.narrow()?;
-        let request = self.bare(kind)?;
-        let options;
-        (options, self.0) = codec::decode_first(self.0).ok()?;
-        Some(With { request, options })
+        Some(With { request: self.bare(kind)?, options: self.options()? })
     }
 
     fn part(&mut self) -> Option<Part<'a>> {
@@ -173,7 +211,9 @@ mod tests {
                 Request::Order(order).with(OrderOptions::of_order(hold_ttl, Some(&reference), metadata.as_deref()))
             },
         );
-        let paid = (step.clone(), text()).prop_map(|(step, id)| Request::Confirm(step).with(OrderOption::Payment(id.into()).into()));
+        let paid = (step.clone(), text(), prop::option::of(place())).prop_map(|(step, id, newest)| {
+            Request::Confirm(step).with([OrderOption::Payment(id.into())].into_iter().chain(newest.map(OrderOption::NewestOrder)).collect())
+        });
         let part = (step.clone(), text(), text(), lines())
             .prop_map(|(step, caller, key, lines)| Box::new(Part { step, caller, key, lines }))
             .boxed();

@@ -1,29 +1,31 @@
-//! Writes the acceptance of an order and the steps in its life, which nearly all events are, several times faster than serde and with the
+//! Writes the acceptance of an order, its options and the steps in its life, which nearly all events are, several times faster than serde and with the
 //! same bytes. So it writes the outcomes of a batch.
 
 use crate::plain::Onto;
-use crate::{BatchOutcomes, Event, EventKind, Outcome, Status, codec};
+use crate::{BatchOutcomes, Event, EventKind, Outcome, Status, Transitioned, codec};
 
 /// Upper bound of an acceptance without its text and lines.
 const MOST_BYTES: usize = 96;
 /// Most bytes of a line.
 const LINE_BYTES: usize = 10;
 
-/// Appends the event. False if it is of another kind; then nothing is appended.
-pub(crate) fn write(event: &Event, bytes: &mut Vec<u8>) -> bool {
-    match &event.kind {
+/// Appends the event.
+pub(crate) fn write(event: &Event, bytes: &mut Vec<u8>) {
+    Onto(bytes).number(event.position.into());
+    write_kind(&event.kind, bytes);
+}
+
+/// Appends an event without its position.
+pub(crate) fn write_kind(kind: &EventKind, bytes: &mut Vec<u8>) {
+    let mut onto = Onto(bytes);
+    match kind {
         EventKind::Accepted { order, status } => {
-            bytes.reserve(MOST_BYTES + order.buyer.as_bytes().len() + LINE_BYTES * order.lines.len());
-            let mut onto = Onto(bytes);
-            onto.number(event.position.into());
+            onto.0.reserve(MOST_BYTES + order.buyer.as_bytes().len() + LINE_BYTES * order.lines.len());
             onto.number(0);
             onto.order(order);
             onto.status(*status);
-            true
         }
         EventKind::Changed { order, status, content } => {
-            let mut onto = Onto(bytes);
-            onto.number(event.position.into());
             onto.number(1);
             onto.place(*order);
             onto.status(*status);
@@ -31,9 +33,19 @@ pub(crate) fn write(event: &Event, bytes: &mut Vec<u8>) -> bool {
             if let Some(content) = content {
                 onto.order(content);
             }
-            true
         }
-        _ => false,
+        EventKind::Noted { order, reference, metadata } => {
+            onto.number(6);
+            onto.place(*order);
+            onto.optional_text(reference.as_deref());
+            onto.optional_text(metadata.as_deref());
+        }
+        EventKind::Annotated { order, options } => {
+            onto.number(11);
+            onto.place(*order);
+            onto.options(options);
+        }
+        _ => codec::encode_onto(kind, onto.0),
     }
 }
 
@@ -44,12 +56,19 @@ pub(crate) fn write_outcomes(BatchOutcomes { index, stamp, outcomes }: &BatchOut
     onto.number(stamp.0);
     onto.number(outcomes.len() as u64);
     for outcome in outcomes {
-        if let Outcome::Accepted { order, status } = outcome {
-            onto.number(0);
-            onto.place(*order);
-            onto.status(*status);
-        } else {
-            codec::encode_onto(outcome, onto.0);
+        match *outcome {
+            Outcome::Accepted { order, status } => {
+                onto.number(0);
+                onto.place(order);
+                onto.status(status);
+            }
+            Outcome::Transitioned(Transitioned { order, status, changed }) => {
+                onto.number(2);
+                onto.place(order);
+                onto.status(status);
+                onto.0.push(changed.into());
+            }
+            _ => codec::encode_onto(outcome, onto.0),
         }
     }
 }
@@ -80,7 +99,7 @@ mod tests {
     use super::*;
     use crate::plain::Rest;
     use crate::plain::testing::{number, order, place};
-    use crate::{LogIndex, Stamp};
+    use crate::{LogIndex, OrderOption, OrderOptions, SkuId, Stamp};
 
     fn status() -> impl Strategy<Value = Status> {
         prop_oneof![
@@ -100,12 +119,26 @@ mod tests {
                 status,
                 content: content.map(Arc::new)
             }),
+            (place(), prop::option::of(".{0,300}"), prop::option::of(".{0,9}"), prop::option::of(".{0,9}"), any::<bool>()).prop_map(
+                |(order, reference, metadata, payment, is_linked)| {
+                    let mut options = OrderOptions::of_order(None, reference.as_deref(), metadata.as_deref());
+                    options.extend(payment.map(|id| OrderOption::Payment(id.into())));
+                    options.extend(is_linked.then_some(OrderOption::Replaces(order)));
+                    EventKind::annotated(order, options)
+                }
+            ),
+            any::<u32>().prop_map(|sku| EventKind::SoldOut { sku: SkuId(sku) }),
         ]
     }
 
     fn outcome() -> impl Strategy<Value = Outcome> {
         prop_oneof![
             (place(), status()).prop_map(|(order, status)| Outcome::Accepted { order, status }),
+            (place(), status(), any::<bool>()).prop_map(|(order, status, changed)| Outcome::Transitioned(Transitioned {
+                order,
+                status,
+                changed
+            })),
             place().prop_map(|order| Outcome::Replayed { order }),
         ]
     }
@@ -115,7 +148,7 @@ mod tests {
         fn it_writes_what_the_general_writer_writes(position in any::<u16>(), kind in kind()) {
             let event = Event { position, kind };
             let mut bytes = b"before".to_vec();
-            prop_assert!(write(&event, &mut bytes));
+            write(&event, &mut bytes);
             prop_assert_eq!(&bytes[6..], codec::encode(&event));
         }
 

@@ -17,6 +17,15 @@ use crate::{Epoch, LogIndex, OrderRef, PlaceRef, Secret, SkuId, Ticket};
 pub const TOKEN_CHARS: usize = 26;
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+/// The digit that each byte spells.
+const DIGITS: [Option<u8>; 256] = {
+    let (mut digits, mut digit) = ([None; 256], 0);
+    while digit < 32 {
+        digits[ALPHABET[digit as usize] as usize] = Some(digit);
+        digit += 1;
+    }
+    digits
+};
 const MAX_INDEX: u64 = (1 << 48) - 1;
 const PLACE_MAC_BITS: u32 = 40;
 
@@ -76,12 +85,12 @@ fn read(token: &str) -> Option<u128> {
     }
     let mut value = 0_u128;
     for (at, byte) in token.bytes().enumerate() {
-        let digit = ALPHABET.iter().position(|&a| a == byte)?;
+        let digit = DIGITS[usize::from(byte)]?;
         // 26 characters hold 130 bits: the first may use only three of its five.
         if at == 0 && digit > 7 {
             return None;
         }
-        value = (value << 5) | digit as u128;
+        value = (value << 5) | u128::from(digit);
     }
     Some(value)
 }

@@ -237,9 +237,12 @@ impl RaftNode {
 
     /// Waits until `index` is applied here, for `limit` at most. Returns whether it is.
     pub async fn await_applied(&self, index: LogIndex, limit: Duration) -> bool {
+        // Nearly every confirm ends here, without a timer.
+        if *self.0.progress.borrow() >= index {
+            return true;
+        }
         let mut progress = self.0.progress.clone();
-        let reached = progress.wait_for(|applied| *applied >= index);
-        matches!(tokio::time::timeout(limit, reached).await, Ok(Ok(_)))
+        matches!(Box::pin(tokio::time::timeout(limit, progress.wait_for(|applied| *applied >= index))).await, Ok(Ok(_)))
     }
 
     /// The last entry of this node's log, committed or not, unless it is applied.

@@ -127,9 +127,10 @@ fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     let mut all = Vec::new();
     all.push(("segment".to_owned(), segment(dir)));
     let puts = puts_of(LogIndex(258), Stamp(77), &events());
+    let items = puts.items();
     let statuses: Vec<_> = statuses::puts_of(&puts.statuses.into_iter().collect()).collect();
     let marks = marks::puts_of(&puts.marks.into_iter().chain(many_marks()).collect());
-    for (key, value) in puts.items.into_iter().chain(marks).chain(statuses) {
+    for (key, value) in items.into_iter().chain(marks).chain(statuses) {
         all.push((format!("orders {}", hex(&key)), value.to_vec()));
     }
     for (name, kind, body) in
@@ -145,12 +146,12 @@ fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     writer.chunk(b"first").unwrap();
     writer.chunk(b"second").unwrap();
     all.push(("snapshot".to_owned(), std::fs::read(writer.finish().unwrap().path).unwrap()));
-    for (key, value) in puts_of(LogIndex(300), Stamp(78), &events_of_shops()).items {
+    for (key, value) in puts_of(LogIndex(300), Stamp(78), &events_of_shops()).items() {
         all.push((format!("orders {}", hex(&key)), value.to_vec()));
     }
     data.set_members(&members()).unwrap();
     all.push(("members".to_owned(), std::fs::read(dir.join("data/members")).unwrap()));
-    for (key, value) in puts_of(LogIndex(301), Stamp(79), &events_of_operators()).items {
+    for (key, value) in puts_of(LogIndex(301), Stamp(79), &events_of_operators()).items() {
         all.push((format!("orders {}", hex(&key)), value.to_vec()));
     }
     all

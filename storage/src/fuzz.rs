@@ -99,7 +99,7 @@ fn order_page(body: &[u8]) {
     let key = page_key((INDEX, 0));
     drop(Page::read_raw(&key, body));
     let Ok(page) = Page::read_raw(&key, &seal(&key, &[body])) else { return };
-    let pages = puts_of(INDEX, page.stamp, &page.events).items.into_iter().filter(|(key, _)| key[0] == page_key((INDEX, 0))[0]);
+    let pages = puts_of(INDEX, page.stamp, &page.events).pages.into_iter();
     let again = pages.map(|(key, value)| Page::read_raw(&key, &value).expect("a page just written").events);
     assert_eq!(again.collect::<Vec<_>>().concat(), page.events);
 }

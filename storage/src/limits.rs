@@ -1,9 +1,9 @@
 //! Every bound of the crate, by name.
 
-/// Serial work is timed about once in so many nanoseconds of it, so that the clock adds only a few per cent to it.
-pub const CPU_SAMPLE_EVERY_NS: u64 = 200_000;
+/// Serial work is timed about once in so many nanoseconds of it, so that the clock adds next to nothing to it, also on a quiet node.
+pub const CPU_SAMPLE_EVERY_NS: u64 = 4_000_000;
 /// At least one in so many pieces of serial work is timed.
-pub const CPU_SAMPLE_PIECES: u64 = 64;
+pub const CPU_SAMPLE_PIECES: u64 = 256;
 
 /// Longest value in a sled database. sled stores larger ones in files that it never syncs.
 pub const MAX_VALUE_BYTES: usize = 4096;
@@ -77,8 +77,8 @@ pub const PACK_BYTES: usize = 3_800;
 /// Bytes of new items from which on a pack is cut before more join it. All its pieces go into one batch.
 pub const PACK_CUT_BYTES: usize = 256 << 10;
 
-/// Keys that the writer opens before it lets readers in.
-pub const OPEN_KEYS_AT_ONCE: usize = 256;
+/// So many sorted lists of keys of a similar length are merged into one. With more, a key is copied less often and a look-up takes longer.
+pub const KEY_LISTS_MERGED: usize = 4;
 
 /// Memory for each key of a forgotten buyer or of a reference. One look-up in 2,500 then reads a pack of a run in vain.
 pub const FILTER_BITS_PER_KEY: usize = 20;
@@ -92,7 +92,7 @@ pub struct Packing {
     pub round_bytes: usize,
     /// A round waits for them at most this long. The Raft log has the entries meanwhile.
     pub round_ms: u64,
-    /// The open keys are frozen when they are this many, at about 80 bytes each. There are at most two sets.
+    /// The open keys are frozen when they are this many, at 42 bytes each. There are at most two sets.
     pub set_keys: usize,
     /// They are also frozen when their pages have this many bytes: a start reads those.
     pub set_page_bytes: usize,

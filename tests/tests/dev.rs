@@ -140,21 +140,14 @@ async fn a_dev_whose_nodes_were_all_stopped_says_so() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_nodes_of_a_dev_ask_for_huge_pages_unless_the_allocator_was_told_otherwise() -> Result<()> {
+async fn nodes_ask_for_huge_pages_where_the_system_grants_them_on_request() -> Result<()> {
     let turn = Turn::share().await?;
     let room = tempfile::tempdir()?;
     let dev = Dev::start(&turn, program!(), &room.path().join("cluster"), ports::free_base(3)?).await?;
-    let given = std::env::var("GLIBC_TUNABLES").ok();
-    for id in 1..=3 {
-        let environment = std::fs::read(format!("/proc/{}/environ", dev.pid(id)?))?;
-        let environment = String::from_utf8_lossy(&environment);
-        let told = environment.split('\0').find_map(|variable| variable.strip_prefix("GLIBC_TUNABLES="));
-        let told = told.with_context(|| format!("node {id} has no GLIBC_TUNABLES"))?;
-        match &given {
-            None => ensure!(told.split(':').any(|one| one == "glibc.malloc.hugetlb=1"), "node {id} has GLIBC_TUNABLES={told}"),
-            Some(given) => ensure!(told == given, "node {id} has GLIBC_TUNABLES={told} instead of {given}"),
-        }
-    }
+    let on_request = std::fs::read_to_string("/sys/kernel/mm/transparent_hugepage/enabled").is_ok_and(|mode| mode.contains("[madvise]"));
+    let areas = std::fs::read_to_string(format!("/proc/{}/smaps", dev.pid(1)?))?;
+    let has_asked = areas.lines().any(|line| line.starts_with("VmFlags:") && line.contains(" hg"));
+    ensure!(has_asked || !on_request, "no memory of the node is marked for huge pages");
     ensure!(dev.interrupt().await? == Some(0), "Ctrl-C must end `dev` with exit code 0");
     Ok(())
 }

@@ -54,7 +54,10 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
         Request::Join(join) => LINE + text(&join.buyer) + 1 + STAMP,
         Request::Leave { .. } => 5 + 5 + STAMP,
         Request::ChangePlace(_) => 5 + 5 + KIND + 5 + STAMP,
-        Request::OrderWith(_) | Request::With(_) => codec::length(request),
+        Request::OrderWith(with) | Request::With(with) => {
+            let options = with.options.iter().map(|option| option.text().map_or_else(|| codec::length(option), |it| KIND + text(it)));
+            most_bytes(&with.request) + 9 + options.sum::<usize>()
+        }
         Request::ReleasePart(part) | Request::CancelPart(part) => {
             step(&part.step) + text(&part.caller) + text(&part.key) + lines(&part.lines)
         }

@@ -8,6 +8,7 @@
 
 mod change;
 mod order;
+mod plain;
 mod sku;
 
 use serde::{Deserialize, Serialize};
@@ -50,7 +51,7 @@ impl<T> Options<T> {
     }
 
     /// The options, in the order of their variants.
-    pub fn iter(&self) -> impl Iterator<Item = &T> {
+    pub fn iter(&self) -> impl Iterator<Item = &T> + Clone {
         self.0.iter()
     }
 }
@@ -58,6 +59,9 @@ impl<T> Options<T> {
 impl<T: Optional> Options<T> {
     /// Adds an option, or replaces the one of the same variant.
     pub fn set(&mut self, option: T) {
+        if self.0.last().is_none_or(|last| last.rank() < option.rank()) {
+            return self.0.push(option);
+        }
         match self.0.binary_search_by_key(&option.rank(), T::rank) {
             Ok(at) => self.0[at] = option,
             Err(at) => self.0.insert(at, option),

@@ -132,7 +132,7 @@ impl Optional for OrderOption {
 
     fn is_in_bounds(&self) -> bool {
         match self {
-            Self::Reference(text) => (1..=MAX_REFERENCE_CHARS).contains(&text.chars().count()),
+            Self::Reference(text) => !text.is_empty() && (text.len() <= MAX_REFERENCE_CHARS || text.chars().count() <= MAX_REFERENCE_CHARS),
             Self::Metadata(text) => (1..=MAX_METADATA_BYTES).contains(&text.len()),
             Self::Payment(text) => (1..=MAX_PAYMENT_BYTES).contains(&text.len()),
             Self::By(Author::Operator(who)) | Self::Audited(who) => who.as_str().len() <= MAX_WHO_BYTES,
@@ -212,9 +212,12 @@ impl OrderOption {
 impl OrderOptions {
     /// The list of the three options that [`Level::SHOPS`] wrote as fields.
     pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
-        let reference = reference.map(|text| OrderOption::Reference(text.into()));
-        let metadata = metadata.map(|text| OrderOption::Metadata(text.into()));
-        [hold_ttl.map(OrderOption::HoldTtl), reference, metadata].into_iter().flatten().collect()
+        let mut options =
+            Vec::with_capacity(usize::from(hold_ttl.is_some()) + usize::from(reference.is_some()) + usize::from(metadata.is_some()));
+        options.extend(hold_ttl.map(OrderOption::HoldTtl));
+        options.extend(reference.map(|text| OrderOption::Reference(text.into())));
+        options.extend(metadata.map(|text| OrderOption::Metadata(text.into())));
+        Self(options)
     }
 
     /// See [`OrderOption::HoldTtl`].
@@ -296,8 +299,8 @@ impl OrderOptions {
     }
 
     /// What history keeps of a request's options. It gets the seats from `apply`, not from the request.
-    pub(crate) fn kept_of_request(&self) -> Self {
-        self.only(|option| option.is_kept() && !matches!(option, OrderOption::Seats(_)))
+    pub(crate) fn kept_of_request(&self) -> impl Iterator<Item = &OrderOption> + Clone {
+        self.iter().filter(|option| option.is_kept() && !matches!(option, OrderOption::Seats(_)))
     }
 
     /// Whether `request` may have these options.

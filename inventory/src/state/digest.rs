@@ -14,13 +14,17 @@ const BATCH_BYTES: usize = 32;
 /// Most bytes of a usual outcome.
 const OUTCOME_BYTES: usize = 24;
 
+/// Most bytes of a usual annotation.
+const EVENT_BYTES: usize = 256;
+
 impl Inventory {
     pub(super) fn chain_digest(&mut self, cx: &EntryContext, outcome: &CommandOutcome, touched: &[SkuId]) {
         let mut hash = Keyed::new(self.secret(), Domain::Entry);
         hash.u128(self.digest).u64(cx.index.0).u64(cx.clock.0).u64(cx.events.len() as u64);
         hash_outcome(&mut hash, outcome);
+        let mut buffer = Vec::new();
         for event in &cx.events {
-            hash_event(&mut hash, &event.kind);
+            hash_event(&mut hash, &event.kind, &mut buffer);
         }
         for &id in touched {
             if let Some(sku) = self.skus.record(id) {
@@ -126,7 +130,7 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
 }
 
 /// Hashes only the id of an accepted order: its record has a fingerprint of the content.
-fn hash_event(hash: &mut Keyed, kind: &EventKind) {
+fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
     match kind {
         EventKind::Accepted { order, .. } => hash.u64(0).u64(order.at.index.0).u64(u64::from(order.at.position)),
         EventKind::Changed { order, status, .. } => {
@@ -137,17 +141,24 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind) {
         EventKind::BackInStock { sku } => hash.u64(4).u64(u64::from(sku.0)),
         EventKind::BuyerForgotten { buyer, latest } => hash.u64(5).u128(buyer.0).u64(latest.index.0).u64(u64::from(latest.position)),
         // No record has these, so the digest covers all of them.
-        EventKind::Noted { .. } => hash.u64(6).bytes(&codec::encode(kind)),
-        EventKind::Acted(_) => hash.u64(8).bytes(&codec::encode(kind)),
-        EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(&codec::encode(kind)),
+        EventKind::Noted { .. } => hash.u64(6).bytes(encoded(kind, buffer)),
+        EventKind::Acted(_) => hash.u64(8).bytes(encoded(kind, buffer)),
+        EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(encoded(kind, buffer)),
         // The fingerprint in the order's record covers its seats, and the map those that are taken.
         EventKind::Annotated { order, options } if options.iter().all(|option| matches!(option, OrderOption::Seats(_))) => {
             hash.u64(12).u64(order.index.0).u64(u64::from(order.position))
         }
-        EventKind::Annotated { .. } | EventKind::Amended { .. } | EventKind::Restocked { .. } => hash.u64(10).bytes(&codec::encode(kind)),
-        EventKind::Blocked { .. } => hash.u64(11).bytes(&codec::encode(kind)),
+        EventKind::Annotated { .. } | EventKind::Amended { .. } | EventKind::Restocked { .. } => hash.u64(10).bytes(encoded(kind, buffer)),
+        EventKind::Blocked { .. } => hash.u64(11).bytes(encoded(kind, buffer)),
         EventKind::Reduced { order, returned, left, .. } => {
             hash.u64(7).u64(order.index.0).u64(u64::from(order.position)).lines(returned).lines(left)
         }
     };
+}
+
+fn encoded<'a>(kind: &EventKind, buffer: &'a mut Vec<u8>) -> &'a [u8] {
+    buffer.clear();
+    buffer.reserve(EVENT_BYTES);
+    plain_event::write_kind(kind, buffer);
+    buffer
 }

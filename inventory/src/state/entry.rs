@@ -74,10 +74,10 @@ impl EntryContext {
     pub(super) fn annotate(&mut self, order: OrderRef, options: &OrderOptions) {
         let kept = options.kept_of_request();
         match self.events.last_mut().map(|last| &mut last.kind) {
-            _ if kept.is_empty() => {}
+            _ if kept.clone().next().is_none() => {}
             // The order's seats: an event has one annotation.
-            Some(EventKind::Annotated { options, .. }) => options.extend(kept.iter().cloned()),
-            _ => self.record(EventKind::annotated(order, kept)),
+            Some(EventKind::Annotated { options, .. }) => options.extend(kept.cloned()),
+            _ => self.record(EventKind::annotated_with(order, kept)),
         }
     }
 

@@ -53,6 +53,8 @@ pub(super) const SKU_CHUNK: usize = 64;
 pub(super) const DEADLINE_CHUNK: usize = 512;
 /// By how many requests the fetching of memory is ahead of judging: these take longer than a wait for memory.
 pub(super) const READ_AHEAD: usize = 8;
+/// For how many requests at a time the records of confirms are fetched.
+pub(super) const STEPS_AHEAD: usize = 32;
 /// How far behind the end of a list memory is fetched for the next orders, in bytes.
 pub(super) const WRITE_AHEAD_BYTES: usize = 512;
 /// A list of records in a snapshot is cut into parts of about this many bytes.

@@ -76,7 +76,7 @@ use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
 use tables::gradual_map::GradualMap;
 use tables::pages::{Packed, Pages};
-use tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
+use tables::records::{Adjustment, Buyer, Hold, KeyEntry, OrderRecord, PartEntry};
 use tables::session::Sessions;
 use tables::sku_table::SkuTable;
 use tables::slots::Slots;
@@ -103,7 +103,7 @@ pub struct Inventory {
     skus: SkuTable,
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
-    held: Pages<HeldOrder>,
+    held: Pages<Hold>,
     /// The fingerprint of the payment of each remembered order that has one. An expired order has the one that it refused. Empty below
     /// [`Level::SAFEGUARDS`].
     payments: Pages<Fingerprint>,

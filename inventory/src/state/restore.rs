@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::Inventory;
 use super::limits::HOLD_GRANULE;
 use super::tables::deadlines::Deadlines;
+use super::tables::records::Hold;
 use super::tables::session::Sessions;
 use crate::{Applied, Entry, FirstMember, Level, LogIndex, MemberRecords, Membership, Millis, NodeId, Policy, SkuId};
 
@@ -20,7 +21,7 @@ impl Inventory {
         self.orders.update_all(|_, record| record.set_back(by));
         self.hold_deadlines = Deadlines::new(HOLD_GRANULE);
         self.held.update_all(|at, held| {
-            held.until = held.until.before(by);
+            Hold::make_mut(held).until = held.until.before(by);
             self.hold_deadlines.push(held.until, at);
         });
         let adjusted: Vec<_> = (0..self.adjustments.pages()).flat_map(|page| self.adjustments.page(page)).map(|(key, _)| *key).collect();

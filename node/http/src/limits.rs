@@ -7,6 +7,9 @@ use holdfast_inventory::Millis;
 
 const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_ORDER_BYTES <= MAX_BATCH_BODY_BYTES);
 
+/// Most fields of metadata that the quick reader of orders sorts by itself.
+pub(crate) const FLAT_METADATA_FIELDS: usize = 8;
+
 /// A node whose last freshness proof is older does not reach a quorum: it is not ready, and reports no leader.
 pub const READY_PROOF_AGE: Millis = Millis(2_000);
 /// Longest body of every call except a batch and a plan, in bytes, unless configured.

@@ -16,6 +16,9 @@ use crate::limits::{CONFINED_CPU_SECONDS, CONFINED_MEMORY_BYTES, CONFINED_OUTPUT
 /// A tenth of the share of a normal process. With less, a small file would time out on a busy node.
 const NICENESS: i32 = 10;
 
+/// The allocator would otherwise map a gigabyte before the child sets its limit, and the limit only refuses new mappings.
+const ALLOCATOR: [(&str, &str); 2] = [("MIMALLOC_ARENA_RESERVE", "0"), ("MIMALLOC_ALLOW_THP", "0")];
+
 /// The end of a child that kept its limits.
 #[derive(Debug)]
 pub struct Ended {
@@ -35,7 +38,7 @@ pub fn own_program() -> io::Result<PathBuf> {
 pub async fn run(program: &Path, args: &[&str], input: &[u8]) -> io::Result<Option<Ended>> {
     let mut command = Command::new(program);
     // The environment may have secrets, and settings of the allocator that suit a node.
-    command.args(args).env_clear().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
+    command.args(args).env_clear().envs(ALLOCATOR).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
     // Starting it may wait for the disk.
     let mut child = tokio::task::spawn_blocking(move || command.spawn()).await??;
     let (mut to, from) = child.stdin.take().zip(child.stdout.take()).ok_or(io::ErrorKind::BrokenPipe)?;

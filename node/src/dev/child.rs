@@ -25,27 +25,6 @@ use crate::limits::{DEV_RESTART_PAUSE, DEV_STOP_TIMEOUT};
 /// Environment variable with the number of the runtime's worker threads. Default: one per core.
 const WORKER_THREADS: &str = "TOKIO_WORKER_THREADS";
 
-/// Environment variable with the settings of glibc's allocator. Other C libraries ignore it.
-const ALLOCATOR: &str = "GLIBC_TUNABLES";
-
-/// Makes the allocator use huge pages, if the system grants them on request.
-///
-/// Orders are read in random order. With millions of them, the addresses of small pages do not fit into a core's address cache (TLB).
-/// Huge pages shorten a start by a sixth and the time of an order by 2 to 4 %.
-///
-/// * `hugetlb=1` asks for huge pages, but only for memory that an arena takes in pieces of 2 MiB or more. `top_pad` therefore makes
-///   arenas grow by 64 MiB, the most that a thread's arena can have.
-/// * Setting `top_pad` freezes `mmap_threshold`, which otherwise grows with use. It is set high, so that the buffers of large calls are not
-///   mapped anew each time.
-///
-/// These settings are in the environment because the alternatives are worse: `madvise` is an `unsafe` call, and no other allocator
-/// was faster. `serve` does not restart itself to change its own environment. `dev` and the systemd unit in `deploy/` set the
-/// variable; operators who start nodes by hand find it in `docs/operating/sizing.md`.
-///
-/// The cost: 3 to 10 % more memory, of which 2 MiB per thread at the start (100 MiB instead of 40 for an idle node), and none of it is
-/// returned to the system. If the system has no free huge page, it may search for one while a buyer waits.
-const HUGE_PAGES: &str = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432";
-
 /// How a node process ended.
 #[derive(Debug)]
 pub(super) struct Ended {
@@ -164,10 +143,8 @@ impl<'a> Children<'a> {
         command.args(if self.layout.joins(node) { &["--join", "--vote"][..] } else { &["--bootstrap"] });
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
         let threads = threads_per_node(cores, self.layout.members().len()).to_string();
-        for (name, value) in [(WORKER_THREADS, threads.as_str()), (ALLOCATOR, HUGE_PAGES)] {
-            if std::env::var_os(name).is_none() {
-                command.env(name, value);
-            }
+        if std::env::var_os(WORKER_THREADS).is_none() {
+            command.env(WORKER_THREADS, threads);
         }
         command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
         // With its own process group the node does not receive Ctrl-C from the terminal. This process stops it in order instead.

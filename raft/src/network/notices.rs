@@ -7,7 +7,7 @@
 //!
 //! * The follower waits for a batch of its own, or for a read index. With a delay of 1.5 ms it would lose 60 % of its rate.
 //! * An entry other than a batch is not announced yet. Every node should know a new SKU, a grant or a member when its caller does.
-//! * A batch has changed an order or a place. After a release, no node should go on saying "sold out".
+//! * A batch has changed a place, or an order by anything but a confirm. After a release, no node should go on saying "sold out".
 //!
 //! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its reads wait for the notice.
 

@@ -110,13 +110,10 @@ impl OrderCore {
 
     /// Adds an old page. Its statuses are stored beside those of later events: readers take the newest, and a biography needs all.
     fn install_page(&self, page: &Page, value: &[u8]) -> io::Result<()> {
-        let mut puts = Puts::default();
+        let mut puts = Puts { pages: vec![(page_key(page.first), value.into())], ..Puts::default() };
         derive(page.first, page.stamp, &page.events, &mut puts);
-        let mut memtable = self.wait_for_room()?;
-        memtable.put((page_key(page.first), value.into()));
-        puts.items.into_iter().for_each(|put| memtable.put(put));
-        puts.marks.into_iter().for_each(|(page, skus)| memtable.put_marks(page, skus));
-        puts.statuses.into_iter().for_each(|(order, status)| memtable.put_status(order, status));
+        let keys = puts.take_keys();
+        self.wait_for_room()?.put_all(puts, keys);
         Ok(())
     }
 }

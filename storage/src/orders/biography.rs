@@ -111,7 +111,8 @@ impl OrderCore {
 
     /// The places of all stored statuses. Reads memory first: the writer drops an item from memory only when the database has it.
     fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<Place>> {
-        let mut places = BTreeSet::from_iter(self.memtable().status_places(order));
+        let unwritten = self.unwritten_statuses(group_of(order))?.into_iter().filter(|(of, _)| *of == order);
+        let mut places: BTreeSet<Place> = unwritten.map(|(_, status)| status.at).collect();
         statuses::each_of(&self.items, group_of(order), |of, status| places.extend((of == order).then_some(status.at)))?;
         Ok(places)
     }

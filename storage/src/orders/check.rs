@@ -55,7 +55,7 @@ impl OrderCore {
             next = [&key[..], &[0]].concat();
             let (page, puts) = puts_of_page(&key, &value)?;
             marks_of_pages.extend(puts.marks.into_iter().flat_map(|(place, skus)| skus.into_iter().map(move |sku| (place, sku))));
-            for (key, _) in puts.items.iter().filter(|(key, _)| is_indexed(key)) {
+            for key in puts.keys.iter().filter(|key| is_indexed(key)) {
                 let copies = self.copies(key)?;
                 if copies == 0 && self.is_written(page) {
                     return Err(damaged("a partial return, an option, a reference of an order or an act cannot be found by its key"));
@@ -193,7 +193,7 @@ mod tests {
     }
 
     fn page_of(index: u64) -> Vec<Put> {
-        puts_of(LogIndex(index), Stamp(7), &entry(index, 2)).items
+        puts_of(LogIndex(index), Stamp(7), &entry(index, 2)).items()
     }
 
     fn marks_at(index: u64, skus: u32) -> Vec<Put> {
@@ -225,7 +225,7 @@ mod tests {
             EventKind::Acted(Box::new(Act { who: Who::anyone(), deed: Deed::new("sku close", "tee", ""), result: ActResult::Done })),
         ];
         let events: Vec<Event> = (0..).zip(events).map(|(position, kind)| Event { position, kind }).collect();
-        let items = |index: u64| puts_of(LogIndex(index), Stamp(7), &events).items;
+        let items = |index: u64| puts_of(LogIndex(index), Stamp(7), &events).items();
         checked(3, |put| put.extend(items(0))).unwrap();
         for tag in [b'P', b'N', b'R', b'O'] {
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] != tag))).is_err());

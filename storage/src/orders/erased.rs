@@ -96,6 +96,7 @@ pub(crate) fn masked_events<'a>(events: &'a [Event], erased: &ErasedOrders) -> C
     // Most events accept an order, and applying waits for this: those are judged without a copy.
     let changes = |event: &Event| match &event.kind {
         EventKind::Accepted { order, .. } => order.previous.into_iter().chain([order.at]).any(|order| erased.contains(order)),
+        EventKind::Annotated { order, .. } | EventKind::Noted { order, .. } if !erased.contains(*order) => false,
         other => mask(&mut other.clone(), erased),
     };
     let mut events = Cow::Borrowed(events);

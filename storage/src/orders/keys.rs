@@ -31,9 +31,9 @@
 
 use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, codec, reference_hash};
 use serde::Serialize;
-use smallvec::SmallVec;
 
 use super::engine::Slice;
+use super::key_set::Key;
 use super::place::Place;
 use super::statuses::StatusV1;
 use crate::disk::frame::{damaged, seal};
@@ -41,9 +41,6 @@ use crate::limits::STATUS_GROUP;
 
 /// A key and its value, to be written.
 pub(crate) type Put = (Vec<u8>, Slice);
-
-/// A key that takes no allocation, unless it has the status of a hold.
-pub(crate) type Key = SmallVec<[u8; 32]>;
 
 pub(crate) const THROUGH_KEY: &[u8] = b"MT";
 pub(crate) const MISSING_KEY: &[u8] = b"MG";
@@ -85,7 +82,7 @@ pub(crate) fn pack_key(last: &[u8]) -> Vec<u8> {
 }
 
 pub(crate) fn run_key(run: u32, key: &[u8]) -> Key {
-    joined(&[ALL_RUNS.0, &run.to_be_bytes(), key])
+    Key::joined(&[ALL_RUNS.0, &run.to_be_bytes(), key])
 }
 
 pub(crate) fn filter_key(run: u32, piece: u32) -> Vec<u8> {
@@ -99,7 +96,9 @@ pub(crate) fn hash_in(key: &[u8]) -> Option<u64> {
 
 /// The key of one change of an order's status. The status is in it, so that equal keys cannot differ.
 pub(crate) fn status_key(order: OrderRef, change: StatusV1) -> Key {
-    joined(&[ALL_CHANGES.0, &bytes_of((order.index, order.position)), &bytes_of(change.at), &codec::encode(&change.status)])
+    let mut key = Key::joined(&[ALL_CHANGES.0, &bytes_of((order.index, order.position)), &bytes_of(change.at)]);
+    key.append(|room| codec::encode_into(&change.status, room));
+    key
 }
 
 pub(crate) fn status_in(key: &[u8]) -> std::io::Result<(OrderRef, StatusV1)> {
@@ -119,7 +118,7 @@ pub(crate) fn page_key(place: Place) -> Vec<u8> {
 
 /// The key of an item with statuses of the group that begins with `group`.
 pub(crate) fn statuses_key(group: OrderRef, newest: Place) -> Vec<u8> {
-    with_place(&statuses_from(group), newest)
+    with_place(&statuses_from(group), newest).to_vec()
 }
 
 /// Where the items of a group begin and end.
@@ -205,8 +204,8 @@ pub(crate) enum Later {
 }
 
 /// The key of the event at `at`, which is about an earlier order.
-pub(crate) fn later_key(kind: Later, order: OrderRef, at: Place) -> Vec<u8> {
-    with_place(&later_from(kind, order), at)
+pub(crate) fn later_key(kind: Later, order: OrderRef, at: Place) -> Key {
+    Key::joined(&[&[kind as u8], &bytes_of((order.index, order.position)), &bytes_of(at)])
 }
 
 /// Where the later events of a group of orders begin and end.
@@ -231,12 +230,12 @@ pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
 
 /// What the keys of the orders with this reference have before their place.
 pub(crate) fn of_reference(text: &str) -> Key {
-    joined(&[ALL_REFERENCES.0, &reference_hash(text).to_be_bytes()])
+    Key::joined(&[ALL_REFERENCES.0, &reference_hash(text).to_be_bytes()])
 }
 
 /// The key of the event at `at`, which is an act of an operator.
-pub(crate) fn act_key(at: Place) -> Vec<u8> {
-    key(b'O', &[], at)
+pub(crate) fn act_key(at: Place) -> Key {
+    with_place(ALL_ACTS.0, at)
 }
 
 pub(crate) fn sku_key(sku: SkuId, place: Place) -> Vec<u8> {
@@ -252,7 +251,7 @@ pub(crate) fn sku_of(key: &[u8]) -> std::io::Result<SkuId> {
 }
 
 pub(crate) fn mark_list_key(first: Place, last: Place) -> Vec<u8> {
-    with_place(&mark_lists_from(first), last)
+    with_place(&mark_lists_from(first), last).to_vec()
 }
 
 /// The place of a page.
@@ -278,23 +277,16 @@ pub(crate) fn mark_lists_from(first: Place) -> Vec<u8> {
 
 /// What the keys of this buyer's forgotten chains have before their place.
 pub(crate) fn of_buyer(buyer: BuyerHash) -> Key {
-    joined(&[ALL_BUYERS.0, &buyer.0.to_be_bytes()])
+    Key::joined(&[ALL_BUYERS.0, &buyer.0.to_be_bytes()])
 }
 
-pub(crate) fn with_place(prefix: &[u8], place: Place) -> Vec<u8> {
-    [prefix, &bytes_of(place)].concat()
+#[inline]
+pub(crate) fn with_place(prefix: &[u8], place: Place) -> Key {
+    Key::joined(&[prefix, &bytes_of(place)])
 }
 
 fn key(tag: u8, scope: &[u8], place: Place) -> Vec<u8> {
     [&[tag], scope, &bytes_of(place)].concat()
-}
-
-fn joined(parts: &[&[u8]]) -> Key {
-    let mut key = Key::new();
-    for part in parts {
-        key.extend_from_slice(part);
-    }
-    key
 }
 
 fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {

@@ -4,23 +4,25 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{LogIndex, OrderRef, SkuId};
+use holdfast_inventory::{LogIndex, SkuId};
 
 use super::engine::Slice;
-use super::keys::Put;
+use super::key_set::{Key, KeyList, KeySet};
+use super::keys::{ALL_PAGES, Put};
 use super::marks::Marks;
 use super::packer::Form;
+use super::pages::Puts;
 use super::place::{Missing, Place};
 use super::sku_counts::SkuCounts;
-use super::statuses::{ByOrder, StatusV1, put_newest, whole};
 use crate::limits::{ORDER_GATHER_BYTES, ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
 
-/// What is to be written: complete items, and marks and statuses that the writer still turns into items.
+/// What is to be written: items, keys without a value, and marks that the writer still turns into items.
 #[derive(Default)]
 pub(crate) struct Table {
     pub(crate) items: BTreeMap<Vec<u8>, Slice>,
+    /// Each change of a status is among them.
+    pub(crate) keys: KeySet,
     pub(crate) marks: Marks,
-    pub(crate) statuses: ByOrder,
 }
 
 impl Table {
@@ -32,9 +34,6 @@ impl Table {
 
 /// Memory counted for a page with marks, besides the marks.
 const MARKED_BYTES: usize = size_of::<(Place, Vec<SkuId>)>() + 32;
-
-/// Memory counted for a status.
-const STATUS_BYTES: usize = size_of::<(OrderRef, StatusV1)>() + 16;
 
 /// The unwritten items, and how far the log goes.
 #[derive(Default)]
@@ -84,16 +83,15 @@ impl Memtable {
         self.active.items.insert(key, value);
     }
 
-    /// Adds the SKUs, ascending, of which a page accepts orders.
-    pub(crate) fn put_marks(&mut self, page: Place, skus: Vec<SkuId>) {
-        self.active_bytes += MARKED_BYTES + skus.len() * size_of::<SkuId>();
-        self.active.marks.insert(page, skus);
-    }
-
-    /// Adds a status, unless a newer one of the same order is here.
-    pub(crate) fn put_status(&mut self, order: OrderRef, status: StatusV1) {
-        self.active_bytes += STATUS_BYTES;
-        put_newest(&mut self.active.statuses, order, status);
+    /// Adds what follows from events. The caller has [taken](Puts::take_keys) the `keys` out of it, which sorts them, before it locked this.
+    pub(crate) fn put_all(&mut self, puts: Puts, keys: KeyList) {
+        puts.pages.into_iter().for_each(|put| self.put(put));
+        for (page, skus) in puts.marks {
+            self.active_bytes += MARKED_BYTES + skus.capacity() * size_of::<SkuId>();
+            self.active.marks.insert(page, skus);
+        }
+        self.active_bytes += keys.len() * size_of::<Key>();
+        self.active.keys.add(keys);
     }
 
     /// Whether the unwritten bytes are within their limit.
@@ -149,42 +147,39 @@ impl Memtable {
         self.writing.clone()
     }
 
-    /// The places of an order's unwritten statuses.
-    pub(crate) fn status_places(&self, order: OrderRef) -> Vec<Place> {
-        self.tables().filter_map(|table| Some(table.statuses.get(&order)?.at)).collect()
-    }
-
-    /// The unwritten statuses of a group.
-    pub(crate) fn statuses_of(&self, group: OrderRef) -> ByOrder {
-        let mut statuses = ByOrder::new();
-        for (order, status) in self.tables().flat_map(|table| table.statuses.range(whole(group))) {
-            put_newest(&mut statuses, *order, *status);
-        }
-        statuses
-    }
-
-    /// The last key in `from..to`.
+    /// The last item in `from..to`.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> Option<Put> {
         let last = self.tables().filter_map(|table| table.items.range::<[u8], _>(bounds(from, to)).next_back());
         // Of equal keys the first is the newer one: it is in the active table.
-        last.reduce(|best, next| if next.0 > best.0 { next } else { best }).map(|(key, value)| (key.clone(), value.clone()))
+        let item = last.reduce(|best, next| if next.0 > best.0 { next } else { best }).map(|(key, value)| (key.clone(), value.clone()));
+        item.or_else(|| self.key_ranges(from, to).filter_map(<[Key]>::last).max().map(without_value))
     }
 
-    /// The first key in `from..to`.
+    /// The first item in `from..to`.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> Option<Put> {
         let first = self.tables().filter_map(|table| table.items.range::<[u8], _>(bounds(from, to)).next());
-        first.min_by(|a, b| a.0.cmp(b.0)).map(|(key, value)| (key.clone(), value.clone()))
+        let item = first.min_by(|a, b| a.0.cmp(b.0)).map(|(key, value)| (key.clone(), value.clone()));
+        item.or_else(|| self.key_ranges(from, to).filter_map(<[Key]>::first).min().map(without_value))
     }
 
-    /// All keys in `from..to`.
-    pub(crate) fn keys_in(&self, from: &[u8], to: &[u8]) -> Vec<Vec<u8>> {
-        self.tables().flat_map(|table| table.items.range::<[u8], _>(bounds(from, to))).map(|(key, _)| key.clone()).collect()
+    /// All keys without a value in `from..to`, in no order.
+    pub(crate) fn keys_in(&self, from: &[u8], to: &[u8]) -> Vec<Key> {
+        self.key_ranges(from, to).flatten().copied().collect()
+    }
+
+    /// A range lies within one letter, and a letter has either items or keys.
+    fn key_ranges<'a>(&'a self, from: &[u8], to: &[u8]) -> impl Iterator<Item = &'a [Key]> {
+        self.tables().filter(|_| !from.starts_with(ALL_PAGES.0)).flat_map(move |table| table.keys.ranges(from, to))
     }
 
     /// Both tables, the newer one first.
     fn tables(&self) -> impl Iterator<Item = &Table> {
         [Some(&self.active), self.writing.as_deref()].into_iter().flatten()
     }
+}
+
+pub(crate) fn without_value(key: &Key) -> Put {
+    (key.to_vec(), Slice::default())
 }
 
 fn bounds<'a>(from: &'a [u8], to: &'a [u8]) -> (std::ops::Bound<&'a [u8]>, std::ops::Bound<&'a [u8]>) {

@@ -3,7 +3,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `order_log`, `changes` | the interface; current statuses of many orders |
-//! | `core`, `memtable` | what handles and the writer share; unwritten items |
+//! | `core`, `memtable`, `key_set` | what handles and the writer share; unwritten items; keys in memory |
 //! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; places in history |
 //! | `items` | what is written, in all its forms |
 //! | `packs`, `open_keys`, `runs`, `filter` | those of level 11: many items in one value; keys that wait for a pack; keys with a hash |
@@ -35,6 +35,7 @@ pub(crate) mod erased;
 pub(crate) mod filter;
 pub(crate) mod history;
 pub(crate) mod items;
+pub(crate) mod key_set;
 pub(crate) mod keys;
 pub(crate) mod later;
 pub(crate) mod listing;

@@ -1,75 +1,70 @@
-//! The keys of written pages that are in no pack yet.
-//!
-//! A payment's keys belong beside those of its order, which is minutes old. Packing each round's keys would rewrite a pack for nearly every
-//! key. So they wait here in order, until there are enough for most packs to be written once. A start derives them from the pages again.
+use std::sync::{Arc, PoisonError, RwLock};
 
-use std::collections::BTreeSet;
-use std::ops::Bound::{Excluded, Included};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use super::key_set::{Key, KeyList, KeySet};
 
-use super::keys::Key;
-use crate::limits::OPEN_KEYS_AT_ONCE;
-
-/// Only the writer changes them.
+/// Only the writer changes them. It has a low priority and may be interrupted, so it works on a copy and holds the lock only to publish it.
 #[derive(Default)]
-pub(crate) struct OpenKeys(RwLock<Sets>);
+pub(crate) struct OpenKeys(RwLock<Arc<Sets>>);
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Sets {
-    open: BTreeSet<Key>,
+    open: KeySet,
     /// The keys that are being packed. They are dropped only when the packs have them all.
-    frozen: Arc<BTreeSet<Key>>,
+    frozen: KeySet,
 }
 
 impl OpenKeys {
-    /// Lets readers in between: the writer has a low priority, and may be interrupted with the lock.
-    pub(crate) fn add(&self, keys: impl IntoIterator<Item = Key>) {
-        let mut keys = keys.into_iter().peekable();
-        while keys.peek().is_some() {
-            self.write().open.extend(keys.by_ref().take(OPEN_KEYS_AT_ONCE));
-        }
+    pub(crate) fn add(&self, lists: impl IntoIterator<Item = KeyList>) {
+        self.change(|sets| lists.into_iter().for_each(|list| sets.open.add(list)));
     }
 
     /// The number of keys that are not frozen.
     pub(crate) fn count(&self) -> usize {
-        self.read().open.len()
+        self.sets().open.len()
     }
 
     /// Gives all keys to the writer, which has packed those that it froze before. Readers still find them here.
-    pub(crate) fn freeze(&self) -> Arc<BTreeSet<Key>> {
-        let mut sets = self.write();
-        sets.frozen = Arc::new(std::mem::take(&mut sets.open));
-        Arc::clone(&sets.frozen)
+    pub(crate) fn freeze(&self) -> KeyList {
+        let keys = self.sets().open.sorted();
+        self.change(|sets| {
+            *sets = Sets::default();
+            sets.frozen.add(keys.clone());
+        });
+        keys
     }
 
     pub(crate) fn drop_frozen(&self) {
-        self.write().frozen = Arc::default();
+        self.change(|sets| sets.frozen = KeySet::default());
     }
 
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> Option<Vec<u8>> {
-        self.read().ranges(from, to).into_iter().filter_map(|mut keys| keys.next()).min().map(|key| key.to_vec())
+        self.sets().ranges(from, to).filter_map(<[Key]>::first).min().map(|key| key.to_vec())
     }
 
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> Option<Vec<u8>> {
-        self.read().ranges(from, to).into_iter().filter_map(|mut keys| keys.next_back()).max().map(|key| key.to_vec())
+        self.sets().ranges(from, to).filter_map(<[Key]>::last).max().map(|key| key.to_vec())
     }
 
-    /// All keys in `from..to`, in no order.
+    /// All keys in `from..to`, in no order. A key that was added twice may be there twice.
     pub(crate) fn keys_in(&self, from: &[u8], to: &[u8]) -> Vec<Key> {
-        self.read().ranges(from, to).into_iter().flatten().cloned().collect()
+        self.sets().ranges(from, to).flatten().copied().collect()
     }
 
-    fn read(&self) -> RwLockReadGuard<'_, Sets> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    fn sets(&self) -> Arc<Sets> {
+        Arc::clone(&self.0.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    fn write(&self) -> RwLockWriteGuard<'_, Sets> {
-        self.0.write().unwrap_or_else(PoisonError::into_inner)
+    fn change(&self, change: impl FnOnce(&mut Sets)) {
+        // `old` frees the replaced lists after the lock is released.
+        let old = self.sets();
+        let mut new = Sets::clone(&old);
+        change(&mut new);
+        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(new);
     }
 }
 
 impl Sets {
-    fn ranges(&self, from: &[u8], to: &[u8]) -> [std::collections::btree_set::Range<'_, Key>; 2] {
-        [&self.open, &*self.frozen].map(|keys| keys.range::<[u8], _>((Included(from), Excluded(to.max(from)))))
+    fn ranges<'a>(&'a self, from: &[u8], to: &[u8]) -> impl Iterator<Item = &'a [Key]> {
+        self.open.ranges(from, to).chain(self.frozen.ranges(from, to))
     }
 }

@@ -58,13 +58,12 @@ impl OrderLog {
         if core.memtable().appended >= Some(index) {
             return Ok(());
         }
-        let puts = puts_of(index, stamp, &masked_events(events, &core.erased()));
+        let mut puts = puts_of(index, stamp, &masked_events(events, &core.erased()));
+        let keys = puts.take_keys();
         let mut memtable = core.memtable();
         let was_clean = !memtable.is_dirty();
         memtable.miss_before(index);
-        puts.items.into_iter().for_each(|put| memtable.put(put));
-        puts.marks.into_iter().for_each(|(page, skus)| memtable.put_marks(page, skus));
-        puts.statuses.into_iter().for_each(|(order, status)| memtable.put_status(order, status));
+        memtable.put_all(puts, keys);
         memtable.appended = Some(index);
         if was_clean || memtable.active_bytes() > ORDER_GATHER_BYTES || memtable.is_sync_due() {
             core.filled.notify_one();

@@ -9,9 +9,8 @@
 //!
 //! A start derives the keys of the pages behind `MI` and in its gaps. Packing a key twice does no harm.
 
-use std::collections::BTreeSet;
 use std::io;
-use std::ops::Bound::{Excluded, Included, Unbounded};
+use std::ops::Bound::{Excluded, Included};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -21,7 +20,8 @@ use serde::{Deserialize, Serialize};
 use super::core::{OrderCore, read_meta};
 use super::filter::Filter;
 use super::items::{Items, put_all};
-use super::keys::{ALL_PAGES, INDEXED_KEY, Key, Put, is_hashed, is_open, meta_item, page_key, run_key, sku_key, status_key};
+use super::key_set::{Key, KeyList};
+use super::keys::{ALL_PAGES, INDEXED_KEY, is_hashed, is_open, meta_item, page_key, run_key, sku_key};
 use super::memtable::{Gathered, Memtable, Table};
 use super::pages::{Page, Puts, derive};
 use super::place::{END, FIRST, Missing, Place};
@@ -55,10 +55,10 @@ struct Reach {
 }
 
 struct Frozen {
-    keys: Arc<BTreeSet<Key>>,
+    keys: KeyList,
     reach: Reach,
-    /// The last key that is packed.
-    packed: Option<Key>,
+    /// How many of the keys are packed.
+    packed: usize,
 }
 
 impl Default for Form {
@@ -112,13 +112,11 @@ impl Packer {
         let (items, mut puts) = (&core.items, marks::to_store(&core.items.engine, &table.marks)?);
         let mut pages =
             table.items.range::<[u8], _>((Included(ALL_PAGES.0), Excluded(ALL_PAGES.1))).map(|(key, page)| (&key[..], &page[..]));
-        let mut keys: Vec<Key> = puts.extract_if(.., |(key, _)| is_open(key)).map(|(key, _)| key[..].into()).collect();
-        for (key, value) in table.items.iter().filter(|(key, _)| !key.starts_with(ALL_PAGES.0)) {
-            if is_open(key) { keys.push(key[..].into()) } else { puts.push((key.clone(), value.clone())) }
-        }
-        keys.extend(table.statuses.iter().map(|(order, status)| status_key(*order, *status)));
+        let marks = KeyList::of(puts.extract_if(.., |(key, _)| is_open(key)).map(|(key, _)| Key::joined(&[&key])).collect());
+        puts.extend(table.items.iter().filter(|(key, _)| !key.starts_with(ALL_PAGES.0)).map(|(key, value)| (key.clone(), value.clone())));
+        let keys = [marks, table.keys.sorted()];
         if planted::is(Planted::KeysBeforePages) {
-            pack(core, keys.iter())?;
+            pack(core, &[&keys[0][..], &keys[1][..]].concat())?;
         }
         if planted::is(Planted::SyncLeavesTail) {
             pages.next_back();
@@ -139,7 +137,7 @@ impl Packer {
         }
         if core.items.open.count() >= core.form.sizes.set_keys || self.page_bytes >= core.form.sizes.set_page_bytes {
             while self.pack_slice(core)? {}
-            self.frozen = Some(Frozen { keys: core.items.open.freeze(), reach: self.written.clone(), packed: None });
+            self.frozen = Some(Frozen { keys: core.items.open.freeze(), reach: self.written.clone(), packed: 0 });
             self.page_bytes = 0;
             if planted::is(Planted::MarkBeforeKeys) {
                 store_mark(&core.items, &self.written, core.items.runs.count())?;
@@ -152,11 +150,9 @@ impl Packer {
     pub(crate) fn pack_slice(&mut self, core: &OrderCore) -> io::Result<bool> {
         let Some(frozen) = &mut self.frozen else { return Ok(false) };
         let watched = core.watchdog.watch();
-        let rest = frozen.keys.range::<Key, _>((frozen.packed.as_ref().map_or(Unbounded, Excluded), Unbounded));
-        let slice: Vec<&Key> = rest.take(core.form.sizes.slice_keys).collect();
-        if let Some(&last) = slice.last() {
-            pack(core, slice.into_iter())?;
-            frozen.packed = Some(last.clone());
+        if let Some(slice) = frozen.keys[frozen.packed..].chunks(core.form.sizes.slice_keys).next() {
+            pack(core, slice)?;
+            frozen.packed += slice.len();
             if planted::is(Planted::SetDroppedEarly) {
                 core.items.open.drop_frozen();
             }
@@ -170,10 +166,9 @@ impl Packer {
 }
 
 /// Hashed keys go into the run that does not count yet.
-fn pack<'a>(core: &OrderCore, keys: impl Iterator<Item = &'a Key>) -> io::Result<()> {
+fn pack(core: &OrderCore, keys: &[Key]) -> io::Result<()> {
     let run = core.items.runs.count();
-    let mut keys: Vec<Key> = keys.map(|key| if is_hashed(key) { run_key(run, key) } else { key.clone() }).collect();
-    keys.sort();
+    let keys = KeyList::of(keys.iter().map(|key| if is_hashed(key) { run_key(run, key) } else { *key }).collect());
     packs::insert(&core.items.engine, keys.iter().map(|key| (&key[..], &[][..])), core.form.sizes.pack_bytes)
 }
 
@@ -205,9 +200,9 @@ fn derive_keys(items: &Items, (from, to): (Place, Place)) -> io::Result<usize> {
             listed = marks::listed_in(&items.engine, marks::region_of(page.first))?;
         }
         let marks = puts.marks.iter().flat_map(|(page, skus)| skus.iter().map(|sku| (*page, *sku)));
-        let singles = marks.filter(|mark| listed.binary_search(mark).is_err()).map(|(page, sku)| sku_key(sku, page)[..].into());
-        let statuses = puts.statuses.iter().map(|(order, status)| status_key(*order, *status));
-        items.open.add(puts.items.iter().map(|(key, _): &Put| key[..].into()).chain(singles).chain(statuses));
+        let singles = marks.filter(|mark| listed.binary_search(mark).is_err()).map(|(page, sku)| Key::joined(&[&sku_key(sku, page)]));
+        puts.keys.extend(singles);
+        items.open.add([puts.take_keys()]);
         bytes += value.len();
         Ok(())
     })?;

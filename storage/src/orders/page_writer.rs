@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 use super::core::OrderCore;
 use super::engine::{Batch, Engine};
 use super::items::put_all;
-use super::keys::{MISSING_KEY, Put, THROUGH_KEY, meta_item};
+use super::keys::{ALL_CHANGES, MISSING_KEY, Put, THROUGH_KEY, meta_item, status_in};
 use super::marks;
-use super::memtable::{Gathered, Table};
-use super::statuses;
+use super::memtable::{Gathered, Table, without_value};
+use super::statuses::{self, ByOrder, put_newest};
 use crate::ORDER_LOG_TIME;
 use crate::disk::abort;
 use crate::limits::{ORDER_GATHER_MS, STATUSES_AT_ONCE};
@@ -90,9 +90,17 @@ fn with_stored(engine: &Engine, (key, value): Put) -> io::Result<Put> {
 }
 
 fn write_plain(engine: &Engine, table: &Table) -> io::Result<()> {
-    let items = table.items.iter().map(|(key, value)| (key.clone(), value.clone()));
-    put_all(engine, items.chain(marks::to_store(engine, &table.marks)?))?;
-    let mut statuses = statuses::puts_of(&table.statuses).map(|put| with_stored(engine, put)).peekable();
+    let (mut items, mut changed) = (table.items.clone(), ByOrder::new());
+    for key in table.keys.sorted().iter() {
+        if key.starts_with(ALL_CHANGES.0) {
+            let (order, status) = status_in(key)?;
+            put_newest(&mut changed, order, status);
+        } else {
+            items.extend([without_value(key)]);
+        }
+    }
+    put_all(engine, items.into_iter().chain(marks::to_store(engine, &table.marks)?))?;
+    let mut statuses = statuses::puts_of(&changed).map(|put| with_stored(engine, put)).peekable();
     while statuses.peek().is_some() {
         put_all(engine, statuses.by_ref().take(STATUSES_AT_ONCE).collect::<io::Result<Vec<_>>>()?)?;
     }
@@ -118,7 +126,8 @@ mod tests {
     use crate::DataSync;
     use crate::orders::items::Items;
     use crate::orders::keys::{ALL_MARK_LISTS, ALL_SINGLE_MARKS, place_of, sku_of};
-    use crate::orders::statuses::{ByOrder, StatusV1, stored};
+    use crate::orders::pages::Puts;
+    use crate::orders::statuses::{StatusV1, stored};
 
     fn at(position: u16, index: u64) -> (OrderRef, StatusV1) {
         let status = StatusAt { status: Status::Confirmed, since: Stamp(index) };
@@ -133,7 +142,9 @@ mod tests {
         let engine = Engine::open(&dir.path().join("db"), Arc::new(DataSync)).unwrap();
         let (from_peer, from_log) = (at(4, 2), at(5, 3));
         for statuses in [ByOrder::from([from_peer, from_log]), ByOrder::from([from_log])] {
-            write_plain(&engine, &Table { statuses, ..Table::default() }).unwrap();
+            let mut table = Table::default();
+            table.keys.add(Puts { statuses: statuses.into_iter().collect(), ..Puts::default() }.take_keys());
+            write_plain(&engine, &table).unwrap();
         }
         assert_eq!(
             stored(&Items::new(engine), OrderRef { index: LogIndex(1), position: 0 }).unwrap(),

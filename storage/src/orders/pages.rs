@@ -7,8 +7,8 @@ use std::io;
 
 use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, StatusAt, codec};
 
-use super::engine::Slice;
-use super::keys::{Later, Put, act_key, later_key, of_buyer, of_reference, page_key, place_of, with_place};
+use super::key_set::{Key, KeyList};
+use super::keys::{Later, Put, act_key, later_key, of_buyer, of_reference, page_key, place_of, status_key, with_place};
 use super::options::follows_acceptance;
 use super::place::Place;
 use super::seats::are_only_seats;
@@ -62,17 +62,37 @@ impl Page {
 /// The items that events add to the log.
 #[derive(Default)]
 pub(crate) struct Puts {
-    /// Pages, and what is found by a key of its own: heads of buyers' chains that the state forgot, partial returns, options, references, acts.
-    pub(crate) items: Vec<Put>,
+    pub(crate) pages: Vec<Put>,
+    /// What is found by a key of its own: heads of buyers' chains that the state forgot, partial returns, options, references, acts.
+    pub(crate) keys: Vec<Key>,
     /// For each page the SKUs, ascending, of which it accepts orders.
     pub(crate) marks: Vec<(Place, Vec<SkuId>)>,
     /// Statuses that changed, in order.
     pub(crate) statuses: Vec<(OrderRef, StatusV1)>,
 }
 
+impl Puts {
+    /// Takes the keys, with those of the statuses.
+    pub(crate) fn take_keys(&mut self) -> KeyList {
+        let mut keys = std::mem::take(&mut self.keys);
+        keys.reserve_exact(self.statuses.len());
+        keys.extend(self.statuses.drain(..).map(|(order, status)| status_key(order, status)));
+        KeyList::of(keys)
+    }
+
+    /// The pages, and the keys as items without a value.
+    #[cfg(test)]
+    pub(crate) fn items(&self) -> Vec<Put> {
+        self.pages.iter().cloned().chain(self.keys.iter().map(|key| (key.to_vec(), super::engine::Slice::default()))).collect()
+    }
+}
+
 /// The items that the events of an entry add to the log.
 pub(crate) fn puts_of(index: LogIndex, stamp: Stamp, events: &[Event]) -> Puts {
     let mut puts = Puts::default();
+    if events.is_empty() {
+        return puts;
+    }
     let mut page = Draft::new(index, stamp);
     for (at, event) in events.iter().enumerate() {
         let before = page.value.len();
@@ -118,7 +138,7 @@ impl Draft {
         let place = (self.index, first.position);
         let key = page_key(place);
         close(&key, &mut self.value[..bytes]);
-        puts.items.push((key, self.value[..bytes].into()));
+        puts.pages.push((key, self.value[..bytes].into()));
         derive(place, self.stamp, &events[self.begin..], puts);
         self.begin = events.len();
         self.value.drain(FRAME_BYTES + STAMP_BYTES..bytes);
@@ -130,26 +150,32 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
     let mut skus: Vec<SkuId> = Vec::new();
     for event in events {
         match &event.kind {
-            EventKind::Accepted { order, .. } => skus.extend(order.lines.iter().map(|line| line.sku)),
+            EventKind::Accepted { order, .. } => {
+                for line in &order.lines {
+                    if skus.last() != Some(&line.sku) {
+                        skus.push(line.sku);
+                    }
+                }
+            }
             EventKind::Changed { order, status, .. } => {
                 let status = StatusAt { status: *status, since: stamp };
                 puts.statuses.push((*order, StatusV1 { at: (first.0, event.position), status }));
             }
             EventKind::BuyerForgotten { buyer, latest } => {
-                puts.items.push((with_place(&of_buyer(*buyer), (latest.index, latest.position)), Slice::default()));
+                puts.keys.push(with_place(&of_buyer(*buyer), (latest.index, latest.position)));
             }
-            EventKind::Noted { order, reference, .. } => puts.items.extend(by_reference(*order, reference.as_deref())),
+            EventKind::Noted { order, reference, .. } => puts.keys.extend(by_reference(*order, reference.as_deref())),
             EventKind::Annotated { order, options } | EventKind::Amended { order, options, .. } => {
                 let at = (first.0, event.position);
-                puts.items.extend(by_reference(*order, options.reference()));
+                puts.keys.extend(by_reference(*order, options.reference()));
                 if matches!(event.kind, EventKind::Amended { .. }) || !(follows_acceptance(*order, at) || are_only_seats(options)) {
-                    puts.items.push((later_key(Later::Options, *order, at), Slice::default()));
+                    puts.keys.push(later_key(Later::Options, *order, at));
                 }
             }
             EventKind::Reduced { order, .. } => {
-                puts.items.push((later_key(Later::Reduction, *order, (first.0, event.position)), Slice::default()));
+                puts.keys.push(later_key(Later::Reduction, *order, (first.0, event.position)));
             }
-            EventKind::Acted(_) => puts.items.push((act_key((first.0, event.position)), Slice::default())),
+            EventKind::Acted(_) => puts.keys.push(act_key((first.0, event.position))),
             EventKind::Adjusted { .. }
             | EventKind::Restocked { .. }
             | EventKind::SoldOut { .. }
@@ -161,14 +187,13 @@ pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Pu
     }
     skus.sort_unstable();
     skus.dedup();
-    skus.shrink_to_fit();
     if !skus.is_empty() {
         puts.marks.push((first, skus));
     }
 }
 
-fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Put> {
-    reference.map(|text| (with_place(&of_reference(text), (order.index, order.position)), Slice::default()))
+fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Key> {
+    reference.map(|text| with_place(&of_reference(text), (order.index, order.position)))
 }
 
 #[cfg(test)]
@@ -189,7 +214,7 @@ mod tests {
     fn later_options_have_the_key_that_they_always_had() {
         let order = OrderRef { index: LogIndex(258), position: 1 };
         let event = Event { position: 2, kind: EventKind::annotated(order, OrderOption::Payment("pay-1".into()).into()) };
-        let items = puts_of(LogIndex(300), Stamp(7), &[event]).items;
+        let items = puts_of(LogIndex(300), Stamp(7), &[event]).items();
         assert_eq!(items[1].0, *b"N\0\0\0\0\0\0\x01\x02\0\x01\0\0\0\0\0\0\x01\x2c\0\x02");
     }
 
@@ -201,7 +226,7 @@ mod tests {
         options.set_seats(&vec![line; 16]);
         let annotated = EventKind::annotated(OrderRef { index: LogIndex(u64::MAX), position: 1 }, options);
         for kind in [annotated, EventKind::Blocked { sku, seats: vec![last; MAX_BLOCK_SEATS], blocked: true }] {
-            let (_, page) = &puts_of(LogIndex(9), Stamp(7), &[Event { position: 2, kind }]).items[0];
+            let (_, page) = &puts_of(LogIndex(9), Stamp(7), &[Event { position: 2, kind }]).pages[0];
             assert!(page.len() <= MAX_VALUE_BYTES, "{} bytes", page.len());
         }
     }
@@ -213,7 +238,7 @@ mod tests {
             let pages = puts_of(LogIndex(9), Stamp(7), &events);
             let mut read = Vec::new();
             let mut room = 0;
-            for (key, value) in &pages.items {
+            for (key, value) in &pages.pages {
                 let page = Page::read_raw(key, value).unwrap();
                 prop_assert_eq!((page.first, page.stamp), ((LogIndex(9), page.events[0].position), Stamp(7)));
                 prop_assert!(room < 4 + codec::encode(&page.events[0]).len(), "it had room on the page before");

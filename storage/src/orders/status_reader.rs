@@ -5,16 +5,24 @@ use std::io;
 use holdfast_inventory::OrderRef;
 
 use super::core::OrderCore;
+use super::keys::{changes_range, status_in};
 use super::statuses::{ByOrder, StatusV1, group_of, put_newest, stored};
 
 impl OrderCore {
     /// All statuses of a group. Reads memory first: the writer drops an item from memory only when the database has it.
     fn statuses_of(&self, group: OrderRef) -> io::Result<ByOrder> {
-        let mut statuses = self.memtable().statuses_of(group);
-        for (order, status) in stored(&self.items, group)? {
+        let mut statuses = ByOrder::new();
+        for (order, status) in self.unwritten_statuses(group)?.into_iter().chain(stored(&self.items, group)?) {
             put_newest(&mut statuses, order, status);
         }
         Ok(statuses)
+    }
+
+    /// The changes of status in a group that only the memtable may have, in no order.
+    pub(crate) fn unwritten_statuses(&self, group: OrderRef) -> io::Result<Vec<(OrderRef, StatusV1)>> {
+        let (from, to) = changes_range(group);
+        let keys = self.memtable().keys_in(&from, &to);
+        keys.iter().map(|key| status_in(key)).collect()
     }
 }
 

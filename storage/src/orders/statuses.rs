@@ -14,7 +14,6 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::ops::RangeInclusive;
 
 use holdfast_inventory::{OrderRef, StatusAt, codec};
 use serde::{Deserialize, Serialize};
@@ -48,11 +47,6 @@ pub(crate) fn put_newest(statuses: &mut ByOrder, order: OrderRef, status: Status
 /// The first order of the group that `order` is in.
 pub(crate) fn group_of(order: OrderRef) -> OrderRef {
     OrderRef { position: order.position - order.position % STATUS_GROUP, ..order }
-}
-
-/// All orders of the group that begins with `group`.
-pub(crate) fn whole(group: OrderRef) -> RangeInclusive<OrderRef> {
-    group..=OrderRef { position: group.position | (STATUS_GROUP - 1), ..group }
 }
 
 /// The items that store `statuses`, in order of their keys.

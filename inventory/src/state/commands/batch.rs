@@ -3,12 +3,16 @@
 
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::batch_hashes::{AskHashes, BatchHashes};
 use crate::state::entry::EntryContext;
-use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD};
-use crate::state::tables::records::Phase;
+use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD, STEPS_AHEAD};
+use crate::state::tables::pages::Packed;
+use crate::state::tables::records::{Hold, Phase};
+use crate::state::write_ahead::prefetch_all;
 use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, NodeId, Outcome, Refusal, Request, SessionId};
 
 /// The session and node that propose a request.
@@ -56,7 +60,10 @@ impl Inventory {
         for (request, hashes) in ahead.by_ref().take(READ_AHEAD) {
             self.read_ahead(request, hashes);
         }
-        outcomes.extend(asks.map(|(request, hashes)| {
+        outcomes.extend(asks.enumerate().map(|(number, (request, hashes))| {
+            if number.is_multiple_of(STEPS_AHEAD) {
+                self.fetch_for_confirms(&batch.requests[number..most.min(number + STEPS_AHEAD)]);
+            }
             if let Some((request, hashes)) = ahead.next() {
                 self.read_ahead(request, hashes);
             }
@@ -78,6 +85,24 @@ impl Inventory {
         if matches!(request.bare(), Request::Order(_)) {
             self.keys.prefetch(hashes.key);
             self.buyers.prefetch(hashes.buyer);
+        }
+    }
+
+    /// Reads the records that these confirms need. A buyer pays minutes after her order, so no cache has them.
+    fn fetch_for_confirms(&self, requests: &[Request<'_>]) {
+        let of_confirm =
+            |request: &Request<'_>| if let Request::Confirm(step) = request.bare() { Packed::try_new(step.order) } else { None };
+        let orders: SmallVec<[Packed; STEPS_AHEAD]> = requests.iter().filter_map(of_confirm).collect();
+        if orders.len() < 2 {
+            return;
+        }
+        // A confirm removes its hold and inserts its payment, which moves the rest of both pages.
+        let holds: SmallVec<[&Hold; STEPS_AHEAD]> =
+            self.held.fetch(&orders).inspect(|rest| prefetch_all(rest)).map(|rest| &rest[0].1).collect();
+        self.payments.fetch(&orders).for_each(prefetch_all);
+        self.orders.fetch(&orders).for_each(|rest| prefetch_all(&rest[..1]));
+        for hold in holds {
+            hold.prefetch();
         }
     }
 

@@ -66,7 +66,7 @@ impl Inventory {
     pub(in crate::state) fn return_confirmed(&mut self, cx: &mut EntryContext, at: Packed, order: Ended<'_>, seats: &[Seated]) {
         self.flip_seats(seats, Use::Confirmed, Use::Free);
         self.put_back(cx, at, order.buyer, order.lines, Taken::Confirmed);
-        self.set_phase(cx, at, Phase::Cancelled, order);
+        self.set_phase(cx, at, Phase::Cancelled, order.lines, order.created);
         // Also without a record: only this event tells the next reader that the order is cancelled.
         if !(planted::is(Planted::CancelWithoutEvent) && self.orders.get(at).is_none()) {
             cx.record(EventKind::Changed { order: at.order(), status: Status::Cancelled, content: None });

@@ -100,7 +100,7 @@ impl Inventory {
     fn amend(&mut self, cx: &mut EntryContext, at: Packed, payment: Fingerprint, status: Status, options: &OrderOptions) {
         self.payments.insert(at, payment);
         if !self.erased.contains(at.order()) {
-            cx.record(EventKind::Amended { order: at.order(), status, options: options.kept_of_request() });
+            cx.record(EventKind::Amended { order: at.order(), status, options: options.kept_of_request().cloned().collect() });
         }
     }
 
@@ -134,7 +134,7 @@ impl Inventory {
         if !planted::is(Planted::LateConfirmUncounted) {
             self.count(order.buyer, found.at, &all);
         }
-        self.set_phase(cx, found.at, Phase::Confirmed, order);
+        self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
         self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), shared(seats));
         Ok(())
     }

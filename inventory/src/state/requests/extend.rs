@@ -4,7 +4,7 @@
 use super::transition::{Found, transitioned, wrong_state};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::tables::records::{HeldOrder, Phase};
+use crate::state::tables::records::{HeldOrder, Hold, Phase};
 use crate::{OrderOptions, Outcome, Refusal, Transition};
 
 impl Inventory {
@@ -27,7 +27,7 @@ impl Inventory {
         let status = extended.status();
         // Carry out. The old deadline stays in its bucket; the sweep finds that the order has a later one.
         self.hold_deadlines.push(extended.until, found.at);
-        self.held.update(found.at, |held| *held = extended);
+        self.held.update(found.at, |held| *held = Hold::new(extended));
         self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
         transitioned(step.order, status, true)
     }

@@ -15,7 +15,7 @@ use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, HeldOrder, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
+use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::state::write_ahead::write_ahead;
 use crate::state::{Hashes, Inventory, hashing};
@@ -272,7 +272,7 @@ impl Inventory {
             write_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();
             self.hold_deadlines.push(held.until, at);
-            self.held.push(at, held);
+            self.held.push(at, Hold::new(held));
             if let Some(seats) = &plan.seats {
                 self.maps.holds.push(at, Arc::clone(seats));
             }

@@ -22,7 +22,7 @@ use crate::state::limits::{MAX_PARTS, MAX_PARTS_BY_TOKENS, MAX_PARTS_OF_BUYER};
 use crate::state::maps::Use;
 use crate::state::maps::steps::{Divided, divide};
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{PartEntry, Phase};
+use crate::state::tables::records::{Hold, PartEntry, Phase};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
@@ -174,7 +174,7 @@ impl Inventory {
         self.orders.update(found.at, |record| record.content = fingerprint);
         let order = found.held.map(|held| Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }));
         if let Some(order) = &order {
-            self.held.update(found.at, |held| held.order = Arc::clone(order));
+            self.held.update(found.at, |held| Hold::make_mut(held).order = Arc::clone(order));
         }
         cx.record(EventKind::Reduced { order: part.step.order, returned: part.lines.clone(), left, status, content: order });
         if !had.is_empty() {

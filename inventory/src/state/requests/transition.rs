@@ -9,11 +9,11 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing;
 use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, HeldOrder, OrderRecord, Phase, key_kept_until};
+use crate::state::tables::records::{Buyer, Hold, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::{
-    Act, ActResult, Author, Content, Deed, EventKind, KeyHash, Level, Line, Order, OrderOptions, OrderRef, Outcome, Refusal, Seated, Seats,
-    Stamp, Status, Transition, Transitioned, Who, seal,
+    Act, ActResult, Author, Content, Deed, EventKind, Level, Line, Order, OrderOptions, OrderRef, Outcome, Refusal, Seated, Seats, Stamp,
+    Status, Transition, Transitioned, Who, seal,
 };
 
 /// The order of a step.
@@ -21,7 +21,7 @@ pub(in crate::state) struct Found {
     pub(in crate::state) at: Packed,
     pub(in crate::state) record: OrderRecord,
     /// Its hold, with the content: while it is held, and in the entry that expires it.
-    pub(in crate::state) held: Option<HeldOrder>,
+    pub(in crate::state) held: Option<Hold>,
     /// The seats of that hold.
     pub(in crate::state) seats: Option<Seats>,
 }
@@ -98,7 +98,7 @@ impl Inventory {
     /// Ends a hold. Its units and seats become confirmed, or return to the pool and off the buyer's count.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.held.remove(at) else { return };
-        let (order, seats) = (held.order, self.maps.holds.remove(at));
+        let (order, seats) = (Arc::clone(&held.order), self.maps.holds.remove(at));
         self.flip_seats(
             seats.as_deref().unwrap_or_default(),
             Use::Held,
@@ -111,17 +111,27 @@ impl Inventory {
         } else {
             self.put_back(cx, at, &order.buyer, &order.lines, Taken::Held);
         }
-        self.set_phase(cx, at, phase, Ended::from(&*order));
-        self.push_key_deadline(at, order.key);
-        self.record_change(cx, at, Some(order), seats);
+        let Some(record) = self.set_phase(cx, at, phase, &order.lines, order.created) else { return };
+        self.key_deadlines.push(record.key_until(), order.key);
+        if let Some(status) = record.status() {
+            cx.record(EventKind::Changed { order: at.order(), status, content: Some(order) });
+            cx.annotate_seats(at.order(), seats);
+        }
     }
 
-    /// Changes the phase of an order, and how long its key is kept.
+    /// Changes the phase of an order, and how long its key is kept. Returns its new record, if it has one.
     ///
     /// # Panics
     /// If an order cannot go from its phase to this one: units would be returned twice.
-    pub(in crate::state) fn set_phase(&mut self, cx: &EntryContext, at: Packed, phase: Phase, order: Ended<'_>) {
-        let founding = Arc::clone(&self.founding);
+    pub(in crate::state) fn set_phase(
+        &mut self,
+        cx: &EntryContext,
+        at: Packed,
+        phase: Phase,
+        lines: &[Line],
+        created: Stamp,
+    ) -> Option<OrderRecord> {
+        let (key_until, mut changed) = (key_kept_until(self.params(), phase, created, cx.clock), None);
         self.orders.update(at, |record| {
             let arrow = (record.phase, phase);
             let legal = matches!(
@@ -133,12 +143,14 @@ impl Inventory {
             assert!(legal || planted::is(Planted::CancelTwice), "no order changes its status like {arrow:?}");
             record.phase = phase;
             record.since = cx.clock;
-            record.keep_key_until(key_kept_until(&founding.params, phase, order.created, cx.clock));
+            record.keep_key_until(key_until);
+            changed = Some(*record);
         });
         if phase != Phase::Expired {
             self.presales.remove(at);
         }
-        self.note_phase_of_offer(at.order(), order.lines, phase);
+        self.note_phase_of_offer(at.order(), lines, phase);
+        changed
     }
 
     /// Returns the units of written lines to the pools on their paths, and subtracts them from the buyer's counts. Every unit that an
@@ -219,13 +231,7 @@ impl Inventory {
     }
 
     fn status_of(&self, at: Packed) -> Option<Status> {
-        self.orders.get(at)?.status().or_else(|| self.held.get(at).map(HeldOrder::status))
-    }
-
-    fn push_key_deadline(&mut self, at: Packed, key: KeyHash) {
-        if let Some(record) = self.orders.get(at) {
-            self.key_deadlines.push(record.key_until(), key);
-        }
+        self.orders.get(at)?.status().or_else(|| self.held.get(at).map(|held| held.status()))
     }
 }
 
@@ -241,6 +247,6 @@ pub(in crate::state) fn transitioned(order: OrderRef, status: Status, changed: b
 
 /// The refusal of a step that the order's status does not allow.
 pub(in crate::state) fn wrong_state(found: &Found) -> Refusal {
-    let held = found.held.as_ref().map(HeldOrder::status);
+    let held = found.held.as_ref().map(|held| held.status());
     found.record.status().or(held).map_or(Refusal::UnknownOrder, |status| Refusal::OrderState { status })
 }

@@ -22,7 +22,7 @@ use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::lines::written::LinePart;
 use crate::state::maps::written::SeatPart;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Adjustment, Buyer, HeldOrder, KeyEntry, OrderRecord, PartEntry};
+use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, OrderRecord, PartEntry};
 use crate::state::tables::slots::Slots;
 use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreParams, MoreSettings, Policy, SkuId, SkuOptions};
 
@@ -82,7 +82,7 @@ pub(in crate::state) enum Part {
     Buyers(Vec<(BuyerHash, Buyer)>),
     Adjustments(Vec<(KeyHash, Adjustment)>),
     Orders(Packed, Vec<(Packed, OrderRecord)>),
-    Held(Packed, Vec<(Packed, HeldOrder)>),
+    Held(Packed, Vec<(Packed, Hold)>),
     HoldsDue(u64, Vec<Packed>),
     KeysDue(u64, Vec<KeyHash>),
     OrdersDue(u64, Vec<Packed>),
@@ -209,7 +209,7 @@ impl PartsOnto<'_> {
         self.page(ORDERS, first.0, records);
     }
 
-    pub(in crate::state) fn held(&mut self, first: Packed, records: &[(Packed, HeldOrder)]) {
+    pub(in crate::state) fn held(&mut self, first: Packed, records: &[(Packed, Hold)]) {
         self.counted(HELD, Some(first), records, |onto, order| onto.number(order.0));
     }
 

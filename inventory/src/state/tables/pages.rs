@@ -2,12 +2,17 @@
 //!
 //! Clones share pages like the shards of [`GradualMap`](super::gradual_map::GradualMap), and the map keeps the sum of its records' hashes
 //! too.
+//!
+//! Snapshots write the pages as they are, so the rules by which a page begins, splits and ends are a part of their format.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
+use std::hint::select_unpredictable;
+
+use smallvec::SmallVec;
 
 use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
-use crate::state::limits::PAGE_RECORDS;
+use crate::state::limits::{PAGE_RECORDS, STEPS_AHEAD};
 use crate::state::write_ahead::append;
 use crate::{LogIndex, OrderRef, Secret};
 
@@ -31,7 +36,8 @@ type Page<V> = Vec<(Packed, V)>;
 /// A map from order to record.
 #[derive(Clone)]
 pub(in crate::state) struct Pages<V> {
-    by_first: BTreeMap<Packed, Shared<Page<V>>>,
+    /// Ascending, each with a key that is not above its first order. None is empty. Pages come and go near the ends.
+    by_first: VecDeque<(Packed, Shared<Page<V>>)>,
     len: usize,
     sum: u128,
     secret: Secret,
@@ -39,7 +45,7 @@ pub(in crate::state) struct Pages<V> {
 
 impl<V: Clone + StateHash> Pages<V> {
     pub(in crate::state) fn new(secret: Secret) -> Self {
-        Self { by_first: BTreeMap::new(), len: 0, sum: 0, secret }
+        Self { by_first: VecDeque::new(), len: 0, sum: 0, secret }
     }
 
     pub(in crate::state) fn len(&self) -> usize {
@@ -50,10 +56,27 @@ impl<V: Clone + StateHash> Pages<V> {
         self.sum
     }
 
+    #[inline]
     pub(in crate::state) fn get(&self, at: Packed) -> Option<&V> {
-        let (_, page) = self.by_first.range(..=at).next_back()?;
-        let place = place(page, at).ok()?;
-        Some(&page[place].1)
+        self.find(at).map(|(number, place)| &self.by_first[number].1[place].1)
+    }
+
+    /// Brings the memory into the cache that looking these orders up will read. Returns the rest of each one's page, from its record or
+    /// the one before its place on.
+    ///
+    /// Each step of a binary search waits for memory. Here all searches take their steps together, so those waits overlap.
+    pub(in crate::state) fn fetch(&self, orders: &[Packed]) -> impl Iterator<Item = &[(Packed, V)]> + use<'_, V> {
+        let page_of = |at: &Packed| Some((*at, &self.by_first[self.number_of(*at)?].1));
+        let pages: SmallVec<[_; STEPS_AHEAD]> = orders.iter().filter_map(page_of).collect();
+        let mut searches: SmallVec<[_; STEPS_AHEAD]> = pages.iter().map(|(at, page)| (*at, page.as_slice(), 0, page.len())).collect();
+        for _ in 0..PAGE_RECORDS.ilog2() {
+            for (at, page, first, count) in &mut searches {
+                let middle = *first + *count / 2;
+                *first = select_unpredictable(page[middle].0 <= *at, middle, *first);
+                *count -= *count / 2;
+            }
+        }
+        searches.into_iter().map(|(_, page, first, _)| &page[first..])
     }
 
     /// Appends a record.
@@ -63,65 +86,75 @@ impl<V: Clone + StateHash> Pages<V> {
     pub(in crate::state) fn push(&mut self, at: Packed, value: V) {
         self.sum = self.sum.wrapping_add(self.hash(at, &value));
         self.len += 1;
-        if let Some(mut last) = self.by_first.last_entry()
-            && last.get().len() < PAGE_RECORDS
+        if let Some((_, last)) = self.by_first.back_mut()
+            && last.len() < PAGE_RECORDS
         {
-            let page = Shared::make_mut(last.get_mut());
+            let page = Shared::make_mut(last);
             assert!(page.last().is_none_or(|&(before, _)| before < at), "order ids only grow");
             append(page, (at, value));
             return;
         }
-        assert!(self.by_first.last_key_value().is_none_or(|(&before, _)| before < at), "order ids only grow");
+        assert!(self.by_first.back().is_none_or(|&(before, _)| before < at), "order ids only grow");
         let mut page = Page::with_capacity(PAGE_RECORDS);
         page.push((at, value));
-        self.by_first.insert(at, Shared::new(page));
+        self.by_first.push_back((at, Shared::new(page)));
     }
 
     /// Adds a record among the others, or replaces the one of the same order.
     pub(in crate::state) fn insert(&mut self, at: Packed, value: V) {
-        self.remove(at);
+        if self.by_first.is_empty() {
+            self.by_first.push_back((at, Shared::default()));
+        }
+        // An order before all pages joins the first one.
+        let number = self.number_of(at).unwrap_or(0);
+        let Err(place) = place(&self.by_first[number].1, at) else {
+            self.remove(at);
+            return self.insert(at, value);
+        };
         self.sum = self.sum.wrapping_add(self.hash(at, &value));
         self.len += 1;
-        // An order before all pages joins the first one.
-        let key = self.by_first.range(..=at).next_back().or_else(|| self.by_first.first_key_value()).map_or(at, |(first, _)| *first);
-        let mut shared = self.by_first.remove(&key).unwrap_or_default();
-        let page = Shared::make_mut(&mut shared);
-        page.insert(page.partition_point(|(other, _)| *other < at), (at, value));
+        let (first, page) = &mut self.by_first[number];
+        *first = at.min(*first);
+        let page = Shared::make_mut(page);
+        if page.len() == page.capacity() {
+            // Doubling would give a page that is about to split room for twice its bound.
+            page.reserve_exact(page.len().clamp(1, (PAGE_RECORDS + 1).saturating_sub(page.len()).max(1)) + 1);
+        }
+        page.insert(place, (at, value));
         if page.len() > PAGE_RECORDS {
             let later = page.split_off(page.len() / 2);
-            page.shrink_to_fit();
-            self.by_first.insert(later[0].0, Shared::new(later));
+            // `shrink_to_fit` would not do: an allocator may keep a block that is half used.
+            *page = page.clone();
+            self.by_first.insert(number + 1, (later[0].0, Shared::new(later)));
         }
-        self.by_first.insert(key.min(at), shared);
     }
 
     /// Changes a record; false if there is none.
+    #[inline]
     pub(in crate::state) fn update(&mut self, at: Packed, change: impl FnOnce(&mut V)) -> bool {
-        let Some((_, page)) = self.by_first.range_mut(..=at).next_back() else { return false };
-        let Ok(place) = place(page, at) else { return false };
-        let value = &mut Shared::make_mut(page)[place].1;
-        let before = value.clone();
+        let Some((number, place)) = self.find(at) else { return false };
+        let value = &mut Shared::make_mut(&mut self.by_first[number].1)[place].1;
+        let before = hash(&self.secret, at, value);
         change(value);
-        let after = value.clone();
-        self.sum = self.sum.wrapping_sub(self.hash(at, &before)).wrapping_add(self.hash(at, &after));
+        self.sum = self.sum.wrapping_sub(before).wrapping_add(hash(&self.secret, at, value));
         true
     }
 
     /// Changes every record, in order.
     pub(in crate::state) fn update_all(&mut self, mut change: impl FnMut(Packed, &mut V)) {
         self.sum = 0;
-        for (at, value) in self.by_first.values_mut().flat_map(|page| Shared::make_mut(page).iter_mut()) {
+        for (at, value) in self.by_first.iter_mut().flat_map(|(_, page)| Shared::make_mut(page).iter_mut()) {
             change(*at, value);
             self.sum = self.sum.wrapping_add(hash(&self.secret, *at, value));
         }
     }
 
     pub(in crate::state) fn remove(&mut self, at: Packed) -> Option<V> {
-        let (&first, page) = self.by_first.range_mut(..=at).next_back()?;
-        let place = place(page, at).ok()?;
-        let (_, value) = Shared::make_mut(page).remove(place);
+        let (number, place) = self.find(at)?;
+        let page = Shared::make_mut(&mut self.by_first[number].1);
+        let (_, value) = page.remove(place);
         if page.is_empty() {
-            self.by_first.remove(&first);
+            self.by_first.remove(number);
         }
         self.len -= 1;
         self.sum = self.sum.wrapping_sub(self.hash(at, &value));
@@ -129,16 +162,17 @@ impl<V: Clone + StateHash> Pages<V> {
     }
 
     pub(in crate::state) fn values(&self) -> impl Iterator<Item = &V> {
-        self.by_first.values().flat_map(|page| page.iter().map(|(_, value)| value))
+        self.by_first.iter().flat_map(|(_, page)| page.iter().map(|(_, value)| value))
     }
 
-    /// The key of each page: its first order.
+    /// The key of each page.
     pub(in crate::state) fn page_keys(&self) -> impl Iterator<Item = Packed> {
-        self.by_first.keys().copied()
+        self.by_first.iter().map(|(first, _)| *first)
     }
 
     pub(in crate::state) fn page(&self, first: Packed) -> Option<&[(Packed, V)]> {
-        self.by_first.get(&first).map(|page| page.as_slice())
+        let (key, page) = &self.by_first[self.number_of(first)?];
+        (*key == first).then_some(page.as_slice())
     }
 
     /// Appends a page of a snapshot; false if it is empty or out of order. Discard the map then.
@@ -149,7 +183,7 @@ impl<V: Clone + StateHash> Pages<V> {
 
     /// Computes the sum anew.
     pub(in crate::state) fn add_up(&mut self) {
-        self.sum = self.by_first.values().fold(0, |sum: u128, page| sum.wrapping_add(self.sum_of(page)));
+        self.sum = self.by_first.iter().fold(0, |sum: u128, (_, page)| sum.wrapping_add(self.sum_of(page)));
     }
 
     fn sum_of(&self, records: &[(Packed, V)]) -> u128 {
@@ -158,14 +192,27 @@ impl<V: Clone + StateHash> Pages<V> {
 
     /// Like [`push_page`](Self::push_page), but the sum is wrong until [`add_up`](Self::add_up).
     pub(in crate::state) fn push_page_unsummed(&mut self, first: Packed, records: Page<V>) -> bool {
-        let after_last = self.by_first.last_key_value().and_then(|(_, page)| page.last()).is_none_or(|&(last, _)| last < first);
+        let after_last = self.by_first.back().and_then(|(_, page)| page.last()).is_none_or(|&(last, _)| last < first);
         let sorted = records.windows(2).all(|pair| pair[0].0 < pair[1].0);
         if !after_last || !sorted || records.first().is_none_or(|&(at, _)| at < first) {
             return false;
         }
         self.len += records.len();
-        self.by_first.insert(first, Shared::new(records));
+        self.by_first.push_back((first, Shared::new(records)));
         true
+    }
+
+    /// The number of the page that has the order, and its place there.
+    #[inline]
+    fn find(&self, at: Packed) -> Option<(usize, usize)> {
+        let number = self.number_of(at)?;
+        Some((number, place(&self.by_first[number].1, at).ok()?))
+    }
+
+    /// The number of the last page whose key is not above `at`.
+    #[inline]
+    fn number_of(&self, at: Packed) -> Option<usize> {
+        self.by_first.partition_point(|(first, _)| *first <= at).checked_sub(1)
     }
 
     fn hash(&self, at: Packed, value: &V) -> u128 {
@@ -177,12 +224,15 @@ fn hash<V: StateHash>(secret: &Secret, at: Packed, value: &V) -> u128 {
     record_hash(secret, |hash| _ = hash.u64(at.0), value)
 }
 
+#[inline]
 fn place<V>(page: &[(Packed, V)], at: Packed) -> Result<usize, usize> {
     page.binary_search_by_key(&at, |&(at, _)| at)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
 
     const SECRET: Secret = Secret([1; 16]);
@@ -219,6 +269,8 @@ mod tests {
             }
         }
         assert!((0..3_001).map(Packed).all(|at| pages.get(at) == plain.get(&at)));
+        let fetched = |at: &Packed| pages.fetch(&[*at]).next().map(|rest| rest[0]);
+        assert!(plain.iter().all(|(at, value)| fetched(at) == Some((*at, *value))));
         let mut read = Pages::new(Secret([1; 16]));
         assert!(pages.by_first.iter().all(|(first, page)| page.len() <= PAGE_RECORDS && read.push_page(*first, page.to_vec())));
         assert_eq!((read.len(), read.sum()), (plain.len(), pages.sum()));

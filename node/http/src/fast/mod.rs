@@ -13,6 +13,7 @@ pub(crate) mod plain_head;
 
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
 use std::sync::Arc;
 
 use axum::response::Response;
@@ -102,20 +103,22 @@ enum Kind {
 }
 
 impl<P: Port> FastPath for FastOrders<P> {
-    type Request = FastRequest<P>;
+    /// Boxed, because it passes through many calls, and each would copy it.
+    type Request = Box<FastRequest<P>>;
     type Answer = FastAnswer<P>;
 
-    fn parse(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+    fn parse(&self, bytes: &[u8]) -> Parsed<Box<FastRequest<P>>> {
         // After a panic the ordinary handler gets the request: it panics as well, and answers `internal`.
         catch_unwind(AssertUnwindSafe(|| self.read(bytes))).unwrap_or(Parsed::NotFast)
     }
 
-    async fn answer(&self, FastRequest { mut caller, call, reroutes }: FastRequest<P>) -> FastAnswer<P> {
+    async fn answer(&self, request: Box<FastRequest<P>>) -> FastAnswer<P> {
+        let FastRequest { mut caller, call, reroutes } = *request;
         if let Err(reply) = caller.begin() {
             let refused = Kind::Refused(caller.finish(reply));
             return FastAnswer(caller, refused);
         }
-        let answer = match caller.caught(run(&caller, call, &self.readers)).await.unwrap_or_else(Kind::Refused) {
+        let answer = match caller.caught(pin!(run(&caller, call, &self.readers))).await.unwrap_or_else(Kind::Refused) {
             Kind::Refused(reply) if reroutes && reply.is_not_selling => {
                 Kind::Other(Box::new(reroute::redirect().into_parts().0), Bytes::new())
             }
@@ -154,7 +157,7 @@ thread_local! {
 }
 
 impl<P: Port> FastOrders<P> {
-    fn read(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+    fn read(&self, bytes: &[u8]) -> Parsed<Box<FastRequest<P>>> {
         match bytes.first() {
             Some(b'G') => self.read_availability(bytes),
             _ if bytes.starts_with(STEP_UNDER) => self.read_step(bytes),
@@ -162,7 +165,7 @@ impl<P: Port> FastOrders<P> {
         }
     }
 
-    fn read_order(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+    fn read_order(&self, bytes: &[u8]) -> Parsed<Box<FastRequest<P>>> {
         let head = match plain_head::read(bytes, REQUEST_LINE) {
             Read::Incomplete => return Parsed::Incomplete,
             Read::NotPlain => return Parsed::NotFast,
@@ -180,7 +183,7 @@ impl<P: Port> FastOrders<P> {
         })
     }
 
-    fn read_step(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+    fn read_step(&self, bytes: &[u8]) -> Parsed<Box<FastRequest<P>>> {
         let head = match plain_head::read_short(bytes, STEP_UNDER) {
             Read::Incomplete => return Parsed::Incomplete,
             Read::NotPlain => return Parsed::NotFast,
@@ -202,7 +205,7 @@ impl<P: Port> FastOrders<P> {
         head > MAX_PLAIN_HEAD_BYTES || body > self.gate.limits().max_body_bytes || head + body > FAST_PATH_BYTES
     }
 
-    fn read_availability(&self, bytes: &[u8]) -> Parsed<FastRequest<P>> {
+    fn read_availability(&self, bytes: &[u8]) -> Parsed<Box<FastRequest<P>>> {
         let head = match plain_head::read_short(bytes, AVAILABILITY_UNDER) {
             Read::Incomplete => return Parsed::Incomplete,
             Read::NotPlain => return Parsed::NotFast,
@@ -229,10 +232,10 @@ impl<P: Port> FastOrders<P> {
         reroutes: bool,
         end: usize,
         read: impl FnOnce(&Caller<P>) -> Option<Call>,
-    ) -> Parsed<FastRequest<P>> {
+    ) -> Parsed<Box<FastRequest<P>>> {
         let Ok(caller) = self.gate.admit(call, authorization) else { return Parsed::NotFast };
         match read(&caller) {
-            Some(call) => Parsed::Complete(FastRequest { caller, call, reroutes }, end),
+            Some(call) => Parsed::Complete(Box::new(FastRequest { caller, call, reroutes }), end),
             None => Parsed::NotFast,
         }
     }

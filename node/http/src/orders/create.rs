@@ -15,7 +15,7 @@ use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{find, given, presale, replace, reply, wishes};
+use super::{find, given, plain_order, presale, replace, reply, wishes};
 use crate::app::App;
 use crate::capacities;
 use crate::gate::{Admitted, Caller, Limited};
@@ -95,7 +95,7 @@ pub(crate) struct Content {
 
 /// Parses and checks a request's body. Has no side effects.
 pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
-    let order: ReceivedOrder<'_> = json::parse(body)?;
+    let order = plain_order::read_single(body).map_or_else(|| json::parse::<ReceivedOrder<'_>>(body), Ok)?;
     let find = |name: &str| app.names.ordered(name, || app.port.inventory());
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
     let mut terms = Terms::of("", &order)?;
@@ -161,8 +161,8 @@ pub(crate) async fn place<P: Port>(
             let seats = given::seats(caller, at, given, &terms.options).await?;
             return Ok(Placed::Accepted(Accepted { at, status, index, stamp, content, seats, allowance }));
         }
-        Answer::Replayed { order } => Some(find::find_whole(caller, order).await?),
-        // Boxed, because every waiting order would have the memory for it.
+        // Boxed, because every waiting order would have the memory for them.
+        Answer::Replayed { order } => Some(Box::pin(find::find_whole(caller, order)).await?),
         Answer::Refused { refusal: Refusal::KeyReused, .. } => {
             Box::pin(content.purchase.find(caller, &content.buyer, &content.lines)).await?
         }

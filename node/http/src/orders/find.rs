@@ -125,7 +125,8 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
             history: None,
             hold_notes: known.hold_notes,
         }),
-        (status, _) => in_log(caller, order, status).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
+        // Boxed, because every waiting confirm would have the memory for it.
+        (status, _) => Box::pin(in_log(caller, order, status)).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
     }
 }
 

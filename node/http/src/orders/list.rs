@@ -68,7 +68,7 @@ pub(crate) async fn json<P: Port>(caller: &Caller<P>, asked: OrderQuery) -> Resu
 
 async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed) -> Result<Response, Reply> {
     if let Some(reference) = &mut asked.reference {
-        *reference = read_reference("query/reference", reference)?;
+        *reference = read_reference(("query", "/reference"), reference)?.into_owned();
     }
     if let Some(key) = &asked.key {
         return by_key(caller, &asked, key, listed).await;

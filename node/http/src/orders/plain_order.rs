@@ -1,4 +1,4 @@
-//! Reads an order of a batch that has only a key, a buyer, lines, `confirm`, a reference and metadata, as nearly all have, faster than serde.
+//! Reads an order that has only a key, a buyer, lines, `confirm`, a reference and metadata, as nearly all have, faster than serde.
 //!
 //! It returns what the general parser returns, or nothing. The general parser then reads what this one does not know, such as escapes and
 //! other options, and reports what is wrong.
@@ -6,13 +6,32 @@
 use std::borrow::Cow;
 
 use holdfast_api::NewLine;
+use holdfast_api::limits::MAX_METADATA_BYTES;
 
 use super::metadata::MetadataText;
 use super::received::ReceivedOrder;
-use crate::limits::MAX_BODY_TEXT_BYTES;
+use crate::limits::{FLAT_METADATA_FIELDS, MAX_BODY_TEXT_BYTES};
 
-/// The key, and the order without it.
+/// Reads an order of a batch: the key, and the order without it.
 pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
+    let (key, order) = read_with_any_key(piece)?;
+    Some((key?.into(), order))
+}
+
+/// Reads the body of a single order, whose key is in a header.
+pub(super) fn read_single(body: &[u8]) -> Option<ReceivedOrder<'_>> {
+    read_with_any_key(body).and_then(|(key, order)| key.is_none().then_some(order))
+}
+
+/// Reads the body of a confirm that names a payment.
+pub(super) fn read_payment(body: &[u8]) -> Option<&str> {
+    let (mut rest, mut payment) = (Rest(std::str::from_utf8(body).ok()?), None);
+    rest.object(|name, rest| if name == "payment" { once(&mut payment, rest.text()?) } else { None })?;
+    payment.filter(|_| rest.0.is_empty() && body.len() <= MAX_BODY_TEXT_BYTES)
+}
+
+#[inline]
+fn read_with_any_key(piece: &[u8]) -> Option<(Option<&str>, ReceivedOrder<'_>)> {
     // No bound of a body is within reach of a shorter one.
     if piece.len() > MAX_BODY_TEXT_BYTES {
         return None;
@@ -24,13 +43,13 @@ pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
         "buyer" => once(&mut buyer, rest.text()?),
         "lines" => once(&mut lines, rest.lines()?),
         "confirm" => once(&mut confirm, rest.flag()?),
-        "reference" => once(&mut reference, rest.text()?.to_owned()),
+        "reference" => once(&mut reference, rest.text()?.into()),
         "metadata" => once(&mut metadata, rest.metadata()?),
         _ => None,
     })?;
     let (buyer, lines, confirm) = (buyer?.into(), lines?, confirm.unwrap_or_default());
     let order = ReceivedOrder { buyer, lines, confirm, reference, metadata, ..ReceivedOrder::default() };
-    rest.0.is_empty().then_some((key?.into(), order))
+    rest.0.is_empty().then_some((key, order))
 }
 
 fn once<T>(field: &mut Option<T>, value: T) -> Option<()> {
@@ -76,10 +95,45 @@ impl<'a> Rest<'a> {
     }
 
     fn metadata(&mut self) -> Option<MetadataText> {
+        let mut flat = Self(self.0);
+        if let Some(text) = flat.flat_metadata() {
+            *self = flat;
+            return Some(MetadataText(Ok(text)));
+        }
         let mut values = serde_json::Deserializer::from_str(self.0).into_iter::<MetadataText>();
         let metadata = values.next()?.ok().filter(|metadata| metadata.0.is_ok())?;
         self.0 = self.0.get(values.byte_offset()..)?;
         Some(metadata)
+    }
+
+    /// An object of a few values that have only one spelling, as the text that [`MetadataText`] makes of it.
+    fn flat_metadata(&mut self) -> Option<String> {
+        let (mut fields, mut count, before) = ([("", ""); FLAT_METADATA_FIELDS], 0, self.0.len());
+        self.object(|name, rest| {
+            *fields.get_mut(count)? = (name, rest.scalar()?);
+            count += 1;
+            Some(())
+        })?;
+        let fields = &mut fields[..count];
+        fields.sort_unstable();
+        let mut text = String::with_capacity(before - self.0.len());
+        for (name, value) in &*fields {
+            text.extend([if text.is_empty() { "{\"" } else { ",\"" }, name, "\":", value]);
+        }
+        text.push('}');
+        (text.len() <= MAX_METADATA_BYTES && fields.is_sorted_by(|one, next| one.0 < next.0)).then_some(text)
+    }
+
+    /// A text, a small whole number or a flag, as it is written.
+    fn scalar(&mut self) -> Option<&'a str> {
+        self.skip_spaces();
+        let whole = self.0;
+        match whole.as_bytes().first()? {
+            b'"' => self.text().map(drop),
+            b't' | b'f' => self.flag().map(drop),
+            _ => self.number().map(drop),
+        }?;
+        Some(&whole[..whole.len() - self.0.len()])
     }
 
     #[inline]
@@ -123,6 +177,15 @@ impl<'a> Rest<'a> {
 /// Whatever is read here, the general parser reads alike. Returns whether it was read.
 #[cfg(any(test, feature = "fuzzing"))]
 pub(super) fn assert_agrees(piece: &[u8]) -> bool {
+    if let Some(single) = read_single(piece) {
+        assert_eq!(format!("{:?}", Some(single)), format!("{:?}", crate::request::json::parse::<ReceivedOrder<'_>>(piece).ok()));
+        return true;
+    }
+    if let Some(payment) = read_payment(piece) {
+        let general = crate::request::json::parse::<holdfast_api::ConfirmOrder>(piece).ok().and_then(|confirm| confirm.payment);
+        assert_eq!(Some(payment), general.as_deref());
+        return true;
+    }
     let Some(plain) = read(piece) else { return false };
     let general = crate::request::json::parse::<super::received::ReceivedKeyed<'_>>(piece).ok().map(super::received::ReceivedKeyed::split);
     assert_eq!(format!("{:?}", Some(plain)), format!("{general:?}"));
@@ -133,11 +196,13 @@ pub(super) fn assert_agrees(piece: &[u8]) -> bool {
 mod tests {
     use super::*;
 
-    const USUAL: [&str; 3] = [
+    const USUAL: [&str; 5] = [
         r#"{"idempotency_key":"k-1","buyer":"ann","lines":[{"sku":"tee","quantity":1}]}"#,
         "{ \"lines\": [{\"quantity\": 10, \"sku\": \"gr\u{f6}\u{df}er\"},\n\t{\"sku\":\"b\",\"quantity\":4294967295} ], \"confirm\": true, \
          \"buyer\": \"b\", \"idempotency_key\": \"\" }",
         r#"{"idempotency_key":"k","reference":"W-1","metadata":{"b":[[1.50]],"a":"x"},"buyer":"b","lines":[{"sku":"t","quantity":1}]}"#,
+        r#"{"buyer":"b","lines":[{"sku":"t","quantity":1}],"reference":"W-1","metadata":{"c": 12900,"b":"ü x","b!":true}}"#,
+        r#"{"payment": "pi_1"}"#,
     ];
 
     #[test]
@@ -152,6 +217,13 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn flat_metadata_has_the_bound_of_all_metadata() {
+        let of = |bytes: usize| format!(r#"{{"a":"{}"}}"#, "x".repeat(bytes - 8));
+        assert_eq!(Rest(&of(MAX_METADATA_BYTES)).flat_metadata(), Some(of(MAX_METADATA_BYTES)));
+        assert_eq!(Rest(&of(MAX_METADATA_BYTES + 1)).flat_metadata(), None);
     }
 
     #[test]

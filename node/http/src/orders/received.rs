@@ -21,7 +21,7 @@ pub(super) struct ReceivedOrder<'a> {
     pub(super) confirm: bool,
     #[serde(default, deserialize_with = "optional_whole")]
     pub(super) hold_ttl_ms: Option<u64>,
-    pub(super) reference: Option<String>,
+    pub(super) reference: Option<Cow<'a, str>>,
     pub(super) metadata: Option<MetadataText>,
     pub(super) presale: Option<String>,
     #[serde(default, deserialize_with = "not_null")]
@@ -49,7 +49,7 @@ pub(super) struct ReceivedKeyed<'a> {
     confirm: bool,
     #[serde(default, deserialize_with = "optional_whole")]
     hold_ttl_ms: Option<u64>,
-    reference: Option<String>,
+    reference: Option<Cow<'a, str>>,
     metadata: Option<MetadataText>,
     presale: Option<String>,
     /// Read only to be refused with the reason, like the next four.

@@ -1,6 +1,8 @@
 //! What an order asks for besides its buyer and lines: to be confirmed at once, a hold time of its own, a presale, seats, and what the shop
 //! notes on it.
 
+use std::borrow::Cow;
+
 use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request, Wish};
 
@@ -34,7 +36,7 @@ impl Terms {
             options.set(OrderOption::HoldTtl(Millis(ttl)));
         }
         if let Some(reference) = &order.reference {
-            options.set(OrderOption::Reference(read_reference(&format!("{at}/reference"), reference)?.into()));
+            options.set(OrderOption::Reference(read_reference((at, "/reference"), reference)?.into()));
         }
         // `{}` is no metadata, spelled out.
         if let Some(metadata) = order.metadata.as_ref().map(|text| text.0.as_deref()).filter(|text| *text != Ok("{}")) {
@@ -78,12 +80,12 @@ impl Terms {
     }
 }
 
-/// Checks a shop's number of an order, and returns it as orders have it.
-pub(super) fn read_reference(pointer: &str, reference: &str) -> Result<String, Reply> {
+/// Checks a shop's number of an order, and returns it as orders have it. A problem points at the `field` of `at`.
+pub(super) fn read_reference<'a>((at, field): (&str, &str), reference: &'a str) -> Result<Cow<'a, str>, Reply> {
     let reference = normalized(reference);
     let is_valid = (1..=MAX_TEXT_CHARS).contains(&reference.chars().count()) && !reference.chars().any(char::is_control);
     let detail = || format!("The reference must have 1 to {MAX_TEXT_CHARS} characters, without control characters.");
-    if is_valid { Ok(reference.into_owned()) } else { Err(Reply::malformed_at(pointer, detail())) }
+    if is_valid { Ok(reference) } else { Err(Reply::malformed_at([at, field].concat(), detail())) }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use holdfast_inventory::desk::{Answer, Ask, Desk, Effect};
-use holdfast_inventory::{Applied, BatchResult, CommandOutcome, Inventory, LogIndex, Moment, Outcome, Stamp};
+use holdfast_inventory::{Applied, BatchResult, CommandOutcome, Inventory, LogIndex, Moment, Outcome, Stamp, Status};
 use holdfast_node_http::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
 use holdfast_node_http::port::Answered;
 use holdfast_node_process::locks::locked;
@@ -186,11 +186,15 @@ impl Runtime {
     }
 }
 
-/// Whether a batch changed an order or a place. Other nodes may then have to accept what they refuse from their own state.
+/// Whether a batch changed an order or a place. Other nodes may then have to accept what they refuse from their own state. A confirm frees
+/// nothing, and announcing it would double the messages of a lone purchase.
 fn may_end_refusals(applied: &Applied) -> bool {
     let CommandOutcome::Batch(batch) = &applied.outcome else { return false };
     let BatchResult::Judged(judged) = &batch.result else { return false };
-    judged.outcomes.iter().any(|outcome| matches!(outcome, Outcome::Transitioned(_) | Outcome::Placed { .. }))
+    judged.outcomes.iter().any(|outcome| match outcome {
+        Outcome::Transitioned(step) => step.status != Status::Confirmed,
+        other => matches!(other, Outcome::Placed { .. }),
+    })
 }
 
 impl Observer for Runtime {

@@ -111,7 +111,7 @@ impl Rig {
             let Some(events) = log.events_of(LogIndex(index)).unwrap() else { continue };
             assert!(events == story.events(index), "entry {index} is lost");
             let puts = puts_of(LogIndex(index), Stamp(index), &events);
-            for (key, _) in puts.items {
+            for (key, _) in puts.items() {
                 let mut copies = 0;
                 let count = |_: &[u8], _: &[u8]| {
                     copies += 1;

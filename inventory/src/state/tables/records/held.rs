@@ -1,11 +1,16 @@
 //! An order whose units are kept for its buyer.
 
+use std::hint::black_box;
 use std::sync::Arc;
 
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
+use crate::state::tables::Shared;
 use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp, Status};
+
+/// A hold as its table has it. Each confirm moves the later records of a page up, so these are only pointers.
+pub(in crate::state) type Hold = Shared<HeldOrder>;
 
 /// A hold, with the order's content.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,24 +48,31 @@ impl HeldOrder {
     pub(in crate::state) fn status(&self) -> Status {
         Status::Held { until: self.until, extended: self.extended }
     }
+
+    /// Reads the memory that the end of the hold will touch.
+    #[inline]
+    pub(in crate::state) fn prefetch(&self) {
+        black_box((Arc::strong_count(&self.order), self.notes.as_ref().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
+        black_box((self.order.buyer.as_bytes().len(), self.order.at, self.order.lines.len(), self.order.key, self.order.previous));
+    }
 }
 
-impl StateHash for HeldOrder {
+impl StateHash for Hold {
     /// Leaves the content out: the order's own record has its fingerprint.
     #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { order: _, until, extended, notes: _ } = self;
+        let HeldOrder { order: _, until, extended, notes: _ } = &**self;
         hash.u64(until.0).u64(u64::from(*extended));
     }
 }
 
-impl SnapshotBytes for HeldOrder {
+impl SnapshotBytes for Hold {
     /// Eight numbers and flags of the order, two of the hold.
     const LEAST_BYTES: usize = 8 + 2;
 
     #[inline]
     fn write(&self, onto: &mut Onto<'_>) {
-        let Self { order, until, extended, notes: _ } = self;
+        let HeldOrder { order, until, extended, notes: _ } = &**self;
         onto.order(order);
         onto.number(until.0);
         onto.chunk([u8::from(*extended)]);
@@ -68,7 +80,7 @@ impl SnapshotBytes for HeldOrder {
 
     #[inline]
     fn read(rest: &mut Rest<'_>) -> Option<Self> {
-        Some(Self { order: Arc::new(rest.order()?), until: Stamp(rest.number()?), extended: rest.flag()?, notes: None })
+        Some(Self::new(HeldOrder { order: Arc::new(rest.order()?), until: Stamp(rest.number()?), extended: rest.flag()?, notes: None }))
     }
 }
 
@@ -80,12 +92,9 @@ mod tests {
     use crate::plain::testing::{number, order};
     use crate::state::snapshot::bytes::testing::reads_back;
 
-    fn held() -> impl Strategy<Value = HeldOrder> {
-        (order(), number(), any::<bool>()).prop_map(|(order, until, extended)| HeldOrder {
-            order: Arc::new(order),
-            until: Stamp(until),
-            extended,
-            notes: None,
+    fn held() -> impl Strategy<Value = Hold> {
+        (order(), number(), any::<bool>()).prop_map(|(order, until, extended)| {
+            Hold::new(HeldOrder { order: Arc::new(order), until: Stamp(until), extended, notes: None })
         })
     }
 

@@ -1,0 +1,57 @@
+//! Reads and writes the options of orders: the texts of a purchase by hand, and all others by the general codec. So a new option needs no
+//! code here.
+
+use super::{Optional, Options};
+use crate::plain::{Onto, Rest};
+use crate::{OrderOption, OrderOptions, codec};
+
+/// Room that is reserved for an announced number of options.
+const USUAL_OPTIONS: u64 = 4;
+
+impl OrderOption {
+    /// The text of a reference, of metadata or of a payment.
+    #[inline]
+    pub(crate) fn text(&self) -> Option<&str> {
+        match self {
+            Self::Reference(text) | Self::Metadata(text) | Self::Payment(text) => Some(text),
+            _ => None,
+        }
+    }
+}
+
+impl Onto<'_> {
+    #[inline]
+    pub(crate) fn options(&mut self, options: &OrderOptions) {
+        self.number(options.0.len() as u64);
+        for option in options.iter() {
+            match option.text() {
+                Some(text) => {
+                    self.0.push(option.rank());
+                    self.text(text.as_bytes());
+                }
+                None => codec::encode_onto(option, self.0),
+            }
+        }
+    }
+}
+
+impl Rest<'_> {
+    /// Reads the list as it is written, even if it is malformed.
+    #[inline]
+    pub(crate) fn options(&mut self) -> Option<OrderOptions> {
+        const PAYMENT: u8 = 3;
+        let count = self.number()?;
+        let mut options = Vec::with_capacity(usize::try_from(count.min(USUAL_OPTIONS)).ok()?);
+        for _ in 0..count {
+            let option;
+            if let [PAYMENT, rest @ ..] = self.0 {
+                self.0 = rest;
+                option = OrderOption::Payment(self.text()?.into());
+            } else {
+                (option, self.0) = codec::decode_first(self.0).ok()?;
+            }
+            options.push(option);
+        }
+        Some(Options(options))
+    }
+}

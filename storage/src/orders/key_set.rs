@@ -1,0 +1,187 @@
+//! Keys without values, in memory: a few sorted lists.
+//!
+//! Each purchase adds three keys at random places. In a B-tree each of them would wait for memory several times. Here the keys of an entry
+//! are sorted as one list, and lists of a similar length are merged, which reads and writes memory in order. A look-up searches each list.
+
+use std::cmp::Ordering;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use crate::limits::KEY_LISTS_MERGED;
+
+/// The longest key: that of a change of status to a hold.
+const KEY_BYTES: usize = 41;
+
+/// A key of the order log that takes no allocation. Sorts like its bytes.
+///
+/// The bytes are padded with zeros, and the last one is their number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Key([u8; KEY_BYTES + 1]);
+
+impl Key {
+    /// # Panics
+    /// If the parts are longer than any key.
+    #[inline]
+    pub(crate) fn joined(parts: &[&[u8]]) -> Self {
+        let mut key = Self([0; KEY_BYTES + 1]);
+        for part in parts {
+            key.append(|room| {
+                room[..part.len()].copy_from_slice(part);
+                part.len()
+            });
+        }
+        key
+    }
+
+    /// Lets `write` append bytes. It returns their number.
+    #[inline]
+    #[allow(clippy::cast_possible_truncation, reason = "at most the room")]
+    pub(crate) fn append(&mut self, write: impl FnOnce(&mut [u8]) -> usize) {
+        let [bytes @ .., length] = &mut self.0;
+        *length += write(&mut bytes[usize::from(*length)..]) as u8;
+    }
+
+    #[inline]
+    fn word(&self, at: usize) -> u128 {
+        self.0[at..].first_chunk().copied().map_or(0, u128::from_be_bytes)
+    }
+}
+
+impl Deref for Key {
+    type Target = [u8];
+
+    #[inline]
+    fn deref(&self) -> &[u8] {
+        &self.0[..usize::from(self.0[KEY_BYTES])]
+    }
+}
+
+impl Ord for Key {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        let by = |at: usize| self.word(at).cmp(&other.word(at));
+        by(0).then_with(|| by(16)).then_with(|| by(KEY_BYTES + 1 - 16))
+    }
+}
+
+impl PartialOrd for Key {
+    #[inline]
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+/// Ascending keys, each once. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct KeyList(Arc<Vec<Key>>);
+
+impl KeyList {
+    pub(crate) fn of(mut keys: Vec<Key>) -> Self {
+        // This sort finds the parts that ascend already, and only merges them.
+        keys.sort();
+        keys.dedup();
+        Self(Arc::new(keys))
+    }
+
+    fn merged(lists: &[Self]) -> Self {
+        match lists {
+            [only] => only.clone(),
+            _ => Self::of(lists.iter().map(|list| &list[..]).collect::<Vec<_>>().concat()),
+        }
+    }
+
+    fn range(&self, from: &[u8], to: &[u8]) -> &[Key] {
+        let rest = &self[self.partition_point(|key| **key < *from)..];
+        // Most ranges are empty.
+        if rest.first().is_some_and(|key| **key < *to) { &rest[..rest.partition_point(|key| **key < *to)] } else { &[] }
+    }
+
+    /// Lists of one size class are merged with each other.
+    fn size_class(&self) -> u32 {
+        self.len().max(1).ilog(KEY_LISTS_MERGED)
+    }
+}
+
+impl Deref for KeyList {
+    type Target = [Key];
+
+    fn deref(&self) -> &[Key] {
+        &self.0
+    }
+}
+
+/// A set of keys. It has fewer than [`KEY_LISTS_MERGED`] lists for each size class, and a key may be in several. Clones share the lists.
+#[derive(Clone, Default)]
+pub(crate) struct KeySet(Vec<KeyList>);
+
+impl KeySet {
+    pub(crate) fn add(&mut self, mut list: KeyList) {
+        if list.is_empty() {
+            return;
+        }
+        loop {
+            let (class, count) = (list.size_class(), self.0.len() + 1);
+            self.0.push(list);
+            let small = self.0.iter().rev().take_while(|list| list.size_class() <= class).count();
+            if small < KEY_LISTS_MERGED {
+                return;
+            }
+            list = KeyList::merged(&self.0.split_off(count - small));
+        }
+    }
+
+    /// The number of keys, with their copies.
+    pub(crate) fn len(&self) -> usize {
+        self.0.iter().map(|list| list.len()).sum()
+    }
+
+    /// All keys in one list.
+    pub(crate) fn sorted(&self) -> KeyList {
+        KeyList::merged(&self.0)
+    }
+
+    /// The keys in `from..to`, list by list.
+    pub(crate) fn ranges<'a>(&'a self, from: &[u8], to: &[u8]) -> impl Iterator<Item = &'a [Key]> {
+        self.0.iter().map(move |list| list.range(from, to))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn bytes() -> impl Strategy<Value = Vec<u8>> {
+        // Long equal beginnings, and zeros at the end, which only the length tells apart.
+        (prop_oneof![0..2_usize, 14..17_usize, 29..39_usize], prop::collection::vec(0..3_u8, 0..4))
+            .prop_map(|(equal, rest)| [vec![0; equal], rest].concat())
+    }
+
+    proptest! {
+        #[test]
+        fn it_reads_like_a_sorted_set(lists in prop::collection::vec(prop::collection::vec(bytes(), 0..40), 0..30), from in bytes(), to in bytes()) {
+            let (mut set, mut model) = (KeySet::default(), BTreeSet::new());
+            for list in lists {
+                set.add(KeyList::of(list.iter().map(|key| Key::joined(&[key])).collect()));
+                model.extend(list);
+            }
+            prop_assert!(set.sorted().iter().map(|key| &key[..]).eq(model.iter().map(Vec::as_slice)));
+            let found: BTreeSet<_> = set.ranges(&from, &to).flatten().map(|key| key.to_vec()).collect();
+            model.retain(|key| (&from..&to).contains(&key));
+            prop_assert_eq!(found, model);
+        }
+    }
+
+    #[test]
+    fn a_reader_has_few_lists_to_search_whatever_their_lengths_were() {
+        let (mut set, mut numbers) = (KeySet::default(), 0_u32..);
+        for step in 0..3_000_usize {
+            let keys = numbers.by_ref().take(1 << (step * step % 7)).map(|number| Key::joined(&[&number.to_le_bytes()]));
+            set.add(KeyList::of(keys.collect()));
+            assert!(set.0.len() < KEY_LISTS_MERGED * (set.len().ilog(KEY_LISTS_MERGED) as usize + 1), "{} lists", set.0.len());
+        }
+    }
+}
