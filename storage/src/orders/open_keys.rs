@@ -1,3 +1,8 @@
+//! The keys of written pages that are in no pack yet.
+//!
+//! A payment's keys belong beside those of its order, which is minutes old. Packing each round's keys would rewrite a pack for nearly every
+//! key. So they wait here in order, until there are enough for most packs to be written once. A start derives them from the pages again.
+
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::key_set::{Key, KeyList, KeySet};
