@@ -1,25 +1,31 @@
 // Makes the calls that faults.py sends as lines of JSON, and prints what the SDK made of each. worker.py does the same.
 
 import { createInterface } from "node:readline";
-import { Holdfast, type Order, OutcomeUnknownError, RefusedError, UnavailableError } from "holdfast-sdk";
+import { Holdfast, type Order, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "holdfast-sdk";
 
-type Job = Record<"asked" | "buyer" | "key" | "sku" | "id", string> & { number: number };
+type Job = Record<"asked" | "buyer" | "key" | "sku" | "id", string> & { number: number; reference?: string; cancel_ms?: number };
 
-const { orders } = new Holdfast({ api: process.argv[2], retryForMs: 1000 * Number(process.argv[3]) });
+const METADATA = { channel: "web", price: 12900 };
+const [api, retryForSeconds] = process.argv.slice(2);
+const { orders } = new Holdfast({ api, key: process.env.HOLDFAST_KEY || undefined, retryForMs: 1000 * Number(retryForSeconds) });
 
-function perform({ asked, buyer, key, sku, id }: Job): Promise<Order & { replayed?: boolean }> {
-  if (asked === "order") return orders.create({ buyer, lines: [{ sku, quantity: 1 }] }, { idempotencyKey: key });
-  return asked === "confirm" ? orders.confirm(id, { payment: `pay-${id}` }) : orders.release(id);
+function perform({ asked, buyer, key, sku, id, reference }: Job, signal?: AbortSignal): Promise<Order & { replayed?: boolean }> {
+  const notes = reference ? { reference, metadata: METADATA } : {};
+  if (asked === "order") return orders.create({ buyer, lines: [{ sku, quantity: 1 }], ...notes }, { idempotencyKey: key, signal });
+  return asked === "confirm" ? orders.confirm(id, { payment: `pay-${id}` }, { signal }) : orders.release(id, { signal });
 }
 
 async function outcome(job: Job): Promise<object> {
+  const signal = typeof job.cancel_ms === "number" ? AbortSignal.timeout(Math.ceil(job.cancel_ms)) : undefined;
   try {
-    const { replayed, ...answer } = await perform(job);
+    const { replayed, ...answer } = await perform(job, signal);
     return { outcome: "ok", status: 200, answer, replayed };
   } catch (error) {
     if (error instanceof RefusedError) return { outcome: "refused", status: error.problem.status, answer: error.problem };
     if (error instanceof UnavailableError) return { outcome: "unavailable" };
     if (error instanceof OutcomeUnknownError) return { outcome: "unknown" };
+    if (error instanceof ProtocolError) return { outcome: "protocol", detail: String(error) };
+    if (signal?.aborted && error === signal.reason) return { outcome: "cancelled" };
     throw error;
   }
 }

@@ -3,18 +3,20 @@
 import { ClusterClock } from "./clock.js";
 import type { Shapes } from "./contract.js";
 import { wasDeliveredOnce } from "./copies.js";
+import { dispatch, nodesDispatcher } from "./dispatch.js";
 import { codeOf, HoldfastError, ProtocolError, UsageError } from "./errors.js";
 import { type Fate, Fates, repeatedDeadline, type Setback, setbackOf } from "./fate.js";
+import type { Joiner } from "./joiner.js";
 import { Key } from "./key.js";
 import { MAX_ATTEMPTS, MAX_PUZZLE_BITS } from "./limits.js";
 import { Nodes } from "./nodes.js";
 import { type CallOptions, type HoldfastOptions, only, whole } from "./options.js";
-import { abortable, Pace, RetryBudget } from "./pace.js";
+import { abortable, Pace, RetryBudget, type SharedRetry } from "./pace.js";
 import { search } from "./puzzle.js";
 import { type Parts, prepare, type Request, waitMsOf } from "./request.js";
 import { foreignField } from "./subject.js";
-import { Fault, type Fetcher, hasFields, isObject, Reply, send } from "./transport.js";
-import { trustingFetch } from "./trust.js";
+import { Fault, type Fetcher, hasFields, isFeed, isObject, Reply, send } from "./transport.js";
+import { type Trust, trust } from "./trust.js";
 import { Turns } from "./turns.js";
 
 /** An attempt that got an answer, with the deadline under which the fates have it. */
@@ -22,6 +24,11 @@ export interface Answered {
   reply: Reply;
   untilMs: number;
 }
+
+export type Attempt = (Answered | Setback) & { retry?: SharedRetry };
+
+/** Gives a joined request its body and its fates at the last moment, or calls it off. */
+type Fill = () => Setback | undefined;
 
 const NO_TURN: Setback = { detail: "too many requests of this client are in flight", waitMs: Infinity };
 
@@ -37,10 +44,12 @@ export class Caller {
   readonly #retryForMs: number;
   readonly #maxPuzzleBits: number;
   readonly #fetch: Fetcher | undefined;
+  readonly #trust: Trust | undefined;
+  readonly #joinCalls: boolean;
   #servedAt = -Infinity;
 
   constructor(options: HoldfastOptions) {
-    only(options, "api", "admin", "key", "attemptTimeoutMs", "retryForMs", "retryBurst", "maxPuzzleBits", "fetch");
+    only(options, "api", "admin", "key", "attemptTimeoutMs", "retryForMs", "retryBurst", "maxPuzzleBits", "joinCalls", "fetch");
     this.#api = new Nodes("api", options.api);
     this.#admin = new Nodes("admin", options.admin);
     if (this.#api.isEmpty && this.#admin.isEmpty) throw new UsageError('Name at least one node, like { api: "http://127.0.0.1:7110" }.');
@@ -49,20 +58,28 @@ export class Caller {
     this.#retryForMs = whole("retryForMs", options.retryForMs ?? 10_000, 0);
     this.#key = new Key(options.key, Math.max(this.#attemptTimeoutMs, this.#retryForMs));
     this.#maxPuzzleBits = whole("maxPuzzleBits", options.maxPuzzleBits ?? 0, 0, MAX_PUZZLE_BITS);
-    this.#fetch = options.fetch ?? (this.#api.hasTls || this.#admin.hasTls ? trustingFetch() : undefined);
+    this.#joinCalls = options.joinCalls ?? true;
+    if (typeof this.#joinCalls !== "boolean") throw new UsageError("joinCalls must be true or false.");
+    this.#fetch = options.fetch;
+    this.#trust = !options.fetch && (this.#api.hasTls || this.#admin.hasTls) ? trust() : undefined;
+  }
+
+  /** A shop's own `fetch` may route, sign or count each call. */
+  get mayJoin(): boolean {
+    return this.#joinCalls && !this.#fetch && !this.#key.mayBeToken;
   }
 
   async call<Name extends keyof Shapes>(name: Name, parts: Parts<Name>, options?: CallOptions): Promise<Shapes[Name]["answer"]> {
     return (await this.reply(prepare(name, parts, options))).body as Shapes[Name]["answer"];
   }
 
-  /** Repeats the request until it succeeds. */
-  async reply(request: Request): Promise<Reply> {
+  /** Repeats the request until it succeeds. The joiner sends its first attempt. */
+  async reply(request: Request, joiner?: Joiner): Promise<Reply> {
     const pace = this.pace(request);
     const fate = this.fates.enter(request.operation.bounded ? request.identity : undefined, request.idempotencyKey);
     try {
-      for (;;) {
-        const attempt = await this.inTurn(request, [fate], pace);
+      for (let first = joiner; ; first = undefined) {
+        const attempt = await (first ? first.attempt(request, fate, pace) : this.inTurn(request, [fate], pace));
         if ("reply" in attempt && attempt.reply.response.ok) return accept(attempt.reply, request, fate);
         const setback = "reply" in attempt ? fate.judge(attempt.reply.problem, attempt.reply, attempt.untilMs) : attempt;
         if (setback instanceof HoldfastError) throw setback;
@@ -71,7 +88,7 @@ export class Caller {
           request.headers["holdfast-solution"] = solution;
           fate.rechecked = undefined;
         }
-        if (!(await pace.pause(solution === undefined ? setback.waitMs : 0, !!fate.rechecked))) throw fate.giveUp(setback);
+        if (!(await pace.pause(solution === undefined ? setback.waitMs : 0, !!fate.rechecked, attempt.retry))) throw fate.giveUp(setback);
       }
     } finally {
       this.fates.leave(fate);
@@ -87,19 +104,13 @@ export class Caller {
   }
 
   /** The attempt gets its node, its deadline and its time-out only after the wait. */
-  async inTurn(request: Request, fates: Fate[], pace: Pace): Promise<Answered | Setback> {
+  async inTurn(request: Request, fates: Fate[], pace: Pace, fill?: Fill): Promise<Attempt> {
     // Reads that a node delays must not hold orders up.
     if (waitMsOf(request) > 0) return this.#attempt(request, fates);
-    // Also a call without time for retries may wait.
-    const [began, patienceMs] = [performance.now(), Math.max(pace.leftMs, this.#attemptTimeoutMs)];
-    if (!(await this.#turns.take(patienceMs + pace.creditMs, request.signal))) {
-      request.signal?.throwIfAborted();
-      return NO_TURN;
-    }
+    request.signal?.throwIfAborted();
+    if (!this.#turns.tryTake() && !(await this.#awaitTurn(pace, request.signal))) return NO_TURN;
     try {
-      // Only the wait since a node last served counts: a burst goes on, and an outage ends all calls in time.
-      if (performance.now() - began > patienceMs + pace.extend(this.#servedAt - began)) return NO_TURN;
-      const attempt = await this.#attempt(request, fates);
+      const attempt = await this.#attempt(request, fates, !fill, fill);
       if ("reply" in attempt && attempt.reply.response.status < 500) this.#servedAt = performance.now();
       return attempt;
     } finally {
@@ -107,8 +118,28 @@ export class Caller {
     }
   }
 
+  /** Leaves a node that could not serve, and doubts the clock if the node may have taken the request for too old. */
+  heed(request: Request, replies: Reply[]): void {
+    const failed = replies.filter(({ response }) => response.status >= 500);
+    if (failed[0]) this.nodes(request).leave(failed[0].node, false);
+    if (failed.some(({ response, problem }) => response.status === 503 && codeOf(problem) === "overloaded")) this.#clock.doubt();
+  }
+
+  async #awaitTurn(pace: Pace, signal: AbortSignal | undefined): Promise<boolean> {
+    // Also a call without time for retries may wait.
+    const [began, patienceMs] = [performance.now(), Math.max(pace.leftMs, this.#attemptTimeoutMs)];
+    if (!(await this.#turns.take(patienceMs + pace.creditMs, signal))) {
+      signal?.throwIfAborted();
+      return false;
+    }
+    // Only the wait since a node last served counts: a burst goes on, and an outage ends all calls in time.
+    const isLate = performance.now() - began > patienceMs + pace.extend(this.#servedAt - began);
+    if (isLate) this.#turns.release();
+    return !isLate;
+  }
+
   /** Sends the request to the current node, and once more if that refuses a token that can be renewed. */
-  async #attempt(request: Request, fates: Fate[], mayRenew = true): Promise<Answered | Setback> {
+  async #attempt(request: Request, fates: Fate[], mayRenew = true, fill?: Fill): Promise<Attempt> {
     const node = this.nodes(request).current();
     // A call with a token of its own leaves the client's key alone.
     const key = request.headers.authorization ? undefined : this.#key.header();
@@ -122,7 +153,7 @@ export class Caller {
     let untilMs = request.operation.method === "GET" ? 0 : Infinity;
     if (request.operation.bounded) {
       // Without the time nothing is sent: nobody would know how long it may take effect.
-      const setback = this.#clock.isStale && (await this.#learnTime(node, request.signal));
+      const setback = (this.#clock.isStale && (await this.#learnTime(node, request.signal))) || fill?.();
       if (setback) return setback;
       untilMs = repeatedDeadline(fates) || this.#clock.nowMs() + this.#attemptTimeoutMs;
       headers["apply-before"] = String(untilMs);
@@ -138,12 +169,23 @@ export class Caller {
 
   async #send(node: string, request: Request): Promise<Reply | Fault> {
     const waitMs = waitMsOf(request);
-    const target = waitMs > 0 ? `${request.target}?wait_ms=${waitMs}` : request.target;
-    const reply = await send(this.#fetch ?? fetch, node, { ...request, target }, this.#attemptTimeoutMs + waitMs);
-    if (reply instanceof Fault || reply.response.status >= 500) this.nodes(request).leave(node, reply instanceof Fault);
-    if (reply instanceof Reply && reply.stampMs !== undefined) this.#clock.learnStamp(reply.stampMs);
-    if (reply instanceof Reply && reply.response.status === 503 && codeOf(reply.problem) === "overloaded") this.#clock.doubt();
+    const timed = waitMs > 0 ? { ...request, target: `${request.target}?wait_ms=${waitMs}` } : request;
+    const reply = await this.#transmit(node, timed, this.#attemptTimeoutMs + waitMs);
+    if (reply instanceof Fault) {
+      this.nodes(request).leave(node, true);
+      return reply;
+    }
+    const { stampMs } = reply;
+    if (stampMs !== undefined) this.#clock.learnStamp(stampMs);
+    this.heed(request, [reply]);
     return reply;
+  }
+
+  #transmit(node: string, request: Request, timeoutMs: number): Promise<Reply | Fault> {
+    const trusted = node.startsWith("https:") ? this.#trust : undefined;
+    const dispatcher = this.#fetch || isFeed(request) ? undefined : (trusted?.dispatcher ?? nodesDispatcher());
+    if (dispatcher) return dispatch(dispatcher, node, request, timeoutMs);
+    return send(this.#fetch ?? trusted?.fetch ?? fetch, node, request, timeoutMs);
   }
 
   async #learnTime(node: string, signal: AbortSignal | undefined): Promise<Setback | undefined> {

@@ -7,7 +7,7 @@ import { type CallOptions, only, whole } from "./options.js";
 import { type Pace, sleep } from "./pace.js";
 import { prepare, type Request } from "./request.js";
 import { MessageReader } from "./sse.js";
-import { isObject, parse, type Reply } from "./transport.js";
+import { isObject, parse, type Stream } from "./transport.js";
 import type { FeedEvent, FollowEventsQuery } from "./types.js";
 
 const EVENT_ID = /^\d+-\d+$/;
@@ -73,7 +73,7 @@ export class Feed implements AsyncIterable<FeedEvent> {
     let outage: Pace | undefined;
     for (;;) {
       const headers = { ...request.headers, ...(this.#lastId && { "last-event-id": this.#lastId }) };
-      const reply = await this.#caller.reply({ ...request, headers });
+      const reply = (await this.#caller.reply({ ...request, headers })) as Stream;
       let [wasServed, hadEvents] = [false, false];
       try {
         for await (const event of this.#read(reply)) {
@@ -97,7 +97,7 @@ export class Feed implements AsyncIterable<FeedEvent> {
   }
 
   /** The new events of one connection, until it ends, breaks or falls silent. Undefined for an id without a new event. */
-  async *#read({ response, connection }: Reply): AsyncGenerator<FeedEvent | undefined, void> {
+  async *#read({ response, connection }: Stream): AsyncGenerator<FeedEvent | undefined, void> {
     const type = response.headers.get("content-type");
     if (type && !type.startsWith("text/event-stream")) throw new ProtocolError(`${type} came instead of the feed`);
     const clusterId = response.headers.get("holdfast-cluster");

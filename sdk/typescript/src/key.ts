@@ -6,6 +6,7 @@ import type { HoldfastOptions } from "./options.js";
 export class Key {
   readonly #source: (() => string | Promise<string>) | undefined;
   #header: Promise<string> | undefined;
+  #mayBeToken = false;
 
   /** @param patienceMs How long the function may take. One that hangs would stop all calls for good. */
   constructor(
@@ -14,12 +15,22 @@ export class Key {
   ) {
     if (typeof key === "function") this.#source = key;
     else if (key !== undefined) this.#header = Promise.resolve(bearer(key));
+    this.#mayBeToken = typeof key === "string" ? isToken(key) : key !== undefined;
+  }
+
+  /** True for a buyer's token, and for a function that has not answered yet. */
+  get mayBeToken(): boolean {
+    return this.#mayBeToken;
   }
 
   /** The `Authorization` header. Calls that ask at the same time share one call of the function. */
   header(): Promise<string> | undefined {
     if (this.#source && !this.#header) {
-      const header = within(this.patienceMs, Promise.resolve().then(this.#source)).then(bearer);
+      const header = within(this.patienceMs, Promise.resolve().then(this.#source)).then((key) => {
+        const text = bearer(key);
+        this.#mayBeToken = isToken(key);
+        return text;
+      });
       header.catch(() => this.forget(header));
       this.#header = header;
     }
@@ -28,9 +39,14 @@ export class Key {
 
   /** Drops a header that a node has refused. Returns whether the next one may differ. */
   forget(header: Promise<string> | undefined): boolean {
-    if (this.#source && this.#header === header) this.#header = undefined;
+    if (this.#source && this.#header === header) [this.#header, this.#mayBeToken] = [undefined, true];
     return this.#source !== undefined;
   }
+}
+
+/** A key looks like `shop-web.1.SECRET`. */
+function isToken(credential: string): boolean {
+  return !/^\d*$/.test(credential.split(".")[1] ?? "");
 }
 
 function within<T>(ms: number, work: Promise<T>): Promise<T> {

@@ -8,6 +8,15 @@ export const MAX_BATCH_ORDERS = 8192;
 export const MAX_SKU_BYTES = 128;
 /** Most attempts in flight. Further ones wait their turn. With more, the TLS handshakes of a busy process time out. */
 export const MAX_ATTEMPTS = 32;
+/** Requests of creates in flight, and as many of confirms, from which further calls wait and join. */
+export const JOIN_SLOTS = 2;
+/** A request that is unanswered for this time frees its slot, so that a hung node does not hold up all calls. */
+export const JOIN_SLOT_MS = 100;
+export const MAX_JOINED_CALLS = 256;
+/** Of the items of a joined request. Nodes take 64 KiB of confirms. */
+export const MAX_JOINED_BYTES = 60 << 10;
+/** Calls go alone for this time after an older node or a proxy did not take a joined request. */
+export const JOIN_PAUSE_MS = 10_000;
 /** Most time that a call gains by waiting behind calls that nodes serve. */
 export const MAX_QUEUED_MS = 60_000;
 /** With HOLDFAST_CA an unused connection is closed after this time, as by Node's `fetch`. */

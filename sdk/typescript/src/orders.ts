@@ -3,6 +3,8 @@
 import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
 import { type HoldfastError, UsageError } from "./errors.js";
+import { CONFIRMS, CREATES } from "./joined.js";
+import { Joiner } from "./joiner.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible, whole } from "./options.js";
 import { walk } from "./pages.js";
@@ -32,9 +34,19 @@ export interface CancelOptions extends CallOptions {
 /** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
 export class Orders {
   readonly #caller: Caller;
+  readonly #creates: Joiner;
+  readonly #confirms: Joiner;
 
   constructor(caller: Caller) {
     this.#caller = caller;
+    this.#creates = new Joiner(caller, CREATES);
+    this.#confirms = new Joiner(caller, CONFIRMS);
+  }
+
+  /** For the tests of this package, which does not export the class. See `Joiner.gather`. */
+  static gather(orders: Orders, calls: number): void {
+    orders.#creates.gather(calls);
+    orders.#confirms.gather(calls);
   }
 
   /**
@@ -46,8 +58,10 @@ export class Orders {
     const [idempotencyKey, rest] = keyed(options);
     const identity = orderIdentity(visible("buyer", order?.buyer), idempotencyKey);
     checkReplaces(order);
-    const { body, response } = await this.#caller.reply({ ...prepare("createOrder", { body: order, idempotencyKey }, rest), identity });
-    return { ...(body as Order), replayed: response.headers.get("idempotency-replayed") === "true" };
+    const request = prepare("createOrder", { body: order, idempotencyKey }, rest);
+    request.identity = identity;
+    const { body, isReplay } = await this.#caller.reply(request, this.#creates);
+    return Object.assign(body as Order, { replayed: isReplay });
   }
 
   /** Places up to 8,192 independent orders. Returns for each the order, or the error that `create` would throw. */
@@ -83,7 +97,7 @@ export class Orders {
   async confirm(id: string, body?: ConfirmOrder, options?: CallOptions): Promise<Order> {
     // A payment that is undefined by mistake would let a second payment pass.
     if (isObject(body) && "payment" in body) visible("payment", body.payment);
-    return this.#caller.call("confirmOrder", { id, body }, options);
+    return (await this.#caller.reply(prepare("confirmOrder", { id, body }, options), this.#confirms)).body as Order;
   }
 
   /** Adds the hold time of its SKUs to a hold, once. */

@@ -23,6 +23,11 @@ export class RetryBudget {
   }
 }
 
+/** The calls of a joined request that failed as a whole pay for one retry together. */
+export interface SharedRetry {
+  isGranted?: boolean;
+}
+
 /** The timing of one call. */
 export class Pace {
   creditMs = MAX_QUEUED_MS;
@@ -52,10 +57,14 @@ export class Pace {
   }
 
   /** Waits `waitMs` and a random time, so that calls that failed together return apart. False, at once, if time or budget are used up. */
-  async pause(waitMs: number, isRecheck = false): Promise<boolean> {
+  async pause(waitMs: number, isRecheck = false, retry: SharedRetry = {}): Promise<boolean> {
     const ms = waitMs + this.#longestMs * Math.random();
+    if (ms >= this.leftMs) return false;
     // Behind some proxies every refusal of a healthy cluster needs a recheck.
-    if (ms >= this.leftMs || !(isRecheck || this.budget.trySpend())) return false;
+    if (!isRecheck) {
+      retry.isGranted ??= this.budget.trySpend();
+      if (!retry.isGranted) return false;
+    }
     this.#longestMs = Math.min(2 * this.#longestMs, LONGEST_PAUSE_MS);
     await sleep(ms, this.signal);
     return true;

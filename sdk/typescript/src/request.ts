@@ -4,6 +4,7 @@ import { OPERATIONS, type Shapes } from "./contract.js";
 import { UsageError } from "./errors.js";
 import { LONGEST_POLL_MS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible } from "./options.js";
+import { isObject } from "./transport.js";
 
 export interface Parts<Name extends keyof Shapes> {
   /** Fills the path. */
@@ -39,9 +40,7 @@ export function prepare<Name extends keyof Shapes>(name: Name, parts: Parts<Name
   const { idempotencyKey, waitUntil, query = {} } = parts;
   // A buyer that is undefined by mistake must not widen the call to all buyers.
   if ("buyer" in query) visible("buyer", query.buyer);
-  const fields = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
-  const search = fields.map(([field, value]) => `${encode(field)}=${encode(String(value))}`).join("&");
-  const target = operation.path.replace(/\{(\w+)\}/, (_, part) => segment(part, parts.id)) + (search && `?${search}`);
+  const target = filled(operation.path, parts.id) + (parts.query ? search(query) : "");
   const body = parts.body === undefined ? undefined : json(parts.body);
   const headers = { ...parts.headers };
   if (body !== undefined) headers["content-type"] = "application/json";
@@ -49,7 +48,8 @@ export function prepare<Name extends keyof Shapes>(name: Name, parts: Parts<Name
   const admin = operation.admin || (ABOUT_BUYERS.includes(name) && !("buyer" in query));
   const identity = `${operation.method} ${target} ${idempotencyKey ?? body}`;
   // From the text, because the caller may change its object during the call.
-  const subject = { ...query, ...JSON.parse(body ?? "{}") };
+  const sent: unknown = body === undefined ? {} : JSON.parse(body);
+  const subject: Request["subject"] = !parts.query && isObject(sent) ? sent : { ...query, ...(sent as object) };
   // A map may be that of a sale above the SKU.
   if (parts.id && name !== "readMap") subject[operation.path.includes("{sku}") ? "sku" : "id"] = parts.id;
   return { operation, admin, target, headers, body, idempotencyKey, identity, subject, waitUntil, signal: only(options, "signal").signal };
@@ -68,13 +68,24 @@ export function keyed(options: KeyedOptions): [string, CallOptions] {
 
 export function keyOrRandom(key: string | undefined): string {
   if (key !== undefined) return visible("An idempotency key", key);
-  // Not `randomUUID`, which pages without TLS lack.
+  // It is the cheapest, but pages without TLS lack it.
+  if (typeof crypto.randomUUID === "function") return crypto.randomUUID().replaceAll("-", "");
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** Each buyer has keys of their own, and a key is the same in a batch. */
 export function orderIdentity(buyer: string, key: string): string {
   return `order ${buyer} ${key}`;
+}
+
+function filled(path: string, id: string | undefined): string {
+  const [start, end] = [path.indexOf("{"), path.indexOf("}")];
+  return start < 0 ? path : path.slice(0, start) + segment(path.slice(start + 1, end), id) + path.slice(end + 1);
+}
+
+function search(query: object): string {
+  const fields = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
+  return fields.map(([field, value], position) => `${position ? "&" : "?"}${encode(field)}=${encode(String(value))}`).join("");
 }
 
 function segment(name: string, value: unknown): string {
@@ -93,6 +104,8 @@ function encode(text: string): string {
 
 function json(body: unknown): string {
   try {
+    const text = JSON.stringify(body);
+    if (!text?.includes("null")) return text;
     return JSON.stringify(body, function (this: Record<string, unknown>, name, value: unknown) {
       // JSON would have `null` for these, which means "no limit" or "the default".
       const given = this[name];

@@ -1,4 +1,4 @@
-// One attempt: sends a request to one node and reads the answer.
+// One attempt: what comes of it, and how `fetch` sends it to one node and reads the answer.
 
 import { MAX_ANSWER_BYTES } from "./limits.js";
 import type { Request } from "./request.js";
@@ -6,16 +6,23 @@ import type { Problem } from "./types.js";
 
 export type Fetcher = (url: string, init: RequestInit) => Promise<Response>;
 
+/** A response without its body. */
+export interface Head extends Pick<Response, "ok" | "status"> {
+  headers: Pick<Headers, "get" | "has">;
+}
+
 /** A node's answer. */
 export class Reply {
-  /** Undefined unless it is JSON. */
-  body: unknown;
-
+  /** @param body Undefined unless it is JSON. */
   constructor(
     readonly node: string,
-    readonly response: Response,
-    readonly connection: Connection,
+    readonly response: Head,
+    readonly body: unknown,
   ) {}
+
+  get isReplay(): boolean {
+    return this.response.headers.get("idempotency-replayed") === "true";
+  }
 
   /** Cluster time of a definite answer. */
   get stampMs(): number | undefined {
@@ -32,6 +39,17 @@ export class Reply {
   get problem(): Problem {
     const { status } = this.response;
     return isProblem(this.body) ? { ...this.body, status } : { type: "about:blank", title: `HTTP status ${status}`, status };
+  }
+}
+
+/** The beginning of a feed. Its reader closes the connection. */
+export class Stream extends Reply {
+  constructor(
+    node: string,
+    override readonly response: Response,
+    readonly connection: Connection,
+  ) {
+    super(node, response, undefined);
   }
 }
 
@@ -82,7 +100,11 @@ export class Connection {
   }
 }
 
-/** Reads the whole answer, except that of a feed: there the caller reads and closes the connection. */
+export function isFeed({ headers }: Request): boolean {
+  return headers.accept === "text/event-stream";
+}
+
+/** Reads the whole answer, except that of a feed, which is a `Stream`. */
 export async function send(fetcher: Fetcher, node: string, request: Request, timeoutMs: number): Promise<Reply | Fault> {
   const { operation, headers, body } = request;
   const connection = new Connection(request.signal);
@@ -91,9 +113,9 @@ export async function send(fetcher: Fetcher, node: string, request: Request, tim
       // Some frameworks keep the answers of reads, which would freeze cluster time. With "no-store" Chromium would repeat each preflight.
       const cache = operation.method === "GET" ? "no-store" : "default";
       const init = { method: operation.method, headers, body, redirect: "manual", cache, signal: connection.signal } as const;
-      const reply = new Reply(node, await fetcher(node + request.target, init), connection);
-      if (reply.response.ok && headers.accept === "text/event-stream") return reply;
-      reply.body = parse(await gather(reply));
+      const response = await fetcher(node + request.target, init);
+      if (response.ok && isFeed(request)) return new Stream(node, response, connection);
+      const reply = new Reply(node, response, parse(await gather(response, connection)));
       connection.release();
       return reply;
     });
@@ -101,15 +123,22 @@ export async function send(fetcher: Fetcher, node: string, request: Request, tim
     const isLate = connection.signal.aborted;
     connection.close();
     request.signal?.throwIfAborted();
-    if (isLate) return new Fault(`${node} did not answer in time`, true, undefined);
-    const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
-    const why = cause instanceof Error ? cause.message : String(cause);
-    if (failedToConnect(cause)) return new Fault(`${node} cannot be reached: ${why}`, false, error);
-    return new Fault(`the connection to ${node} failed: ${why}`, true, error);
+    return isLate ? lateness(node) : faultOf(node, error);
   }
 }
 
-async function gather({ response, connection }: Reply): Promise<string> {
+export function lateness(node: string): Fault {
+  return new Fault(`${node} did not answer in time`, true, undefined);
+}
+
+export function faultOf(node: string, error: unknown): Fault {
+  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+  const why = cause instanceof Error ? cause.message : String(cause);
+  if (failedToConnect(cause)) return new Fault(`${node} cannot be reached: ${why}`, false, error);
+  return new Fault(`the connection to ${node} failed: ${why}`, true, error);
+}
+
+async function gather(response: Response, connection: Connection): Promise<string> {
   const decoder = new TextDecoder();
   let [text, bytes] = ["", 0];
   for (let piece = await connection.read(response); piece; piece = await connection.read(response)) {

@@ -2,19 +2,30 @@
 //
 // The modules are not imported, because bundlers for browsers would fail on them.
 
+import type { Dispatcher } from "./dispatch.js";
 import { UsageError } from "./errors.js";
 import { IDLE_CONNECTION_MS } from "./limits.js";
 import type { Fetcher } from "./transport.js";
 
+/** Both know the authority. */
+export interface Trust {
+  /** For feeds. */
+  fetch: Fetcher;
+  dispatcher: Dispatcher;
+}
+
 interface Incoming extends AsyncIterable<Uint8Array> {
   statusCode: number;
   headers: Record<string, string>;
+  rawHeaders: string[];
+  on(event: "data" | "end" | "error", listener: (value: never) => void): this;
   resume(): void;
 }
 
 interface Outgoing {
   on(event: "error", listener: (error: Error) => void): this;
   end(body: unknown): void;
+  destroy(): void;
 }
 
 interface Modules {
@@ -31,15 +42,21 @@ interface Process {
 }
 
 /** Undefined without the variable, in a browser, and before Node 20.16. */
-export function trustingFetch(): Fetcher | undefined {
+export function trust(): Trust | undefined {
   const { process } = globalThis as unknown as { process?: Process };
   const file = process?.getBuiltinModule && process.env.HOLDFAST_CA;
   if (!process || !file) return undefined;
   const [https, streams] = [process.getBuiltinModule("https"), process.getBuiltinModule("stream/web")];
   const agent = new https.Agent({ keepAlive: true, timeout: IDLE_CONNECTION_MS, secureContext: authorities(process, file) });
-  return async (url, init) => {
-    if (!url.startsWith("https:")) return fetch(url, init);
-    const { method, headers, signal, body } = init;
+  const dispatch: Dispatcher["dispatch"] = ({ origin, path, method, headers, body }, handler) => {
+    const outgoing = https.request(origin + path, { agent, method, headers }, (incoming) => {
+      handler.onHeaders(incoming.statusCode, incoming.rawHeaders);
+      incoming.on("data", handler.onData).on("end", handler.onComplete).on("error", handler.onError);
+    });
+    handler.onConnect(() => outgoing.destroy());
+    outgoing.on("error", handler.onError).end(body);
+  };
+  const fetch: Fetcher = async (url, { method, headers, signal, body }) => {
     const incoming = await new Promise<Incoming>((resolve, reject) => {
       https.request(url, { agent, method, headers, signal }, resolve).on("error", reject).end(body);
     });
@@ -47,6 +64,7 @@ export function trustingFetch(): Fetcher | undefined {
     if (isEmpty) incoming.resume();
     return new Response(isEmpty ? null : streams.ReadableStream.from(incoming), { status: incoming.statusCode, headers: incoming.headers });
   };
+  return { fetch, dispatcher: { dispatch } };
 }
 
 /** Those of the file, and those that Node trusts anyway. */

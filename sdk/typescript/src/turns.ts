@@ -5,13 +5,16 @@ export class Turns {
 
   constructor(private free: number) {}
 
+  tryTake(): boolean {
+    if (this.free === 0) return false;
+    this.free -= 1;
+    return true;
+  }
+
   /** False if no turn came within `ms`, or before the signal fired. */
   async take(ms: number, signal: AbortSignal | undefined): Promise<boolean> {
     if (signal?.aborted) return false;
-    if (this.free > 0) {
-      this.free -= 1;
-      return true;
-    }
+    if (this.tryTake()) return true;
     return new Promise((resolve) => {
       const end = (hasTurn: boolean) => {
         this.#waiting.delete(grant);

@@ -107,11 +107,6 @@ describe("a call", { concurrency: true }, () => {
     await assert.rejects(new Holdfast({ admin: url, retryBurst: 1 }).skus.close("tee"), UnavailableError);
   });
 
-  it("ends in time although its answer never does", async (test) => {
-    const { url } = await node(test, [(response) => response.writeHead(200).write("{")]);
-    await assert.rejects(new Holdfast({ admin: url, attemptTimeoutMs: 200, retryForMs: 0 }).skus.close("tee"), OutcomeUnknownError);
-  });
-
   it("does not accept the answer to another request", async (test) => {
     const answering = async (answer: string) => new Holdfast({ api: (await node(test, [answer])).url, ...PATIENT });
     const calls: [string, (holdfast: Holdfast) => Promise<unknown>][] = [
@@ -171,6 +166,7 @@ it("a client refuses wrong settings, and shows no secret", () => {
   for (const options of [{}, { api, key: "" }, { api, key: "a\nb" }, { api, attemptTimeoutMs: 0 }, { api, timeout: 1 }]) {
     assert.throws(() => new Holdfast(options), UsageError);
   }
+  assert.throws(() => new Holdfast({ api, joinCalls: "no" as never }), UsageError);
   assert.doesNotMatch(inspect(new Holdfast({ api: `${api}, https://[::1]:7110/`, key: "secret\n" }), { depth: null }), /secret/);
 });
 

@@ -1,42 +1,108 @@
 // The scenarios that the clients of all languages pass. sdk/README.md describes their file.
 
 import assert from "node:assert/strict";
-import { describe, it } from "node:test";
+import type { ServerResponse } from "node:http";
+import { after, describe, it, type TestContext } from "node:test";
 import { blockedSeats, freeSeats, Holdfast, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "../src/index.js";
-import { type Call, down, FILE, NOW_MS, node, ORDER, type Seen } from "./script.js";
+import { Orders } from "../src/orders.js";
+import type { Answer, Call, JoinedScenario, Scenario, Seen } from "./script.js";
+import { act, down, FILE, NOW_MS, node, ORDER, resultOf, serve } from "./script.js";
 
 describe("the scenarios of all clients", { concurrency: 8 }, () => {
-  for (const { name, settings = {}, time, nodes: scripts, calls, requests } of FILE.scenarios) {
-    it(name, async (test) => {
-      const nodes = await Promise.all(scripts.map((steps) => (steps === "down" ? down(test) : node(test, steps, time))));
-      const [urls, attemptTimeoutMs] = [nodes.map(({ url }) => url), settings.attempt_timeout_ms ?? 5000];
-      const { key, retry_burst: retryBurst = 20, max_puzzle_bits: maxPuzzleBits } = settings;
-      const holdfast = new Holdfast({ api: urls, admin: urls, key, attemptTimeoutMs, retryForMs: 30_000, retryBurst, maxPuzzleBits });
-      for (const call of calls) {
-        const began = performance.now();
-        const got = outcome(await perform(holdfast, call).catch((error) => error));
-        assert.deepEqual(cut(got, call.expect), call.expect);
-        assert.ok(performance.now() - began >= (call.at_least_ms ?? 0), "it did not wait");
-      }
-      const got = nodes.map(({ seen }, n) =>
-        typeof requests[n] === "number" ? seen.length : seen.map((one) => told(one, seen[0], attemptTimeoutMs)),
-      );
-      assert.deepEqual(cut(got, requests), requests);
-    });
-  }
+  for (const scenario of FILE.scenarios) it(scenario.name, async (test) => assert.equal(await run(test, scenario, false), 0));
 });
 
-async function perform(holdfast: Holdfast, given: Call): Promise<unknown> {
+describe("the same with joined calls", { concurrency: 8 }, () => {
+  let joined = 0;
+  for (const scenario of FILE.scenarios) {
+    it(scenario.name, async (test) => {
+      const count = await run(test, { ...scenario, ...scenario.joined }, true);
+      joined += count;
+    });
+  }
+  after(() => assert.ok(joined > FILE.scenarios.length / 2, `only ${joined} calls were joined`));
+});
+
+describe("the scenarios that only joined calls have", { concurrency: 8 }, () => {
+  for (const scenario of FILE.joined_scenarios) it(scenario.name, (test) => runTogether(test, scenario));
+});
+
+/** Returns how many calls came joined. */
+async function run(test: TestContext, scenario: Scenario, isJoined: boolean): Promise<number> {
+  const { settings, time, nodes: scripts, calls, requests } = scenario;
+  const nodes = await Promise.all(scripts.map((steps) => (steps === "down" ? down(test) : node(test, steps, time))));
+  const holdfast = client(nodes.map(({ url }) => url).join(), settings);
+  if (isJoined) Orders.gather(holdfast.orders, 1);
+  for (const call of calls) await check(holdfast, call);
+  const got = nodes.map(({ seen }, n) =>
+    typeof requests[n] === "number" ? seen.length : seen.map((one) => told(one, seen[0], settings?.attempt_timeout_ms ?? 5000)),
+  );
+  assert.deepEqual(cut(got, requests), requests);
+  return nodes.flatMap(({ seen }) => seen).filter((one) => one.isJoined).length;
+}
+
+async function runTogether(test: TestContext, scenario: JoinedScenario): Promise<void> {
+  const { together, calls = [], steps, whole } = scenario;
+  const seen: Record<string, string[]> = {};
+  const taken: Record<string, number> = {};
+  const canceller = new AbortController();
+  const cancelled: Promise<unknown>[] = [];
+  const take = (name: string): Answer => {
+    const number = taken[name] ?? 0;
+    taken[name] = number + 1;
+    const answer = FILE.answers[steps[name]?.[number] ?? steps[name]?.at(-1) ?? ""] as Answer;
+    return answer.status < 300 ? { ...answer, json: { ...(answer.json as object), id: name } } : answer;
+  };
+  let joinedRequests = 0;
+  const handle = async (items: Seen[], response: ServerResponse) => {
+    const isJoined = items[0]?.isJoined;
+    const names = items.map(({ headers, line }) => String(headers["idempotency-key"] ?? line.split("/")[3]));
+    for (const name of names) seen[name] = [...(seen[name] ?? []), isJoined ? "joined" : "alone"];
+    if (!isJoined) return act(take(String(names[0])), response);
+    const isFirst = joinedRequests++ === 0;
+    canceller.abort("enough");
+    await Promise.allSettled(cancelled);
+    if (isFirst && whole && whole !== "short") return act(whole, response);
+    const results = names.map((name) => resultOf(take(name))).slice(0, isFirst && whole ? -1 : undefined);
+    response.writeHead(200, { "holdfast-stamp": "1600000", ...(isFirst && scenario.headers) }).end(JSON.stringify({ results }));
+  };
+  const holdfast = client(await serve(test, handle, scenario.time), scenario.settings);
+  Orders.gather(holdfast.orders, together.length);
+  const begun = together.map((call) => {
+    if (!call.cancel) return check(holdfast, call);
+    const ended = assert.rejects(perform(holdfast, call, canceller.signal), (reason) => reason === "enough");
+    cancelled.push(ended);
+    return ended;
+  });
+  await Promise.all(begun);
+  Orders.gather(holdfast.orders, 1);
+  for (const call of calls) await check(holdfast, call);
+  assert.deepEqual(seen, scenario.seen);
+}
+
+function client(api: string, settings: Scenario["settings"] = {}): Holdfast {
+  const { key, attempt_timeout_ms: attemptTimeoutMs = 5000, retry_burst: retryBurst = 20, max_puzzle_bits: maxPuzzleBits } = settings;
+  return new Holdfast({ api, admin: api, key, attemptTimeoutMs, retryForMs: 30_000, retryBurst, maxPuzzleBits });
+}
+
+async function check(holdfast: Holdfast, call: Call): Promise<void> {
+  const began = performance.now();
+  const got = outcome(await perform(holdfast, call).catch((error) => error));
+  assert.deepEqual(cut(got, call.expect), call.expect);
+  assert.ok(performance.now() - began >= (call.at_least_ms ?? 0), "it did not wait");
+}
+
+async function perform(holdfast: Holdfast, given: Call, signal?: AbortSignal): Promise<unknown> {
   const { call, key, keys, id, sku, buyer, payment, from, count, line, rows, seats, journey } = given;
   const order = { ...ORDER, ...given.with };
   const ids: string[] = [];
   switch (call) {
     case "place":
-      return holdfast.orders.create(order, { idempotencyKey: key });
+      return holdfast.orders.create(order, { idempotencyKey: key, signal });
     case "place_many":
       return (await holdfast.orders.createMany(keys.map((each) => ({ ...order, idempotency_key: each })))).map(outcome);
     case "confirm":
-      return holdfast.orders.confirm(id, { payment });
+      return holdfast.orders.confirm(id, { payment }, { signal });
     case "release":
     case "cancel":
     case "extend":

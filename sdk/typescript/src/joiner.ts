@@ -1,0 +1,166 @@
+// Sends the first attempts of concurrent calls of one kind in one request. sdk/README.md has the rules.
+//
+// It hands each call what a request of its own would have got. The call judges that, and retries alone.
+
+import type { Attempt, Caller } from "./caller.js";
+import { wasDeliveredOnce } from "./copies.js";
+import { utf8 } from "./crypto.js";
+import type { Fate, Setback } from "./fate.js";
+import { joinedBody, joinedRequest, type Kind, split } from "./joined.js";
+import { JOIN_PAUSE_MS, JOIN_SLOT_MS, JOIN_SLOTS, MAX_JOINED_BYTES, MAX_JOINED_CALLS } from "./limits.js";
+import { abortable, type Pace } from "./pace.js";
+import type { Request } from "./request.js";
+
+interface Call {
+  request: Request;
+  fate: Fate;
+  pace: Pace;
+  item: string;
+  resolve(attempt: Attempt | Promise<Attempt>): void;
+  reject(error: unknown): void;
+  onCancel: (() => void) | undefined;
+}
+
+const NOT_SENT: Setback = { detail: "it was not sent", waitMs: 0 };
+
+export class Joiner {
+  readonly #caller: Caller;
+  readonly #kind: Kind;
+  #waiting: Call[] = [];
+  #bytes = 0;
+  #freeSlots = JOIN_SLOTS;
+  #pausedUntil = 0;
+  #gathered = 0;
+
+  constructor(caller: Caller, kind: Kind) {
+    this.#caller = caller;
+    this.#kind = kind;
+  }
+
+  /** For tests: the next request waits for so many calls, and from now on even one call goes as a joined request. */
+  gather(calls: number): void {
+    this.#gathered = calls;
+  }
+
+  get #isOn(): boolean {
+    return this.#caller.mayJoin && performance.now() >= this.#pausedUntil;
+  }
+
+  attempt(request: Request, fate: Fate, pace: Pace): Promise<Attempt> {
+    const { signal } = request;
+    const item = this.#isOn && !signal?.aborted ? this.#kind.item(request) : undefined;
+    const bytes = item === undefined ? Infinity : byteLength(item) + ",".length;
+    if (item === undefined || bytes > MAX_JOINED_BYTES) return this.#caller.inTurn(request, [fate], pace);
+    if (this.#bytes + bytes > MAX_JOINED_BYTES) this.#send();
+    let call: Call;
+    const attempt = new Promise<Attempt>((resolve, reject) => {
+      call = { request, fate, pace, item, resolve, reject, onCancel: undefined };
+      this.#waiting.push(call);
+    });
+    this.#bytes += bytes;
+    if (this.#waiting.length >= (this.#gathered || MAX_JOINED_CALLS)) this.#send();
+    else this.#useSlot();
+    if (!signal) return attempt;
+    // The call may be cancelled already, by the function for the key.
+    attempt.catch(() => {});
+    return abortable(attempt, signal).catch((error) => {
+      call.onCancel?.();
+      throw error;
+    });
+  }
+
+  #useSlot(): void {
+    if (this.#freeSlots === 0 || this.#waiting.length === 0 || this.#gathered) return;
+    this.#freeSlots -= 1;
+    let isHeld = true;
+    const free = () => {
+      if (!isHeld) return;
+      isHeld = false;
+      clearTimeout(timer);
+      this.#freeSlots += 1;
+      this.#useSlot();
+    };
+    const timer = setTimeout(free, JOIN_SLOT_MS);
+    this.#send().then(free);
+  }
+
+  /** Sends all waiting calls. Never fails: the calls get its errors. */
+  async #send(): Promise<void> {
+    const calls = this.#waiting.filter(isWanted);
+    this.#waiting = [];
+    this.#bytes = 0;
+    this.#gathered &&= 1;
+    const [oldest] = calls;
+    try {
+      if (oldest && calls.length === 1 && !this.#gathered) oldest.resolve(await this.#alone(oldest));
+      else if (oldest) await this.#together(calls, oldest.pace);
+    } catch (error) {
+      for (const call of calls) call.reject(error);
+    }
+  }
+
+  #alone({ request, fate, pace }: Call): Promise<Attempt> {
+    return this.#caller.inTurn(request, [fate], pace);
+  }
+
+  /** @param pace That of the oldest call. It bounds the wait for a turn. */
+  async #together(calls: Call[], pace: Pace): Promise<void> {
+    const request = joinedRequest(this.#kind, whenAllAreCancelled(calls));
+    const [fates, creditMs] = [[] as Fate[], pace.creditMs];
+    let isCalledOff = !this.#isOn;
+    // The request may wait for a turn, the key and the time. A call that is cancelled until then is not in it.
+    const fill = () => {
+      calls = calls.filter(isWanted);
+      isCalledOff = !this.#isOn;
+      if (isCalledOff || calls.length === 0) return NOT_SENT;
+      const items = calls.map(({ item }) => item);
+      request.body = joinedBody(this.#kind, items);
+      for (const { fate } of calls) fates.push(fate);
+      return undefined;
+    };
+    const attempt = isCalledOff ? NOT_SENT : await this.#caller.inTurn(request, fates, pace, fill);
+    const gainedMs = creditMs - pace.creditMs;
+    for (const call of calls) if (call.pace !== pace) call.pace.extend(gainedMs);
+    if (isCalledOff || !this.#share(attempt, calls, request)) for (const call of calls.filter(isWanted)) call.resolve(this.#alone(call));
+  }
+
+  /** Hands the outcome to the calls. False if they must go alone: an older node or a proxy does not take joined requests. */
+  #share(attempt: Attempt, calls: Call[], request: Request): boolean {
+    if (!("reply" in attempt) || attempt.reply.response.status >= 500) {
+      // One lost request must not use up the retries of the whole client.
+      const shared = { ...attempt, retry: {} };
+      for (const call of calls) call.resolve(shared);
+      return true;
+    }
+    const { reply, untilMs } = attempt;
+    const { status } = reply.response;
+    const parts = status === 429 ? calls.map(() => reply) : split(reply, calls.length);
+    if (parts) {
+      for (const [position, part] of parts.entries()) calls[position]?.resolve({ reply: part, untilMs });
+      this.#caller.heed(request, parts);
+      return true;
+    }
+    this.#pausedUntil = performance.now() + JOIN_PAUSE_MS;
+    // Otherwise a proxy may have given a copy to a newer node.
+    if (status >= 400 && wasDeliveredOnce(reply)) for (const { fate } of calls) fate.withdraw(untilMs);
+    this.#send();
+    return false;
+  }
+}
+
+function isWanted({ request }: Call): boolean {
+  return !request.signal?.aborted;
+}
+
+/** A request that nobody awaits must not keep the process alive. */
+function whenAllAreCancelled(calls: Call[]): AbortSignal | undefined {
+  if (!calls.every(({ request }) => request.signal)) return undefined;
+  const controller = new AbortController();
+  const onCancel = () => calls.some(isWanted) || controller.abort();
+  for (const call of calls) call.onCancel = onCancel;
+  return controller.signal;
+}
+
+function byteLength(text: string): number {
+  return /[^ -~]/.test(text) ? utf8(text).length : text.length;
+}
