@@ -26,7 +26,7 @@ WIDTH = 140
 OPERATIONS = [
     *("readTime", "readAvailability", "followEvents", "readHoldings"),
     *("createOrder", "createOrders", "readOrder", "listOrders", "confirmOrder", "releaseOrder", "cancelOrder", "extendOrder"),
-    "readOrderHistory",
+    *("confirmOrders", "readOrderHistory"),
     *("readBoard", "readRoll", "joinLine", "setLine", "drawLine", "endLine"),
     *("readPlace", "leaveLine", "lowerPlace", "listPlaces", "removePlace"),
     *("createSku", "readSku", "listSkus", "patchSku", "removeSku", "adjustStock", "closeSku", "openSku"),
@@ -41,8 +41,7 @@ BLOCKING = {
     r"\basync (def|with|for)\b": r"\1",
     r"\bawait ": "",
     r"\bAsync([A-Z])": r"\1",
-    r"\ba(close|closing|iter_bytes)\b": r"\1",
-    r"\basynccontextmanager\b": "contextmanager",
+    r"\ba(close|closing|iter_bytes|next)\b": r"\1",
     r"__a(enter|exit|iter)__": r"__\1__",
     r"\b_async_io\b": "_sync_io",
 }

@@ -174,6 +174,7 @@ def test_wrong_settings_are_refused_and_show_no_secret() -> None:
         with pytest.raises(UsageError, match="^Address 2 (?!.*secret)"):
             Holdfast(["node-1:7110", address])
     wrong: list[dict[str, Any]] = [{"api": ""}, {"key": ""}, {"key": "a\nb"}, {"attempt_timeout": 0}, {"retry_for": float("nan")}]
+    wrong.append({"join_calls": "no"})
     for settings in wrong:
         pytest.raises(UsageError, Holdfast, **{"api": "node-1:7110", **settings})
     assert "secret" not in repr(vars(Holdfast("node-1:7110, http://[::1]:7110/", key="secret\n")))

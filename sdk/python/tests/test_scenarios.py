@@ -2,9 +2,13 @@
 
 import asyncio
 import inspect
+import json
 import keyword
+import threading
 import time
 from collections.abc import AsyncIterable, Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -20,7 +24,8 @@ from holdfast import (
     blocked_seats,
     free_seats,
 )
-from scripted import FILE, NOW_MS, ORDER, Nodes, Seen
+from holdfast._join_queue import JoinQueue
+from scripted import FILE, NOW_MS, ORDER, Exchange, Nodes, Seen, as_result
 
 Client = Holdfast | AsyncHoldfast
 
@@ -60,33 +65,120 @@ CALLS: dict[str, Callable[[Client, Any], Any]] = {
 }
 
 
+@pytest.mark.parametrize("way", ["alone", "joined"])
 @pytest.mark.parametrize("kind", [Holdfast, AsyncHoldfast])
 @pytest.mark.parametrize("scenario", FILE["scenarios"], ids=lambda scenario: scenario["name"])
-def test_scenario(scenario: Any, kind: type[Client], nodes: Nodes) -> None:
+def test_scenario(scenario: Any, kind: type[Client], way: str, nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    if way == "joined":
+        scenario = scenario | scenario.get("joined", {})
+        gather(monkeypatch, 1)
     started = [None if steps == "down" else nodes.start(*steps, time=scenario.get("time", "time")) for steps in scenario["nodes"]]
     urls = [node.url if node else nodes.down() for node in started]
-    settings = {"retry_burst": 20} | scenario.get("settings", {})
-    attempt_ms = settings.pop("attempt_timeout_ms", 5000)
-    asyncio.run(make_calls(kind(urls, admin=urls, attempt_timeout=attempt_ms / 1000, retry_for=30, **settings), scenario["calls"]))
+    attempt_ms = scenario.get("settings", {}).get("attempt_timeout_ms", 5000)
+    asyncio.run(make_calls(client_for(scenario, kind, urls), scenario["calls"]))
     for node, expected in zip(started, scenario["requests"], strict=True):
         seen = [told(each, node.seen[0], attempt_ms) for each in node.seen] if node else []
         assert (len(seen) if isinstance(expected, int) else cut(seen, expected)) == expected
+    # A node that is down takes the first attempt.
+    if (first := started[0]) and first.seen:
+        assert first.seen[0].is_joined == (way == "joined" and is_joinable(scenario["calls"][0]))
+
+
+# A thread cannot be cancelled.
+JOINED = [
+    pytest.param(scenario, kind, id=f"{scenario['name']}-{kind.__name__}")
+    for scenario in FILE["joined_scenarios"]
+    for kind in (Holdfast, AsyncHoldfast)
+    if kind is AsyncHoldfast or not any(call.get("cancel") for call in scenario["together"])
+]
+
+
+@pytest.mark.parametrize(("scenario", "kind"), JOINED)
+def test_joined_scenario(scenario: Any, kind: type[Client], nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    steps, may_answer = {name: list(own) for name, own in scenario["steps"].items()}, threading.Event()
+
+    def next_answer(seen: Seen) -> Any:
+        own = steps[seen.name]
+        answer = FILE["answers"][own.pop(0) if len(own) > 1 else own[0]]
+        return answer | {"json": answer["json"] | {"id": seen.name}} if answer["status"] < 300 else answer
+
+    def by_name(exchange: Exchange, headers: dict[str, str], lacks: int = 0) -> None:
+        if not exchange.items:
+            return exchange.answer(next_answer(exchange.whole))
+        results = [as_result(next_answer(item)) for item in exchange.items]
+        exchange.begin(200, {"holdfast-stamp": "1600000"} | headers, json.dumps({"results": results[: len(results) - lacks]}))
+
+    def first(exchange: Exchange) -> None:
+        assert may_answer.wait(30)
+        if (whole := scenario.get("whole")) in (None, "short"):
+            by_name(exchange, scenario.get("headers", {}), lacks=whole == "short")
+        else:
+            exchange.items = ()
+            exchange.act(whole)
+
+    async def run() -> None:
+        client = client_for(scenario, kind, [node.url])
+        asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(len(scenario["together"])))
+        tasks = [(call, asyncio.create_task(check(client, call))) for call in scenario["together"]]
+        while not node.seen and not any(task.done() for _, task in tasks):
+            await asyncio.sleep(0.005)
+        for task in (task for call, task in tasks if call.get("cancel")):
+            task.cancel()
+            with pytest.raises(asyncio.CancelledError):
+                await task
+        may_answer.set()
+        await asyncio.gather(*(task for call, task in tasks if not call.get("cancel")))
+        await make_calls(client, scenario.get("calls", []))
+
+    gather(monkeypatch, len(scenario["together"]))
+    node = nodes.start(first, partial(by_name, headers={}))
+    asyncio.run(run())
+    ways = {name: ["joined" if seen.is_joined else "alone" for seen in node.seen if seen.name == name] for name in steps}
+    assert ways == scenario["seen"] and node.sizes[0] == len(scenario["together"])
+
+
+def gather(monkeypatch: pytest.MonkeyPatch, calls: int) -> None:
+    """The first request waits for so many calls. After it no call waits, and even one goes as a joined request."""
+
+    class Gathering(JoinQueue):
+        least_joined = 1
+
+        def _has_free_slot(self) -> bool:
+            nonlocal calls
+            calls = 1 if len(self._waiting) >= calls else calls
+            return calls == 1
+
+    for kind in ("_sync", "_async"):
+        monkeypatch.setattr(f"holdfast.{kind}.pool.JoinQueue", Gathering)
+
+
+def is_joinable(call: Any) -> bool:
+    return call["call"] in ("place", "place_line", "confirm") and not call.get("with", {}).keys() & {"replaces", "house"}
+
+
+def client_for(scenario: Any, kind: type[Client], urls: list[str]) -> Client:
+    settings = {"retry_burst": 20} | scenario.get("settings", {})
+    return kind(urls, admin=urls, attempt_timeout=settings.pop("attempt_timeout_ms", 5000) / 1000, retry_for=30, **settings)
+
+
+async def check(client: Client, call: Any) -> None:
+    began = time.monotonic()
+    try:
+        result = await perform(client, call)
+    except HoldfastError as error:
+        result = error
+    assert cut(outcome(result), call["expect"]) == call["expect"]
+    assert 1000 * (time.monotonic() - began) >= call.get("at_least_ms", 0)
 
 
 async def make_calls(client: Client, calls: list[Any]) -> None:
     for call in calls:
-        began = time.monotonic()
-        try:
-            result = await perform(client, call)
-        except HoldfastError as error:
-            result = error
-        assert cut(outcome(result), call["expect"]) == call["expect"]
-        assert 1000 * (time.monotonic() - began) >= call.get("at_least_ms", 0)
+        await check(client, call)
     client.close() if isinstance(client, Holdfast) else await client.aclose()
 
 
 async def perform(client: Client, call: Any) -> Any:
-    result = CALLS[call["call"]](client, call)
+    result = await asyncio.to_thread(CALLS[call["call"]], client, call)
     if call["call"] == "list":
         return [order.id for order in await take(result, None)]
     if call["call"] == "events":

@@ -69,7 +69,7 @@ def test_each_call_may_have_a_new_event_loop(nodes: Nodes, is_given: bool) -> No
     node, http = nodes.start(kept_open), httpx.AsyncClient(trust_env=False) if is_given else None
     holdfast = AsyncHoldfast(node.url, http_client=http, attempt_timeout=5, retry_for=0)
     assert [asyncio.run(holdfast.orders.create(**ORDER)).id for _ in range(4)] == ["o-1"] * 4
-    assert len(node.seen) == 4 and len(holdfast._caller.pools._pools) == 1
+    assert len(node.seen) == 4 and len(holdfast._caller.sender.pools._pools) == 1
 
 
 def test_event_loops_in_several_threads_share_a_client(nodes: Nodes) -> None:
@@ -105,17 +105,17 @@ def one_turn(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(f"holdfast.{kind}.pool.MAX_ATTEMPTS", 1)
 
 
-def burst(blocks: bool, url: str, calls: int) -> list[BaseException | None]:
+def burst(blocks: bool, url: str, calls: int, joins: bool = False) -> list[BaseException | None]:
     """The errors of so many orders at once, each with one attempt of a second."""
 
     async def run() -> list[BaseException | None]:
-        async with AsyncHoldfast(url, attempt_timeout=1, retry_for=0) as holdfast:
+        async with AsyncHoldfast(url, attempt_timeout=1, retry_for=0, join_calls=joins) as holdfast:
             done, _ = await asyncio.wait([asyncio.create_task(holdfast.orders.create(**ORDER)) for _ in range(calls)])
             return [call.exception() for call in done]
 
     if not blocks:
         return asyncio.run(run())
-    with Holdfast(url, attempt_timeout=1, retry_for=0) as holdfast, ThreadPoolExecutor(calls) as threads:
+    with Holdfast(url, attempt_timeout=1, retry_for=0, join_calls=joins) as holdfast, ThreadPoolExecutor(calls) as threads:
         return [call.exception() for call in [threads.submit(lambda: holdfast.orders.create(**ORDER)) for _ in range(calls)]]
 
 
@@ -137,6 +137,14 @@ def test_a_call_that_gets_no_turn_in_time_has_done_nothing(nodes: Nodes, blocks:
     node = nodes.start("hang")
     errors = [type(error) for error in burst(blocks, node.url, 10)]
     assert errors.count(OutcomeUnknownError) == len(node.seen) == 10 - errors.count(UnavailableError) < 5
+
+
+@both_clients
+@pytest.mark.usefixtures("one_turn")
+def test_joined_calls_that_get_no_turn_in_time_have_done_nothing(nodes: Nodes, blocks: bool) -> None:
+    node = nodes.start("hang")
+    errors = [type(error) for error in burst(blocks, node.url, 10, joins=True)]
+    assert errors.count(OutcomeUnknownError) == len(node.seen) == 10 - errors.count(UnavailableError) and len(node.sizes) < 3
 
 
 @pytest.mark.usefixtures("one_turn")

@@ -16,6 +16,7 @@ export interface Shapes {
   releaseOrder: { query: undefined; body: types.ReturnUnits; answer: types.Order };
   cancelOrder: { query: undefined; body: types.CancelOrder; answer: types.Order };
   extendOrder: { query: undefined; body: undefined; answer: types.Order };
+  confirmOrders: { query: undefined; body: types.Confirms; answer: types.BatchAnswer };
   readOrderHistory: { query: undefined; body: undefined; answer: types.OrderHistory };
   readBoard: { query: undefined; body: undefined; answer: types.LineBoard };
   readRoll: { query: types.ReadRollQuery; body: undefined; answer: types.RollPage };
@@ -93,6 +94,10 @@ export const OPERATIONS = {
   extendOrder: {
     method: "POST", path: "/v1/orders/{id}/extend", admin: false, bounded: true,
     fields: ["id", "status", "buyer", "lines", "created_at", "node", "index"],
+  },
+  confirmOrders: {
+    method: "POST", path: "/v1/orders/confirms", admin: false, bounded: true,
+    fields: ["results"],
   },
   readOrderHistory: {
     method: "GET", path: "/v1/orders/{id}/history", admin: true, bounded: false,

@@ -130,6 +130,11 @@ export interface ConfirmOrder {
   payment?: string | null;
 }
 
+/** Body of `POST /v1/orders/confirms`. */
+export interface Confirms {
+  confirms: KeyedConfirm[];
+}
+
 /** How fresh an answer must be. */
 export type Consistency = "local" | "linearizable";
 
@@ -676,6 +681,12 @@ export interface JoinLine {
   confirm?: boolean;
   /** Number of units, which are served together: at most the line's `max_quantity`. Default: 1. */
   quantity?: number;
+}
+
+/** One confirm of a batch. */
+export interface KeyedConfirm {
+  id: string;
+  payment?: string | null;
 }
 
 /** One order of a batch, with its own key. */

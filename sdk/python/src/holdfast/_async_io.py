@@ -7,7 +7,7 @@ import time
 from asyncio import Lock, sleep, timeout
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine
 from contextlib import suppress
-from typing import Any, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar, TypeVarTuple
 from weakref import WeakSet
 
 from ._fork import LOCK
@@ -15,24 +15,73 @@ from ._puzzle import search
 from ._reply import Reply
 from .models import Puzzle
 
-__all__ = ["KeySource", "Lock", "Scope", "Turns", "confine", "is_over", "result", "scope", "shield", "sleep", "solve", "timeout"]
+if TYPE_CHECKING:
+    from ._async_http import Transport
+
+__all__ = [
+    "KeySource",
+    "Lock",
+    "Scope",
+    "Signal",
+    "Turns",
+    "confine",
+    "default_transport",
+    "detach",
+    "is_over",
+    "result",
+    "scope",
+    "shield",
+    "sleep",
+    "solve",
+    "timeout",
+]
 
 T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
 KeySource: TypeAlias = Callable[[], str | Awaitable[str]]
 # Where a connection may be used: in one process, by one event loop.
 Scope: TypeAlias = tuple[int, asyncio.AbstractEventLoop]
 
 _confined: dict[Scope, tuple[WeakSet[Any], AsyncGenerator[None, None]]] = {}
 # The loop itself keeps no task alive.
-_abandoned: set[asyncio.Task[None]] = set()
+_detached: set[asyncio.Task[None]] = set()
 
 
 class Turns(asyncio.Semaphore):
     async def take(self, seconds: float) -> bool:
+        if not self.locked():
+            return await self.acquire()
         with suppress(TimeoutError):
             async with timeout(seconds):
                 return await self.acquire()
         return False
+
+
+class Signal:
+    """Wakes one call. Nothing runs between that call's look at its state and its wait, so a signal before the wait can be dropped."""
+
+    _woken: asyncio.Future[None] | None = None
+
+    def set(self) -> None:
+        if self._woken and not self._woken.done():
+            self._woken.set_result(None)
+
+    async def wait(self, seconds: float | None) -> None:
+        loop = asyncio.get_running_loop()
+        self._woken = loop.create_future()
+        timer = None if seconds is None else loop.call_later(seconds, self.set)
+        try:
+            await self._woken
+        finally:
+            if timer:
+                timer.cancel()
+
+
+def default_transport() -> "type[Transport]":
+    """Importing aiohttp is slow, and the blocking client does not need it."""
+    from ._async_http import Transport
+
+    return Transport
 
 
 def scope() -> Scope:
@@ -44,7 +93,7 @@ def is_over(other: Scope) -> bool:
 
 
 async def confine(connection: Any) -> None:
-    """Closes a connection when its loop ends. The next loop could send on it, but not receive."""
+    """Closes a connection of the user's httpx client when its loop ends. The next loop could send on it, but not receive."""
     if (here := scope()) not in _confined:
         connections: WeakSet[Any] = WeakSet()
         closing = _close_at_end(connections)
@@ -66,20 +115,26 @@ async def _close_at_end(connections: WeakSet[Any]) -> AsyncGenerator[None, None]
                 await connection.aclose()
 
 
+async def detach(work: Callable[[*Ts], Coroutine[Any, Any, None]], *arguments: *Ts) -> None:
+    """Starts work that the cancellation of its caller does not end. Does not wait."""
+    _detached.add(task := asyncio.create_task(work(*arguments)))
+    task.add_done_callback(_detached.discard)
+
+
 async def shield(exchange: Coroutine[Any, Any, Reply]) -> Reply:
     """Lets the exchange run to its end although the caller is cancelled."""
     task = asyncio.create_task(exchange)
     try:
         return await asyncio.shield(task)
     except asyncio.CancelledError:
-        _abandoned.add(discarding := asyncio.create_task(_discard(task)))
-        discarding.add_done_callback(_abandoned.discard)
+        await detach(_discard, task)
         raise
 
 
 async def _discard(exchange: Awaitable[Reply]) -> None:
     with suppress(Exception):
-        await (await exchange).response.aclose()
+        if stream := (await exchange).stream:
+            await stream.aclose()
 
 
 async def result(returned: T | Awaitable[T]) -> T:

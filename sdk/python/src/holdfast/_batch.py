@@ -47,7 +47,7 @@ class Batch:
 
 def _judge(reply: Reply, entry: Entry, position: int, count: int) -> Outcome:
     fate = entry.fate
-    if not reply.response.is_success:
+    if not reply.is_success:
         return fate.judge(reply.problem, reply)
     try:
         results = reply.body["results"]

@@ -5,6 +5,8 @@ import re
 from ._errors import UsageError
 from ._limits import MAX_SETTING
 
+VISIBLE = re.compile("[!-~]{1,255}")
+
 
 def within(name: str, value: float, least: float, most: float = MAX_SETTING) -> float:
     if isinstance(value, int | float) and least <= value <= most:
@@ -20,7 +22,7 @@ def whole(name: str, value: object, least: int, most: int) -> int:
 
 def visible(name: str, value: object) -> str:
     """Ids of buyers and payments, and idempotency keys."""
-    if isinstance(value, str) and re.fullmatch("[!-~]{1,255}", value):
+    if isinstance(value, str) and VISIBLE.fullmatch(value):
         return value
     raise UsageError(f"{name} must be a text of 1 to 255 visible ASCII characters.")
 

@@ -16,6 +16,7 @@ CONFIRM_ORDER = Operation("POST", "/v1/orders/{id}/confirm", models.Order, is_ad
 RELEASE_ORDER = Operation("POST", "/v1/orders/{id}/release", models.Order, is_admin=False, is_bounded=True)
 CANCEL_ORDER = Operation("POST", "/v1/orders/{id}/cancel", models.Order, is_admin=False, is_bounded=True)
 EXTEND_ORDER = Operation("POST", "/v1/orders/{id}/extend", models.Order, is_admin=False, is_bounded=True)
+CONFIRM_ORDERS = Operation("POST", "/v1/orders/confirms", Model, is_admin=False, is_bounded=True)
 READ_ORDER_HISTORY = Operation("GET", "/v1/orders/{id}/history", models.OrderHistory, is_admin=True, is_bounded=False)
 READ_BOARD = Operation("GET", "/v1/skus/{sku}/line", models.LineBoard, is_admin=False, is_bounded=False)
 READ_ROLL = Operation("GET", "/v1/skus/{sku}/line/roll", models.RollPage, is_admin=False, is_bounded=False)

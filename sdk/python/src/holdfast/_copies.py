@@ -12,7 +12,7 @@ LASTING = {"hold-expired", "order-state", "more-than-left", "order-erased", "ord
 
 def was_delivered_once(reply: Reply) -> bool:
     """A proxy drops one of a node's two hop-by-hop headers. Nodes before 0.4.0 mark no response."""
-    headers = reply.response.headers
+    headers = reply.headers
     if headers.get("holdfast-delivery") == "once":
         return True
     if "server" in headers or "via" in headers:

@@ -3,6 +3,9 @@
 # Longest answer that is read. A full batch of orders is shorter.
 MAX_ANSWER_BYTES = 16 << 20
 MAX_EVENT_BYTES = 1 << 20
+MAX_HEADER_BYTES = 64 << 10
+# Most bytes that are read or written at once.
+MAX_PIECE_BYTES = 64 << 10
 MAX_BATCH_ORDERS = 8192
 MAX_SKU_BYTES = 128
 # Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest.
@@ -11,6 +14,17 @@ MAX_REMEMBERED = 100_000
 SUCCESS_KEPT_SECONDS = 5.0
 # Most attempts in flight for a process or an event loop. Further ones wait their turn. With more, a busy process lets them time out.
 MAX_ATTEMPTS = 32
+# Calls wait and join while so many requests of their kind are in flight.
+JOIN_SLOTS = 2
+# A request that is unanswered for this time frees its slot, so that a hung node does not hold up all calls.
+JOIN_SLOT_SECONDS = 0.1
+MAX_JOINED_CALLS = 256
+# Of the items of a joined request. Nodes and proxies take bodies of 64 KiB.
+MAX_JOINED_BYTES = 60 << 10
+# Calls go alone for this time after a node or a proxy has refused a joined request.
+JOIN_PAUSE_SECONDS = 10.0
+# A connection that was idle for longer is not used again: the other side may be about to close it.
+IDLE_SECONDS = 5.0
 # Most time that a call gains by waiting behind calls that nodes serve.
 MAX_QUEUED_SECONDS = 60.0
 # Most reads in flight that wait for a place to be served.

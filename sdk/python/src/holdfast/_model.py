@@ -1,12 +1,13 @@
 """The base of all answers, and how JSON becomes one."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field, fields
+from dataclasses import MISSING, dataclass, field, fields
 from datetime import datetime
 from functools import cache
-from typing import Any, Literal, Self, get_args, get_origin, get_type_hints
+from typing import Any, Literal, Self, TypeVar, get_args, get_origin, get_type_hints
 
 Decoder = Callable[[Any], Any]
+M = TypeVar("M", bound="Model")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -20,11 +21,19 @@ class Model:
     def from_json(cls, raw: Any) -> Self:
         """Raises ValueError if a required field is missing, or if a field has another type."""
         try:
-            given = _checked(dict, raw)
             model: type = cls
-            return cls(raw=given, **{name: decode(given[key]) for name, key, decode in _plan(model) if key in given})
+            return assemble(cls, _layout(model).read(raw))
         except TypeError as error:
             raise ValueError(f"no {cls.__name__}: {error}") from None
+
+
+def assemble(model: type[M], values: dict[str, Any]) -> M:
+    """From the values of all fields. The constructor of a frozen dataclass takes several times as long."""
+    if hasattr(model, "__post_init__"):
+        return model(**values)
+    made = object.__new__(model)
+    vars(made).update(values)
+    return made
 
 
 def as_json(model: Model) -> dict[str, Any]:
@@ -38,6 +47,29 @@ def _plan(model: type) -> list[tuple[str, str, Decoder]]:
     """For each field its name, its name in JSON, and its decoder."""
     hints = get_type_hints(model)
     return [(each.name, each.name.removesuffix("_"), _decoder(hints[each.name])) for each in fields(model) if each.name != "raw"]
+
+
+class _Layout:
+    def __init__(self, model: type) -> None:
+        own = [each for each in fields(model) if each.name != "raw"]
+        self._decoders = {key: (name, decode) for name, key, decode in _plan(model)}
+        self._defaults = {each.name: each.default for each in own if each.default is not MISSING}
+        self._factories = [(each.name, each.default_factory) for each in own if each.default_factory is not MISSING]
+
+    def read(self, raw: Any) -> dict[str, Any]:
+        values = self._defaults.copy()
+        for name, factory in self._factories:
+            values[name] = factory()
+        for key, value in _checked(dict, raw).items():
+            if known := self._decoders.get(key):
+                values[known[0]] = known[1](value)
+        if len(values) < len(self._decoders):
+            raise TypeError(f"it lacks {', '.join(key for key, (name, _) in self._decoders.items() if name not in values)}")
+        values["raw"] = raw
+        return values
+
+
+_layout = cache(_Layout)
 
 
 def _decoder(hint: Any) -> Decoder:
@@ -55,7 +87,8 @@ def _decoder(hint: Any) -> Decoder:
         return datetime.fromisoformat
     if origin is None and issubclass(hint, Model):
         return lambda value: hint.from_json(value)
-    return lambda value: _checked(origin or hint, value)
+    kind = origin or hint
+    return lambda value: value if type(value) is kind else _checked(kind, value)
 
 
 def _checked(kind: type, value: object) -> Any:

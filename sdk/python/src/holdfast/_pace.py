@@ -28,6 +28,19 @@ class RetryBudget:
             return True
 
 
+class SharedRetry:
+    """The calls of a joined request pay for one retry together. Otherwise two lost requests could use up the whole budget."""
+
+    def __init__(self, budget: RetryBudget) -> None:
+        self._budget = budget
+        self._is_paid = False
+
+    def try_spend(self) -> bool:
+        with LOCK:
+            self._is_paid = self._is_paid or self._budget.try_spend()
+            return self._is_paid
+
+
 class Pace:
     """The timing of one call."""
 
@@ -35,6 +48,7 @@ class Pace:
         self._last_start = time.monotonic() + retry_for
         self._longest = FIRST_PAUSE_SECONDS
         self._budget = budget
+        self._next_retry: RetryBudget | SharedRetry = budget
         self.credit = MAX_QUEUED_SECONDS
         budget.earn()
 
@@ -50,11 +64,15 @@ class Pace:
         self._last_start += granted
         return granted
 
+    def share(self, retry: SharedRetry) -> None:
+        self._next_retry = retry
+
     def pause(self, wait: float, is_recheck: bool = False) -> float | None:
         """`wait` and a random time, so that calls that failed together return apart. None if time or budget are used up."""
         seconds = wait + self._longest * jitter()
+        payer, self._next_retry = self._next_retry, self._budget
         # Behind some proxies every refusal of a healthy cluster needs a recheck.
-        if seconds >= self.left or not (is_recheck or self._budget.try_spend()):
+        if seconds >= self.left or not (is_recheck or payer.try_spend()):
             return None
         self._longest = min(2 * self._longest, LONGEST_PAUSE_SECONDS)
         return seconds

@@ -1,12 +1,11 @@
 """What an attempt gets: an answer, or a fault."""
 
 import json
-import re
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
+from enum import Enum, auto
 from functools import cached_property
 from typing import Any
-
-import httpx
 
 from .models import Problem
 
@@ -14,26 +13,39 @@ from .models import Problem
 @dataclass
 class Reply:
     node: str
-    response: httpx.Response
+    status: int
+    headers: Mapping[str, str]
+    """With names in lower case. A joined call has those of the whole response."""
     body: Any
     """None unless it is JSON."""
+    stamp_ms: int | None = None
+    """Cluster time of a definite answer."""
+    retry_after: int | None = None
+    is_replayed: bool = False
     until_ms: float = 0
     """The deadline under which the fates have its attempt."""
+    stream: Any = None
+    """Only of a feed: the open response."""
+
+    @staticmethod
+    def of(node: str, status: int, fields: Iterable[tuple[str, str]], body: Any) -> "Reply":
+        headers: dict[str, str] = {}
+        for name, value in fields:
+            name = name.lower()
+            # A proxy that adds its own `Holdfast-Delivery` must not be overlooked.
+            headers[name] = f"{headers[name]}, {value}" if name in headers else value
+        # A date in `Retry-After` is ignored, because it would need the wall clock.
+        stamp_ms, retry_after = _digits(headers.get("holdfast-stamp")), _digits(headers.get("retry-after"))
+        return Reply(node, status, headers, body, stamp_ms, retry_after, headers.get("idempotency-replayed") == "true")
 
     @property
-    def stamp_ms(self) -> int | None:
-        """Cluster time of a definite answer."""
-        return self._digits("holdfast-stamp")
-
-    @property
-    def retry_after(self) -> int | None:
-        """A date is ignored, because it would need the wall clock."""
-        return self._digits("retry-after")
+    def is_success(self) -> bool:
+        return 200 <= self.status < 300
 
     @cached_property
     def problem(self) -> Problem:
         """The problem of an answer other than 2xx. Its type is `about:blank` if a proxy answered."""
-        status = self.response.status_code
+        status = self.status
         try:
             problem = Problem.from_json(self.body)
         except ValueError:
@@ -42,31 +54,40 @@ class Reply:
             replace(problem, status=status) if problem.type else Problem(type="about:blank", title=f"HTTP status {status}", status=status)
         )
 
-    def _digits(self, header: str) -> int | None:
-        text = self.response.headers.get(header, "")
-        return int(text) if re.fullmatch("[0-9]{1,15}", text) else None
+
+class Failure(Enum):
+    # Nothing was sent after these two.
+    POOL_FULL = auto()
+    UNREACHABLE = auto()
+    TIMED_OUT = auto()
+    BROKEN = auto()
 
 
-@dataclass
-class Fault:
-    """Why there is no answer."""
+class Fault(Exception):
+    """Why there is no answer. Each transport raises it in place of its library's errors."""
 
-    node: str
-    cause: Exception
+    def __init__(self, failure: Failure, cause: Exception) -> None:
+        super().__init__(failure, cause)
+        self.failure, self.cause = failure, cause
+
+    @staticmethod
+    def after_sending(cause: Exception) -> "Fault":
+        return Fault(Failure.TIMED_OUT if isinstance(cause, TimeoutError) else Failure.BROKEN, cause)
 
     @property
     def maybe_sent(self) -> bool:
-        return not isinstance(self.cause, httpx.ConnectError | httpx.ConnectTimeout | httpx.PoolTimeout)
+        return self.failure not in (Failure.POOL_FULL, Failure.UNREACHABLE)
 
-    @property
-    def detail(self) -> str:
-        if isinstance(self.cause, httpx.PoolTimeout):
-            return "too many requests of this client are in flight"
-        if not self.maybe_sent:
-            return f"{self.node} cannot be reached: {str(self.cause) or 'timed out'}"
-        if isinstance(self.cause, TimeoutError | httpx.TimeoutException):
-            return f"{self.node} did not answer in time"
-        return f"the connection to {self.node} failed: {str(self.cause) or type(self.cause).__name__}"
+    def detail(self, node: str) -> str:
+        match self.failure:
+            case Failure.POOL_FULL:
+                return "too many requests of this client are in flight"
+            case Failure.UNREACHABLE:
+                return f"{node} cannot be reached: {str(self.cause) or 'timed out'}"
+            case Failure.TIMED_OUT:
+                return f"{node} did not answer in time"
+            case Failure.BROKEN:
+                return f"the connection to {node} failed: {str(self.cause) or type(self.cause).__name__}"
 
 
 def parse(text: bytes | bytearray) -> Any:
@@ -74,3 +95,7 @@ def parse(text: bytes | bytearray) -> Any:
         return json.loads(text)
     except (ValueError, RecursionError):
         return None
+
+
+def _digits(text: str | None) -> int | None:
+    return int(text) if text and len(text) <= 15 and text.isascii() and text.isdigit() else None

@@ -8,12 +8,15 @@ from typing import Any
 def foreign_field(asked: Mapping[str, Any], answer: Mapping[str, Any]) -> str | None:
     """A field in which the answer contradicts the request. An empty one does not: the buyer may be erased."""
     for name in ("id", "sku", "buyer", "reference", "payment"):
-        ours, theirs = _normal(name, asked.get(name)), _normal(name, answer.get(name))
-        if ours and theirs and ours != theirs:
-            return name
+        if name in asked and asked[name] != answer.get(name):
+            ours, theirs = _normal(name, asked[name]), _normal(name, answer.get(name))
+            if ours and theirs and ours != theirs:
+                return name
     # A replayed order lacks the lines that were returned since.
-    if "id" not in asked and "lines" in asked and not _skus(answer) <= _skus(asked):
+    if "id" not in asked and "lines" in asked and asked["lines"] != answer.get("lines") and not _skus(answer) <= _skus(asked):
         return "sku"
+    if "orders" not in answer and "places" not in answer:
+        return None
     listed = [*_objects(answer.get("orders")), *_objects(answer.get("places"))]
     return next(filter(None, (foreign_field(asked, each) for each in listed)), None)
 

@@ -7,18 +7,35 @@ from collections.abc import Callable
 from contextlib import nullcontext
 from threading import Lock, Semaphore
 from time import sleep
-from typing import Any, TypeAlias, TypeVar
-from weakref import WeakSet
+from typing import TypeAlias, TypeVar, TypeVarTuple
 
 from ._errors import UsageError
-from ._fork import LOCK
+from ._fork import LOCK, confine, this_process
 from ._puzzle import search
 from ._reply import Reply
+from ._sync_http import Transport
 from .models import Puzzle
 
-__all__ = ["KeySource", "Lock", "Scope", "Turns", "confine", "is_over", "result", "scope", "shield", "sleep", "solve", "timeout"]
+__all__ = [
+    "KeySource",
+    "Lock",
+    "Scope",
+    "Signal",
+    "Turns",
+    "confine",
+    "default_transport",
+    "detach",
+    "is_over",
+    "result",
+    "scope",
+    "shield",
+    "sleep",
+    "solve",
+    "timeout",
+]
 
 T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
 KeySource: TypeAlias = Callable[[], str]
 # Where a connection may be used: in one process.
 Scope: TypeAlias = int
@@ -26,7 +43,7 @@ Scope: TypeAlias = int
 # Nothing can interrupt a thread. Each operation on a socket has a timeout instead.
 timeout = nullcontext
 
-_confined: dict[Scope, WeakSet[Any]] = {}
+scope = this_process
 
 
 class Turns(Semaphore):
@@ -45,26 +62,33 @@ class Turns(Semaphore):
             self._front.release()
 
 
-def scope() -> Scope:
-    """Closes this process's copies of its parent's connections, on which each would read the other's responses.
+class Signal:
+    """Wakes one call, also if it comes before the wait."""
 
-    It goes by the process id, because uWSGI forks without Python's hooks.
-    """
-    with LOCK:
-        for parent in list(filter(is_over, _confined)):
-            for connection in list(_confined.pop(parent)):
-                connection.close()
-    return os.getpid()
+    def __init__(self) -> None:
+        self._unset = Lock()
+        self._unset.acquire()
+
+    def set(self) -> None:
+        with LOCK:
+            if self._unset.locked():
+                self._unset.release()
+
+    def wait(self, seconds: float | None) -> None:
+        self._unset.acquire(timeout=-1 if seconds is None else seconds)
+
+
+def default_transport() -> type[Transport]:
+    return Transport
 
 
 def is_over(other: Scope) -> bool:
     return other != os.getpid()
 
 
-def confine(connection: Any) -> None:
-    """Keeps a connection from being used after a fork, also in the user's own httpx client."""
-    with LOCK:
-        _confined.setdefault(os.getpid(), WeakSet()).add(connection)
+def detach(work: Callable[[*Ts], None], *arguments: *Ts) -> None:
+    """The calling thread does the work, because nothing cancels it."""
+    work(*arguments)
 
 
 def shield(reply: Reply) -> Reply:

@@ -59,6 +59,19 @@ class ConfirmOrder(TypedDict):
     `refund_required`."""
 
 
+class KeyedConfirm(TypedDict):
+    """One confirm of a batch."""
+
+    id: str
+    payment: NotRequired[str | None]
+
+
+class Confirms(TypedDict):
+    """Body of `POST /v1/orders/confirms`."""
+
+    confirms: Sequence[KeyedConfirm]
+
+
 class CreateLine(TypedDict):
     """One line of a new order. Lines that share a map of seats are one party: at most 16 seats, with one journey, seated together."""
 

@@ -20,6 +20,7 @@ from .lines import AsyncLines, AsyncPlaces
 from .orders import AsyncOrders
 from .plans import AsyncPlans
 from .pool import AsyncPools
+from .sender import AsyncSender
 from .skus import AsyncSkus
 
 
@@ -39,6 +40,7 @@ class AsyncHoldfast:
         retry_burst: Retries that all calls together may use before new calls have earned more.
         max_puzzle_bits: The hardest puzzle that the client solves to pass a rate limit.
         http_client: Sends the requests, as for a proxy. You close it. Without one, the client trusts the authority in HOLDFAST_CA too.
+        join_calls: Whether concurrent calls of `orders.create`, and of `orders.confirm`, may share a request. Never with `http_client`.
     """
 
     def __init__(
@@ -52,20 +54,25 @@ class AsyncHoldfast:
         retry_burst: int = 500,
         max_puzzle_bits: int = 0,
         http_client: httpx.AsyncClient | None = None,
+        join_calls: bool = True,
     ) -> None:
         if not api and not admin:
             raise UsageError('Name at least one node, like "http://127.0.0.1:7110".')
+        if not isinstance(join_calls, bool):
+            raise UsageError("join_calls must be True or False.")
         api_nodes, admin_nodes = Nodes("api", api or ()), Nodes("admin", admin or ())
-        self._caller = AsyncCaller(
+        sender = AsyncSender(
             api=api_nodes,
             admin=admin_nodes,
             key=AsyncKey(key),
             budget=RetryBudget(within("retry_burst", retry_burst, 0)),
             attempt_timeout=within("attempt_timeout", attempt_timeout, 0.001),
             retry_for=within("retry_for", retry_for, 0),
-            max_puzzle_bits=within("max_puzzle_bits", max_puzzle_bits, 0, MAX_PUZZLE_BITS),
             pools=AsyncPools(http_client or trust(api_nodes, admin_nodes)),
         )
+        # The user's client may add to each request what belongs to one call, such as a credential.
+        joins = join_calls and not http_client
+        self._caller = AsyncCaller(sender, joins=joins, max_puzzle_bits=within("max_puzzle_bits", max_puzzle_bits, 0, MAX_PUZZLE_BITS))
         self.orders = AsyncOrders(self._caller)
         self.skus = AsyncSkus(self._caller)
         self.plans = AsyncPlans(self._caller)
@@ -116,7 +123,7 @@ class AsyncHoldfast:
 
     async def aclose(self) -> None:
         """Closes the connections."""
-        await self._caller.pools.aclose()
+        await self._caller.sender.pools.aclose()
 
     async def __aenter__(self) -> Self:
         return self

@@ -1,9 +1,7 @@
 """The change feed, continued at another node without losing or repeating an event."""
 
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing
-
-import httpx
 
 from .. import _async_io
 from .._errors import ClusterChangedError, ProtocolError, UnavailableError, UsageError
@@ -11,9 +9,11 @@ from .._feed import EventReader, parse_id
 from .._limits import LONGEST_PAUSE_SECONDS
 from .._model import Model
 from .._pace import Pace, jitter
+from .._reply import Failure, Fault
 from .._request import Request
 from ..models import FeedEvent
 from .caller import AsyncCaller
+from .transport import AsyncStream
 
 
 class AsyncFeed:
@@ -60,10 +60,11 @@ class AsyncFeed:
             if self.last_id:
                 self._request.headers["last-event-id"] = self.last_id
             _, reply = await self._caller.reply(self._request)
+            stream: AsyncStream = reply.stream
             reader, was_served, had_events, was_silent = EventReader(), False, False, False
             try:
-                self._check(reply.response.headers)
-                async for piece in reply.response.aiter_bytes():
+                self._check(reply.headers)
+                while piece := await stream.read():
                     for event_id, event in reader.push(piece):
                         was_served = True
                         if self._last is None or event_id > self._last:
@@ -71,14 +72,14 @@ class AsyncFeed:
                             if event:
                                 had_events = True
                                 yield event
-            except (httpx.RequestError, OSError) as error:
-                was_silent = isinstance(error, httpx.TimeoutException)
+            except Fault as fault:
+                was_silent = fault.failure is Failure.TIMED_OUT
             finally:
-                await reply.response.aclose()
+                await stream.aclose()
             # A node that shuts down ends its streams.
-            self._caller.nodes(self._request).leave(reply.node, was_silent=was_silent)
+            self._caller.sender.nodes(self._request).leave(reply.node, was_silent=was_silent)
             # A node begins with an id. A proxy without nodes sends an empty feed, so that browsers come back.
-            outage = None if was_served else outage or Pace(self._caller.retry_for, self._caller.budget)
+            outage = None if was_served else outage or self._caller.new_pace()
             if outage:
                 if (seconds := outage.pause(0)) is None:
                     raise UnavailableError(f"Nothing was done: no node serves the feed at {reply.node}")
@@ -86,7 +87,7 @@ class AsyncFeed:
             elif not had_events:
                 await _async_io.sleep(LONGEST_PAUSE_SECONDS * jitter())
 
-    def _check(self, headers: httpx.Headers) -> None:
+    def _check(self, headers: Mapping[str, str]) -> None:
         if (kind := headers.get("content-type")) and not kind.startswith("text/event-stream"):
             raise ProtocolError(f"{kind} came instead of the feed")
         cluster_id = headers.get("holdfast-cluster")

@@ -7,7 +7,9 @@ from typing import Unpack
 from .. import _contract, models, params
 from .._checks import visible
 from .._errors import HoldfastError, UsageError
+from .._joined import CONFIRMS, CREATES, NEVER_JOINED
 from .._limits import MAX_BATCH_ORDERS
+from .._model import assemble
 from .._orders import BatchOrder, PlacedOrder, as_returned, as_sent
 from .._request import Request, key_or_random, order_identity
 from .caller import AsyncCaller
@@ -32,8 +34,8 @@ class AsyncOrders:
         key = key_or_random(idempotency_key)
         request = _contract.CREATE_ORDER.request(body=as_sent(order), key=key)
         request.identity = order_identity(visible("buyer", order.get("buyer")), key)
-        placed, reply = await self._caller.reply(request)
-        return PlacedOrder(**vars(placed), replayed=reply.response.headers.get("idempotency-replayed") == "true")
+        placed, reply = await self._caller.reply(request, (CREATES, key) if NEVER_JOINED.isdisjoint(order) else None)
+        return assemble(PlacedOrder, vars(placed) | {"replayed": reply.is_replayed})
 
     async def create_many(self, orders: Iterable[BatchOrder]) -> builtins.list[models.Order | HoldfastError]:
         """Places up to 8,192 independent orders. Returns for each the order, or the error that `create` would raise."""
@@ -65,7 +67,8 @@ class AsyncOrders:
         # A payment that is None by mistake would let a second payment pass.
         if "payment" in body:
             visible("payment", body["payment"])
-        return await self._caller.call(_contract.CONFIRM_ORDER.request(order_id, body=body or None))
+        request = _contract.CONFIRM_ORDER.request(order_id, body=body or None)
+        return (await self._caller.reply(request, (CONFIRMS, order_id) if body.keys() <= {"payment"} else None))[0]
 
     async def extend(self, order_id: str) -> models.Order:
         """Adds the hold time of its SKUs to a hold, once."""

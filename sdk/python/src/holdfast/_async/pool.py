@@ -1,65 +1,37 @@
-"""The connections of a client, and the turns to use them. Each process and each event loop has its own.
-
-For each request the pool of httpx takes time in the square of its size, and a cancelled request can block one of its places for good. So
-each attempt borrows an httpx client for itself.
-"""
+"""The connections of a client, and the turns and queues to use them. Each process and each event loop has its own."""
 
 import ssl
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
-from weakref import WeakSet
+from collections.abc import Callable
+from functools import partial
 
 import httpx
 
 from .. import _async_io
 from .._fork import LOCK
+from .._join_queue import JoinQueue
+from .._joined import CONFIRMS, CREATES
 from .._limits import MAX_ATTEMPTS, MAX_POLLS
+from .given import AsyncGivenTransport
+from .transport import AsyncTransport
 
 
 class AsyncPool:
-    def __init__(self, source: httpx.AsyncClient | ssl.SSLContext) -> None:
-        """`source` is the user's client, or what those of the pool trust."""
-        self._source = source
-        self._idle: list[httpx.AsyncClient] = []
-        self._all: WeakSet[httpx.AsyncClient] = WeakSet()
-        self.is_given = not isinstance(source, ssl.SSLContext)
+    def __init__(self, transport: AsyncTransport) -> None:
+        self.transport = transport
         self.turns = _async_io.Turns(MAX_ATTEMPTS)
         # Reads that a node delays must not hold orders up.
         self.polls = _async_io.Turns(MAX_POLLS)
         self.key_lock = _async_io.Lock()
-
-    @asynccontextmanager
-    async def borrow(self, *, keeps: bool) -> AsyncIterator[httpx.AsyncClient]:
-        """A feed `keeps` its client, because it reads on after the block."""
-        if not isinstance(self._source, ssl.SSLContext):
-            yield self._source
-            return
-        with LOCK:
-            # Nodes are near, so the environment's proxy is not for them.
-            http = self._idle.pop() if self._idle else httpx.AsyncClient(trust_env=False, verify=self._source)
-            self._all.add(http)
-        try:
-            yield http
-        except BaseException:
-            await http.aclose()
-            raise
-        if keeps:
-            return
-        if len(self._idle) < MAX_ATTEMPTS:
-            self._idle.append(http)
-        else:
-            await http.aclose()
-
-    async def aclose(self) -> None:
-        with LOCK:
-            clients = list(self._all)
-        for http in clients:
-            await http.aclose()
+        self.queues = {kind: JoinQueue() for kind in (CREATES, CONFIRMS)}
 
 
 class AsyncPools:
     def __init__(self, source: httpx.AsyncClient | ssl.SSLContext) -> None:
-        self._source = source
+        """`source` is the user's client, or what the default transport trusts."""
+        self._is_given = not isinstance(source, ssl.SSLContext)
+        self._new_transport: Callable[[], AsyncTransport] = (
+            partial(_async_io.default_transport(), source) if isinstance(source, ssl.SSLContext) else partial(AsyncGivenTransport, source)
+        )
         self._pools: dict[_async_io.Scope, AsyncPool] = {}
         self._is_closed = False
 
@@ -67,14 +39,16 @@ class AsyncPools:
         if self._is_closed:
             raise RuntimeError("The client is closed.")
         scope = _async_io.scope()
+        if pool := self._pools.get(scope):
+            return pool
         with LOCK:
             if scope not in self._pools:
                 self._pools = {other: pool for other, pool in self._pools.items() if not _async_io.is_over(other)}
-                self._pools[scope] = AsyncPool(self._source)
+                self._pools[scope] = AsyncPool(self._new_transport())
             return self._pools[scope]
 
     async def aclose(self) -> None:
         """Other event loops close their connections when they end."""
-        self._is_closed = isinstance(self._source, ssl.SSLContext)
+        self._is_closed = not self._is_given
         if pool := self._pools.get(_async_io.scope()):
-            await pool.aclose()
+            await pool.transport.aclose()

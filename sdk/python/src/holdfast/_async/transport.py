@@ -1,59 +1,70 @@
-"""One attempt: sends a request to one node and reads the answer."""
+"""Sends a request to one node and reads the answer."""
 
-import math
 import time
-
-import httpx
+from collections.abc import Iterable
+from typing import Protocol
 
 from .. import _async_io
 from .._limits import MAX_ANSWER_BYTES
-from .._model import Model
-from .._reply import Fault, Reply, parse
-from .._request import Request
-from .pool import AsyncPool
+from .._outgoing import Outgoing
+from .._reply import Failure, Fault, Reply, parse
+from .given import AsyncGivenTransport
 
 
-async def send(pool: AsyncPool, node: str, request: Request[Model], headers: dict[str, str], timeout: float) -> Reply | Fault:
-    """Reads the whole answer, except that of a feed: there the caller reads and closes the response."""
-    wait, is_feed = request.wait, request.silence is not None
-    url, seconds = node + request.target + (f"?wait_ms={math.ceil(1000 * wait)}" if wait else ""), timeout + wait
-    deadline = time.monotonic() + seconds
-    # These two end before the attempt does, because they show that nothing was sent.
-    timeouts = httpx.Timeout(seconds, connect=timeout / 2, pool=timeout / 2)
-    if is_feed and not pool.is_given:
-        headers = headers | {"connection": "close"}
+class AsyncStream(Protocol):
+    """A response whose head has come."""
+
+    status: int
+
+    @property
+    def headers(self) -> Iterable[tuple[str, str]]: ...
+
+    def allow_silence(self, seconds: float) -> None:
+        """Sets the timeout of each further read."""
+
+    async def read(self) -> bytes:
+        """The next piece of the body, which is empty at its end. Raises Fault."""
+
+    async def aclose(self) -> None: ...
+
+
+class AsyncTransport(Protocol):
+    async def send(self, sent: Outgoing) -> AsyncStream:
+        """Sends the request at most once, and follows no redirect. Raises Fault."""
+
+    async def aclose(self) -> None: ...
+
+
+async def send(transport: AsyncTransport, sent: Outgoing, silence: float | None) -> Reply | Fault:
+    """Reads the whole answer, except that of a feed, which has a `silence`: there the caller reads and closes the stream."""
     try:
-        async with pool.borrow(keeps=is_feed) as http, _async_io.timeout(seconds):
-            sent = http.build_request(request.operation.method, url, headers=headers, content=request.body, timeout=timeouts)
-            exchange = _exchange(http, node, sent, request.silence, deadline)
+        async with _async_io.timeout(sent.seconds):
+            exchange = _exchange(transport, sent, silence)
             # Cancelling can damage an httpx client, and the user's cannot be replaced.
-            return await _async_io.shield(exchange) if pool.is_given else await exchange
-    except (httpx.RequestError, OSError) as error:
-        return Fault(node, error)
+            return await _async_io.shield(exchange) if isinstance(transport, AsyncGivenTransport) else await exchange
+    except Fault as fault:
+        return fault
+    except OSError as error:
+        return Fault.after_sending(error)
 
 
-async def _exchange(http: httpx.AsyncClient, node: str, sent: httpx.Request, silence: float | None, deadline: float) -> Reply:
-    response = await http.send(sent, stream=True, follow_redirects=False)
-    if connection := response.extensions.get("network_stream"):
-        await _async_io.confine(connection)
-    if silence is not None and response.is_success:
-        # httpx has one timeout for head and body, and reads it again when the body begins.
-        sent.extensions["timeout"]["read"] = silence
-        # The pool closes only the clients that something still refers to.
-        response.extensions["holdfast_client"] = http
-        return Reply(node, response, None)
-    try:
-        return Reply(node, response, parse(await _gather(response, deadline)))
-    finally:
-        await response.aclose()
-
-
-async def _gather(response: httpx.Response, deadline: float) -> bytearray:
+async def _exchange(transport: AsyncTransport, sent: Outgoing, silence: float | None) -> Reply:
+    deadline = time.monotonic() + sent.seconds
+    stream = await transport.send(sent)
+    reply = Reply.of(sent.node, stream.status, stream.headers, None)
+    if silence is not None and reply.is_success:
+        stream.allow_silence(silence)
+        reply.stream = stream
+        return reply
     body = bytearray()
-    async for piece in response.aiter_bytes():
-        body += piece
-        if len(body) > MAX_ANSWER_BYTES:
-            raise httpx.ReadError("the answer is too long")
-        if time.monotonic() > deadline:
-            raise TimeoutError
-    return body
+    try:
+        while piece := await stream.read():
+            body += piece
+            if len(body) > MAX_ANSWER_BYTES:
+                raise Fault(Failure.BROKEN, ConnectionError("the answer is too long"))
+            if time.monotonic() > deadline:
+                raise TimeoutError
+    finally:
+        await stream.aclose()
+    reply.body = parse(body)
+    return reply

@@ -22,6 +22,7 @@ from .lines import Lines, Places
 from .orders import Orders
 from .plans import Plans
 from .pool import Pools
+from .sender import Sender
 from .skus import Skus
 
 
@@ -41,6 +42,7 @@ class Holdfast:
         retry_burst: Retries that all calls together may use before new calls have earned more.
         max_puzzle_bits: The hardest puzzle that the client solves to pass a rate limit.
         http_client: Sends the requests, as for a proxy. You close it. Without one, the client trusts the authority in HOLDFAST_CA too.
+        join_calls: Whether concurrent calls of `orders.create`, and of `orders.confirm`, may share a request. Never with `http_client`.
     """
 
     def __init__(
@@ -54,20 +56,25 @@ class Holdfast:
         retry_burst: int = 500,
         max_puzzle_bits: int = 0,
         http_client: httpx.Client | None = None,
+        join_calls: bool = True,
     ) -> None:
         if not api and not admin:
             raise UsageError('Name at least one node, like "http://127.0.0.1:7110".')
+        if not isinstance(join_calls, bool):
+            raise UsageError("join_calls must be True or False.")
         api_nodes, admin_nodes = Nodes("api", api or ()), Nodes("admin", admin or ())
-        self._caller = Caller(
+        sender = Sender(
             api=api_nodes,
             admin=admin_nodes,
             key=Key(key),
             budget=RetryBudget(within("retry_burst", retry_burst, 0)),
             attempt_timeout=within("attempt_timeout", attempt_timeout, 0.001),
             retry_for=within("retry_for", retry_for, 0),
-            max_puzzle_bits=within("max_puzzle_bits", max_puzzle_bits, 0, MAX_PUZZLE_BITS),
             pools=Pools(http_client or trust(api_nodes, admin_nodes)),
         )
+        # The user's client may add to each request what belongs to one call, such as a credential.
+        joins = join_calls and not http_client
+        self._caller = Caller(sender, joins=joins, max_puzzle_bits=within("max_puzzle_bits", max_puzzle_bits, 0, MAX_PUZZLE_BITS))
         self.orders = Orders(self._caller)
         self.skus = Skus(self._caller)
         self.plans = Plans(self._caller)
@@ -118,7 +125,7 @@ class Holdfast:
 
     def close(self) -> None:
         """Closes the connections."""
-        self._caller.pools.close()
+        self._caller.sender.pools.close()
 
     def __enter__(self) -> Self:
         return self

@@ -2,10 +2,8 @@
 # ruff: noqa: I001, RUF100, UP028
 """The change feed, continued at another node without losing or repeating an event."""
 
-from collections.abc import Generator, Callable
+from collections.abc import Generator, Callable, Mapping
 from contextlib import closing
-
-import httpx
 
 from .. import _sync_io
 from .._errors import ClusterChangedError, ProtocolError, UnavailableError, UsageError
@@ -13,9 +11,11 @@ from .._feed import EventReader, parse_id
 from .._limits import LONGEST_PAUSE_SECONDS
 from .._model import Model
 from .._pace import Pace, jitter
+from .._reply import Failure, Fault
 from .._request import Request
 from ..models import FeedEvent
 from .caller import Caller
+from .transport import Stream
 
 
 class Feed:
@@ -62,10 +62,11 @@ class Feed:
             if self.last_id:
                 self._request.headers["last-event-id"] = self.last_id
             _, reply = self._caller.reply(self._request)
+            stream: Stream = reply.stream
             reader, was_served, had_events, was_silent = EventReader(), False, False, False
             try:
-                self._check(reply.response.headers)
-                for piece in reply.response.iter_bytes():
+                self._check(reply.headers)
+                while piece := stream.read():
                     for event_id, event in reader.push(piece):
                         was_served = True
                         if self._last is None or event_id > self._last:
@@ -73,14 +74,14 @@ class Feed:
                             if event:
                                 had_events = True
                                 yield event
-            except (httpx.RequestError, OSError) as error:
-                was_silent = isinstance(error, httpx.TimeoutException)
+            except Fault as fault:
+                was_silent = fault.failure is Failure.TIMED_OUT
             finally:
-                reply.response.close()
+                stream.close()
             # A node that shuts down ends its streams.
-            self._caller.nodes(self._request).leave(reply.node, was_silent=was_silent)
+            self._caller.sender.nodes(self._request).leave(reply.node, was_silent=was_silent)
             # A node begins with an id. A proxy without nodes sends an empty feed, so that browsers come back.
-            outage = None if was_served else outage or Pace(self._caller.retry_for, self._caller.budget)
+            outage = None if was_served else outage or self._caller.new_pace()
             if outage:
                 if (seconds := outage.pause(0)) is None:
                     raise UnavailableError(f"Nothing was done: no node serves the feed at {reply.node}")
@@ -88,7 +89,7 @@ class Feed:
             elif not had_events:
                 _sync_io.sleep(LONGEST_PAUSE_SECONDS * jitter())
 
-    def _check(self, headers: httpx.Headers) -> None:
+    def _check(self, headers: Mapping[str, str]) -> None:
         if (kind := headers.get("content-type")) and not kind.startswith("text/event-stream"):
             raise ProtocolError(f"{kind} came instead of the feed")
         cluster_id = headers.get("holdfast-cluster")

@@ -9,7 +9,9 @@ from typing import Unpack
 from .. import _contract, models, params
 from .._checks import visible
 from .._errors import HoldfastError, UsageError
+from .._joined import CONFIRMS, CREATES, NEVER_JOINED
 from .._limits import MAX_BATCH_ORDERS
+from .._model import assemble
 from .._orders import BatchOrder, PlacedOrder, as_returned, as_sent
 from .._request import Request, key_or_random, order_identity
 from .caller import Caller
@@ -34,8 +36,8 @@ class Orders:
         key = key_or_random(idempotency_key)
         request = _contract.CREATE_ORDER.request(body=as_sent(order), key=key)
         request.identity = order_identity(visible("buyer", order.get("buyer")), key)
-        placed, reply = self._caller.reply(request)
-        return PlacedOrder(**vars(placed), replayed=reply.response.headers.get("idempotency-replayed") == "true")
+        placed, reply = self._caller.reply(request, (CREATES, key) if NEVER_JOINED.isdisjoint(order) else None)
+        return assemble(PlacedOrder, vars(placed) | {"replayed": reply.is_replayed})
 
     def create_many(self, orders: Iterable[BatchOrder]) -> builtins.list[models.Order | HoldfastError]:
         """Places up to 8,192 independent orders. Returns for each the order, or the error that `create` would raise."""
@@ -67,7 +69,8 @@ class Orders:
         # A payment that is None by mistake would let a second payment pass.
         if "payment" in body:
             visible("payment", body["payment"])
-        return self._caller.call(_contract.CONFIRM_ORDER.request(order_id, body=body or None))
+        request = _contract.CONFIRM_ORDER.request(order_id, body=body or None)
+        return (self._caller.reply(request, (CONFIRMS, order_id) if body.keys() <= {"payment"} else None))[0]
 
     def extend(self, order_id: str) -> models.Order:
         """Adds the hold time of its SKUs to a hold, once."""

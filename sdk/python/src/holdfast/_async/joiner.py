@@ -1,0 +1,109 @@
+"""Sends the first attempts of concurrent calls in one request. Each call then judges its own answer, and retries alone."""
+
+from .. import _async_io
+from .._copies import was_delivered_once
+from .._fate import Fate, Setback
+from .._fork import LOCK
+from .._join_queue import Call, Group, JoinQueue
+from .._joined import Kind, split
+from .._limits import MAX_JOINED_BYTES, MAX_QUEUED_SECONDS
+from .._model import Model
+from .._pace import Pace, SharedRetry
+from .._reply import Fault, Reply
+from .._request import Request
+from .sender import NO_TURN, AsyncSender
+
+
+class AsyncJoiner:
+    def __init__(self, sender: AsyncSender) -> None:
+        self._sender = sender
+
+    async def attempt(self, kind: Kind, name: str, request: Request[Model], fate: Fate, pace: Pace) -> Reply | Setback | None:
+        """None if the call must ask alone."""
+        item = kind.item(name, request.body)
+        if len(item) > MAX_JOINED_BYTES or self._sender.key.shared_headers is None or not self._sender.api.urls:
+            return None
+        queue, signal = self._sender.pools.current().queues[kind], _async_io.Signal()
+        call = Call(item, fate, pace, signal)
+        try:
+            queue.enter(call)
+            while not call.is_over:
+                step = queue.next_step(call)
+                if not isinstance(step, Group):
+                    await signal.wait(step)
+                elif len(step.calls) >= queue.least_joined:
+                    await _async_io.detach(self._serve, kind, queue, step)
+                else:
+                    try:
+                        return await self._sender.in_turn(request, [fate], pace)
+                    finally:
+                        queue.finish(step)
+        except BaseException:
+            queue.leave(call)
+            raise
+        return call.outcome
+
+    async def _serve(self, kind: Kind, queue: JoinQueue, group: Group) -> None:
+        """Whatever happens, each call gets an outcome."""
+        outcome: Reply | Setback | None = Setback("the request was interrupted")
+        try:
+            turns = self._sender.pools.current().turns
+            if not await turns.take(self._sender.patience(group.calls[0].pace) + MAX_QUEUED_SECONDS):
+                outcome = NO_TURN
+                return
+            try:
+                outcome = await self._send(kind, queue, group)
+            finally:
+                turns.release()
+        except Exception as error:  # noqa: BLE001 - Each call meets a lasting one again, such as that of a closed client.
+            outcome = Setback(f"the request failed: {type(error).__name__}", cause=error)
+        finally:
+            with LOCK:
+                for call in group.calls:
+                    call.end(outcome)
+                queue.finish(group)
+
+    async def _send(self, kind: Kind, queue: JoinQueue, group: Group) -> Setback | None:
+        """Returns the outcome of the calls that got none of their own."""
+        sender, node = self._sender, self._sender.api.current()
+        retry = SharedRetry(sender.budget)
+        for call in group.calls:
+            call.pace.share(retry)
+            if not sender.is_in_time(call.pace, call.began):
+                call.end(NO_TURN)
+        if (headers := sender.key.shared_headers) is None or all(call.is_over for call in group.calls):
+            return None
+        if sender.clock.is_stale and (setback := await sender.learn_time(node)):
+            return setback
+        # In one step: a call that is cancelled before it is left out, and the fate of one that is cancelled later is remembered.
+        with LOCK:
+            calls, until_ms = [call for call in group.calls if not call.is_over], sender.deadline_ms()
+            for call in calls:
+                call.fate.note(until_ms)
+        if not calls:
+            return None
+        request = kind.request(call.item for call in calls)
+        reply = await sender.send(node, request, request.headers | headers | {"apply-before": str(until_ms)})
+        if isinstance(reply, Fault):
+            if not reply.maybe_sent:
+                _withdraw(calls, until_ms)
+            return Setback(reply.detail(node), cause=reply.cause)
+        reply.until_ms = until_ms
+        sender.note_served(reply)
+        if (replies := split(reply, len(calls))) is None:
+            # A proxy that refuses the request may have given a copy to a newer node.
+            if 400 <= reply.status < 500 and was_delivered_once(reply):
+                _withdraw(calls, until_ms)
+            queue.pause()
+            return None
+        if reply.is_success and (failed := [each for each in replies if each.status >= 500]):
+            sender.note_failed(sender.api, node, failed)
+        with LOCK:
+            for call, own in zip(calls, replies, strict=True):
+                call.end(own)
+        return None
+
+
+def _withdraw(calls: list[Call], until_ms: int) -> None:
+    for call in calls:
+        call.fate.withdraw(until_ms)

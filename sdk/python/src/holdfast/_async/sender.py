@@ -1,0 +1,144 @@
+"""One attempt: it waits for its turn, gets a key and a deadline, and goes to the current node. Its answer steers the next ones."""
+
+import math
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
+from .. import _async_io
+from .._clock import ClusterClock
+from .._contract import READ_TIME
+from .._copies import was_delivered_once
+from .._errors import code_of
+from .._fate import Fate, Setback, repeated_deadline
+from .._model import Model
+from .._nodes import Nodes
+from .._outgoing import Outgoing
+from .._pace import Pace, RetryBudget
+from .._reply import Failure, Fault, Reply
+from .._request import Request
+from ..models import ServerTime
+from .key import AsyncKey
+from .pool import AsyncPools
+from .transport import send
+
+NO_TURN = Setback("too many requests of this client are in flight", math.inf)
+
+
+@dataclass(kw_only=True)
+class AsyncSender:
+    pools: AsyncPools
+    api: Nodes
+    admin: Nodes
+    key: AsyncKey
+    budget: RetryBudget
+    attempt_timeout: float
+    retry_for: float
+    clock: ClusterClock = field(default_factory=ClusterClock)
+    served_at: float = -math.inf
+
+    def nodes(self, request: Request[Model]) -> Nodes:
+        return self.admin if request.is_admin else self.api
+
+    def patience(self, pace: Pace) -> float:
+        """Also a call without time for retries may wait for its turn."""
+        return max(pace.left, self.attempt_timeout)
+
+    def is_in_time(self, pace: Pace, began: float) -> bool:
+        """Whether a call that has waited since `began` may still be sent.
+
+        Only the wait since a node last served counts: a burst goes on, and an outage ends all calls in time.
+        """
+        waited = time.monotonic() - began
+        patience = max(pace.left + waited, self.attempt_timeout)
+        return waited <= patience + pace.extend(self.served_at - began)
+
+    def deadline_ms(self) -> int:
+        return self.clock.now_ms() + int(1000 * self.attempt_timeout)
+
+    async def in_turn(self, request: Request[Model], fates: list[Fate], pace: Pace) -> Reply | Setback:
+        """The attempt gets its node, its deadline and its time-out only after the wait."""
+        pool = self.pools.current()
+        turns = pool.polls if request.wait else pool.turns
+        began = time.monotonic()
+        if not await turns.take(self.patience(pace) + pace.credit):
+            return NO_TURN
+        try:
+            if not self.is_in_time(pace, began):
+                return NO_TURN
+            attempt = await self._attempt(request, fates)
+            if isinstance(attempt, Reply):
+                self.note_served(attempt)
+            return attempt
+        finally:
+            turns.release()
+
+    async def _attempt(self, request: Request[Model], fates: list[Fate], may_renew: bool = True) -> Reply | Setback:
+        """Sends the request to the current node, and once more if that refuses a token that can be renewed."""
+        node, key_lock = self.nodes(request).current(), self.pools.current().key_lock
+        key = None if "authorization" in request.headers else self.key.known
+        if key is None and "authorization" not in request.headers:
+            try:
+                # A function that hangs would stop all calls for good.
+                async with _async_io.timeout(max(self.attempt_timeout, self.retry_for)):
+                    key = await self.key.header(key_lock)
+            except Exception as error:  # noqa: BLE001 - The caller must still learn whether an earlier attempt is open.
+                return Setback("the function for the key failed", math.inf, cause=error)
+        headers = request.headers | ({"authorization": key} if key else {})
+        until_ms = 0 if request.operation.method == "GET" else math.inf
+        if request.operation.is_bounded:
+            # Without the time nothing is sent: nobody would know how long it may take effect.
+            if self.clock.is_stale and (setback := await self.learn_time(node)):
+                return setback
+            until_ms = repeated_deadline(fates) or self.deadline_ms()
+            headers["apply-before"] = str(until_ms)
+        for fate in fates:
+            fate.note(until_ms)
+        reply = await self.send(node, request, headers)
+        renews = isinstance(reply, Reply) and reply.status == 401 and key and self.key.forget(key) and may_renew
+        had_no_effect = not reply.maybe_sent if isinstance(reply, Fault) else renews and was_delivered_once(reply)
+        if had_no_effect:
+            for fate in fates:
+                fate.withdraw(until_ms)
+        if renews:
+            return await self._attempt(request, fates, may_renew=False)
+        if isinstance(reply, Fault):
+            return Setback(reply.detail(node), cause=reply.cause)
+        reply.until_ms = until_ms
+        return reply
+
+    async def send(self, node: str, request: Request[Model], headers: dict[str, str]) -> Reply | Fault:
+        wait, timeout = request.wait, self.attempt_timeout
+        target = request.target + (f"?wait_ms={math.ceil(1000 * wait)}" if wait else "")
+        sent = Outgoing(node, request.operation.method, target, headers, request.body, timeout / 2, timeout + wait)
+        reply = await send(self.pools.current().transport, sent, request.silence)
+        if isinstance(reply, Fault):
+            if reply.failure is not Failure.POOL_FULL:
+                self.nodes(request).leave(node, was_silent=True)
+            return reply
+        if reply.stamp_ms is not None:
+            self.clock.learn_stamp(reply.stamp_ms)
+        if reply.status >= 500:
+            self.note_failed(self.nodes(request), node, [reply])
+        return reply
+
+    def note_served(self, reply: Reply) -> None:
+        if reply.status < 500:
+            self.served_at = time.monotonic()
+
+    def note_failed(self, nodes: Nodes, node: str, replies: Sequence[Reply]) -> None:
+        nodes.leave(node, was_silent=False)
+        if any(code_of(reply.problem) == "overloaded" for reply in replies):
+            self.clock.doubt()
+
+    async def learn_time(self, node: str) -> Setback | None:
+        reply = await self.send(node, READ_TIME.request(), {})
+        if isinstance(reply, Fault):
+            return Setback(reply.detail(node), cause=reply.cause)
+        try:
+            self.clock.learn_time(ServerTime.from_json(reply.body).now_ms)
+        except ValueError:
+            self.api.leave(node, was_silent=False)
+            setback = Setback.of(reply.problem, reply)
+            return replace(setback, detail=f"{node} did not tell the time: {setback.detail}")
+        return None

@@ -1,0 +1,105 @@
+"""The default transport for asyncio. A request costs aiohttp a fifth of the processor time that it costs httpx."""
+
+import asyncio
+import ssl
+import weakref
+from collections.abc import AsyncGenerator
+from io import BytesIO
+
+import aiohttp
+from yarl import URL
+
+from ._limits import IDLE_SECONDS, MAX_HEADER_BYTES, MAX_PIECE_BYTES
+from ._outgoing import USER_AGENT, Outgoing
+from ._reply import Failure, Fault
+
+
+class Stream:
+    def __init__(self, response: aiohttp.ClientResponse) -> None:
+        self._response = response
+        self._silence: float | None = None
+        self.status = response.status
+        self.headers = response.headers.items()
+
+    def allow_silence(self, seconds: float) -> None:
+        self._silence = seconds
+
+    async def read(self) -> bytes:
+        try:
+            if self._silence is None:
+                return await self._response.content.readany()
+            async with asyncio.timeout(self._silence):
+                return await self._response.content.readany()
+        except (aiohttp.ClientError, aiohttp.http.HttpProcessingError, OSError) as error:
+            raise Fault.after_sending(error) from error
+
+    async def aclose(self) -> None:
+        # After a whole body the connection is back in the pool already.
+        self._response.close()
+
+
+class Transport:
+    """The connections of one event loop. They close with the client, with the loop, or when the client is dropped."""
+
+    def __init__(self, trust: ssl.SSLContext) -> None:
+        resolver = aiohttp.ThreadedResolver()
+        self._connector = _Connector(ssl=trust, limit=0, keepalive_timeout=IDLE_SECONDS, resolver=resolver, use_dns_cache=False)
+        self._session = aiohttp.ClientSession(
+            connector=self._connector,
+            headers=USER_AGENT,
+            skip_auto_headers=["content-type"],
+            cookie_jar=aiohttp.DummyCookieJar(),
+            max_field_size=MAX_HEADER_BYTES,
+            middlewares=[_send_once],
+            # Nodes are near, so the environment's proxy is not for them.
+            trust_env=False,
+        )
+        self._closing: AsyncGenerator[None, None] | None = None
+        # Otherwise aiohttp logs an error for a client that nobody closed.
+        weakref.finalize(self, self._session.detach)
+
+    async def send(self, sent: Outgoing) -> Stream:
+        if self._closing is None:
+            self._closing = _close_at_end(self._connector)
+            await anext(self._closing)
+        try:
+            response = await self._session.request(
+                sent.method,
+                URL(sent.node + sent.target, encoded=True),
+                headers=sent.headers,
+                data=BytesIO(sent.body) if sent.body and len(sent.body) > MAX_PIECE_BYTES else sent.body,
+                allow_redirects=False,
+                timeout=aiohttp.ClientTimeout(connect=sent.connect_seconds),
+            )
+        except aiohttp.ClientError as error:
+            raise Fault.after_sending(error) from error
+        return Stream(response)
+
+    async def aclose(self) -> None:
+        await self._connector.close()
+
+
+class _Connector(aiohttp.TCPConnector):
+    def __del__(self, _warnings: object = None) -> None:
+        """Logs no error: `_close_at_end` closes the connections, or they go with their loop."""
+
+
+async def _close_at_end(connector: _Connector) -> AsyncGenerator[None, None]:
+    """A loop closes a generator that was started in it when the generator is dropped, and when the loop ends."""
+    try:
+        yield
+    finally:
+        await connector.close()
+
+
+async def _send_once(request: aiohttp.ClientRequest, send: aiohttp.ClientHandlerType) -> aiohttp.ClientResponse:
+    """Hides errors from aiohttp, which would repeat a PUT or a DELETE, and report only the failure of the second try."""
+    try:
+        return await send(request)
+    except (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError) as error:
+        raise Fault(Failure.UNREACHABLE, error) from error
+    except aiohttp.ClientResponseError as error:
+        # That error has the request's headers, and so the key.
+        raise Fault(Failure.BROKEN, ConnectionError(error.message)) from None
+    except (aiohttp.ClientError, OSError) as error:
+        raise Fault.after_sending(error) from error

@@ -1,0 +1,147 @@
+"""Decides which calls share a request, and when it goes. It does no IO and has no thread or task: the waiting calls do the work.
+
+A call goes at once while a slot is free. Otherwise it waits, and all that wait go together when a slot becomes free. The first of them
+watches the time of the slots, and sends the request.
+"""
+
+import math
+import time
+from collections import deque
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from ._fate import Fate, Setback
+from ._fork import LOCK
+from ._limits import JOIN_PAUSE_SECONDS, JOIN_SLOT_SECONDS, JOIN_SLOTS, MAX_JOINED_BYTES, MAX_JOINED_CALLS
+from ._pace import Pace
+from ._reply import Reply
+
+
+class Signal(Protocol):
+    def set(self) -> None: ...
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    item: bytes
+    fate: Fate
+    pace: Pace
+    signal: Signal
+    began: float = field(default_factory=time.monotonic)
+    is_waiting: bool = False
+    """Whether it is in the queue."""
+    leads: "Group | None" = None
+    """The group that it must send."""
+    is_over: bool = False
+    """Whether it has its outcome, or was cancelled."""
+    outcome: Reply | Setback | None = None
+    """None if it must ask alone."""
+
+    def end(self, outcome: Reply | Setback | None) -> None:
+        if not self.is_over:
+            self.outcome, self.is_over = outcome, True
+            self.signal.set()
+
+
+@dataclass(eq=False, slots=True)
+class Group:
+    """The calls of one request."""
+
+    calls: list[Call]
+    frees_slot_at: float
+
+
+class JoinQueue:
+    """For one kind of calls."""
+
+    least_joined = 2
+    """Fewer calls go as an ordinary request."""
+
+    def __init__(self) -> None:
+        self._waiting: deque[Call] = deque()
+        self._bytes = 0
+        self._slots: list[Group] = []
+        self._paused_until = -math.inf
+
+    def enter(self, call: Call) -> None:
+        with LOCK:
+            if call.began < self._paused_until:
+                return call.end(None)
+            call.is_waiting = True
+            self._waiting.append(call)
+            self._bytes += len(call.item) + 1
+            self._dispatch()
+
+    def next_step(self, call: Call) -> Group | float | None:
+        """The group that the call must send now and then `finish`, or the most seconds to wait for its signal, if there is a limit."""
+        with LOCK:
+            if call.is_waiting and call is self._waiting[0]:
+                self._dispatch()
+                if call.is_waiting:
+                    now = time.monotonic()
+                    return max(min((group.frees_slot_at - now for group in self._slots), default=JOIN_SLOT_SECONDS), 0)
+            group, call.leads = call.leads, None
+            return group
+
+    def finish(self, group: Group) -> None:
+        with LOCK:
+            if group in self._slots:
+                self._slots.remove(group)
+                self._dispatch()
+
+    def leave(self, call: Call) -> None:
+        """For a call that is cancelled. Another takes over what it had to do."""
+        with LOCK:
+            call.is_over = True
+            if call.is_waiting:
+                self._remove(call)
+                self._wake_first()
+            elif group := call.leads:
+                self._appoint(group)
+
+    def pause(self) -> None:
+        with LOCK:
+            self._paused_until = time.monotonic() + JOIN_PAUSE_SECONDS
+            while self._waiting:
+                self._remove(self._waiting[0]).end(None)
+
+    def _has_free_slot(self) -> bool:
+        now = time.monotonic()
+        # The oldest is first.
+        while self._slots and self._slots[0].frees_slot_at <= now:
+            del self._slots[0]
+        return len(self._slots) < JOIN_SLOTS
+
+    def _dispatch(self) -> None:
+        while self._waiting:
+            is_full = len(self._waiting) >= MAX_JOINED_CALLS or self._bytes > MAX_JOINED_BYTES
+            if not is_full and not self._has_free_slot():
+                return
+            group, size = Group([], time.monotonic() + JOIN_SLOT_SECONDS), 0
+            while self._waiting and len(group.calls) < MAX_JOINED_CALLS:
+                size += len(self._waiting[0].item) + 1
+                if group.calls and size > MAX_JOINED_BYTES:
+                    break
+                group.calls.append(self._remove(self._waiting[0]))
+            if not is_full:
+                self._slots.append(group)
+            self._appoint(group)
+            self._wake_first()
+
+    def _remove(self, call: Call) -> Call:
+        self._waiting.remove(call)
+        self._bytes -= len(call.item) + 1
+        call.is_waiting = False
+        return call
+
+    def _wake_first(self) -> None:
+        if self._waiting:
+            self._waiting[0].signal.set()
+
+    def _appoint(self, group: Group) -> None:
+        group.calls = [call for call in group.calls if not call.is_over]
+        if group.calls:
+            group.calls[0].leads = group
+            group.calls[0].signal.set()
+        else:
+            self.finish(group)

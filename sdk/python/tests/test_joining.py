@@ -1,0 +1,246 @@
+"""When calls join, which the scenarios leave to each client: slots, limits, tokens, the option, and calls that leave."""
+
+import asyncio
+import json
+import signal
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import httpx
+import pytest
+from holdfast import AsyncHoldfast, Holdfast, HoldfastError, OutcomeUnknownError, sign_buyer_token
+from scripted import FILE, ORDER, Exchange, Node, Nodes, Seen
+
+both_clients = pytest.mark.parametrize("kind", [Holdfast, AsyncHoldfast])
+Kind = type[Holdfast] | type[AsyncHoldfast]
+SHOP_KEY = "shop.1.secret"
+
+
+def echo(exchange: Exchange) -> None:
+    """Gives each call an order that has its name as id."""
+
+    def order(seen: Seen) -> Any:
+        return FILE["answers"]["held"]["json"] | {"id": seen.name}
+
+    results = [{"order": order(item)} for item in exchange.items]
+    exchange.begin(200, {}, json.dumps({"results": results} if results else order(exchange.whole)))
+
+
+def after(event: threading.Event) -> Callable[[Exchange], None]:
+    def step(exchange: Exchange) -> None:
+        event.wait(30)
+        echo(exchange)
+
+    return step
+
+
+class Shop:
+    """Makes calls in the background, with either client."""
+
+    def __init__(self, kind: Kind, node: Node, **settings: Any) -> None:
+        self.client, self.node = kind(node.url, attempt_timeout=20, **settings), node
+        self.calls: dict[str, asyncio.Future[Any]] = {}
+        self.threads = ThreadPoolExecutor(600)
+
+    def start(self, name: str, call: Callable[[], Any]) -> None:
+        blocks = isinstance(self.client, Holdfast)
+        self.calls[name] = asyncio.wrap_future(self.threads.submit(call)) if blocks else asyncio.create_task(call())
+
+    def create(self, *keys: object, **fields: Any) -> None:
+        for key in map(str, keys):
+            self.start(key, lambda key=key: self.client.orders.create(**ORDER, **fields, idempotency_key=key))  # type: ignore[misc]
+
+    async def until(self, holds: Callable[[], bool]) -> None:
+        async with asyncio.timeout(15):
+            while not holds():
+                await asyncio.sleep(0.005)
+
+    async def sent(self, calls: int) -> None:
+        await self.until(lambda: len(self.node.seen) >= calls)
+
+    async def fill_slots(self) -> None:
+        for count, key in enumerate(("first", "second"), len(self.node.seen) + 1):
+            self.create(key)
+            await self.sent(count)
+
+    async def waiting(self, calls: int) -> None:
+        queues = self.client._caller.sender.pools.current().queues.values()
+        await self.until(lambda: sum(len(queue._waiting) for queue in queues) == calls)
+
+    async def each_gets_its_own(self) -> None:
+        assert [order.id for order in await asyncio.gather(*self.calls.values())] == list(self.calls)
+
+
+@pytest.fixture
+def lasting_slots(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("holdfast._join_queue.JOIN_SLOT_SECONDS", 600)
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
+def test_two_calls_go_at_once_and_the_others_together_while_confirms_have_their_own_slots(nodes: Nodes, kind: Kind) -> None:
+    async def run() -> None:
+        shop = Shop(kind, node, key=SHOP_KEY)
+        await shop.fill_slots()
+        shop.create(*range(20))
+        await shop.waiting(20)
+        shop.start("o-1", lambda: shop.client.orders.confirm("o-1"))
+        await shop.calls["o-1"]
+        answers.set()
+        await shop.each_gets_its_own()
+
+    node = nodes.start(after(answers := threading.Event()), after(answers), echo)
+    asyncio.run(run())
+    assert node.sizes == [1, 1, 1, 20] and [seen.is_joined for seen in node.seen] == [False] * 3 + [True] * 20
+    assert {seen.headers["authorization"] for seen in node.seen} == {f"Bearer {SHOP_KEY}"}
+
+
+@both_clients
+def test_a_hung_request_frees_its_slot(nodes: Nodes, kind: Kind) -> None:
+    async def run() -> None:
+        shop, began = Shop(kind, node), time.monotonic()
+        await shop.fill_slots()
+        shop.create("third")
+        await asyncio.wait_for(shop.calls["third"], 10)
+        assert time.monotonic() - began >= 0.1 and not shop.calls["first"].done()
+        answers.set()
+        await shop.each_gets_its_own()
+
+    node = nodes.start(after(answers := threading.Event()), after(answers), echo)
+    asyncio.run(run())
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
+@pytest.mark.parametrize(("calls", "padding", "full"), [(300, 0, 256), (8, 10_000, 6)])
+def test_a_full_request_needs_no_slot(nodes: Nodes, kind: Kind, calls: int, padding: int, full: int) -> None:
+    async def run() -> None:
+        shop = Shop(kind, node)
+        await shop.fill_slots()
+        shop.create(*range(calls), metadata={"padding": "x" * padding})
+        await shop.sent(2 + full)
+        await shop.waiting(calls - full)
+        answers.set()
+        await shop.each_gets_its_own()
+
+    node = nodes.start(after(answers := threading.Event()))
+    asyncio.run(run())
+    assert node.sizes == [1, 1, full, calls - full] and all(int(seen.headers["content-length"]) <= 64 << 10 for seen in node.seen)
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
+@pytest.mark.parametrize("reason", ["option", "token", "token of a function", "http_client", "replaces", "house", "size"])
+def test_some_calls_never_wait_or_join(nodes: Nodes, kind: Kind, reason: str) -> None:
+    token = sign_buyer_token(SHOP_KEY, buyer="ann")
+    http = (httpx.Client if kind is Holdfast else httpx.AsyncClient)(trust_env=False)
+    settings: Any = {"option": {"join_calls": False}, "token": {"key": token}, "token of a function": {"key": lambda: token}}
+    settings["http_client"] = {"http_client": http}
+    fields: Any = {"replaces": {"replaces": "o-0"}, "house": {"house": True}, "size": {"metadata": {"padding": "x" * 62_000}}}
+
+    async def run() -> None:
+        shop = Shop(kind, node, **settings.get(reason, {}))
+        await shop.fill_slots()
+        shop.create(*range(4), **fields.get(reason, {}))
+        await shop.sent(6)
+        answers.set()
+        await shop.each_gets_its_own()
+
+    node = nodes.start(after(answers := threading.Event()))
+    asyncio.run(run())
+    assert not any(seen.is_joined for seen in node.seen)
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
+def test_a_lost_request_costs_one_retry(nodes: Nodes, kind: Kind) -> None:
+    async def run() -> None:
+        shop = Shop(kind, node, retry_burst=1)
+        await shop.fill_slots()
+        shop.create(*range(20))
+        await shop.waiting(20)
+        answers.set()
+        await shop.each_gets_its_own()
+
+    node = nodes.start(after(answers := threading.Event()), after(answers), "lose", echo)
+    asyncio.run(run())
+    assert node.sizes == [1, 1, 20] + [1] * 20
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
+def test_calls_join_again_some_time_after_an_old_node_has_refused(nodes: Nodes, kind: Kind, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def run() -> None:
+        shop = Shop(kind, node)
+        for number in (1, 2):
+            answers.clear()
+            await shop.fill_slots()
+            shop.create(f"a{number}", f"b{number}")
+            await shop.waiting(2)
+            answers.set()
+            await shop.each_gets_its_own()
+            await asyncio.sleep(0.2)
+
+    monkeypatch.setattr("holdfast._join_queue.JOIN_PAUSE_SECONDS", 0.1)
+    node = nodes.start(after(answers := threading.Event()), after(answers), lambda exchange: exchange.begin(405, {}, ""), after(answers))
+    asyncio.run(run())
+    assert node.sizes == [1, 1, 2, 1, 1, 1, 1, 2]
+
+
+@pytest.mark.usefixtures("lasting_slots")
+@pytest.mark.parametrize("steps", range(8))
+def test_the_call_that_would_send_the_request_may_be_cancelled_at_any_step(nodes: Nodes, steps: int) -> None:
+    async def run() -> None:
+        shop = Shop(AsyncHoldfast, node, retry_burst=0)
+        await shop.fill_slots()
+        shop.create("early", "late", "a", "b")
+        await shop.waiting(4)
+        shop.calls.pop("early").cancel()
+        await shop.waiting(3)
+        shop.calls.pop("first").cancel()
+        for _ in range(steps):
+            await asyncio.sleep(0)
+        shop.calls.pop("late").cancel()
+        await asyncio.wait_for(asyncio.gather(shop.calls["a"], shop.calls["b"]), 10)
+        answers.set()
+        await shop.each_gets_its_own()
+        # The refusal is final only if the cancelled call was not sent.
+        was_sent = "late" in [seen.name for seen in node.seen]
+        with pytest.raises(HoldfastError) as caught:
+            shop.create("late")
+            await shop.calls["late"]
+        assert isinstance(caught.value, OutcomeUnknownError) == was_sent
+
+    node = nodes.start(after(answers := threading.Event()), after(answers), echo, "sold out, early")
+    asyncio.run(run())
+    assert "early" not in [seen.name for seen in node.seen]
+
+
+@pytest.mark.usefixtures("lasting_slots")
+def test_the_other_calls_go_on_if_the_thread_that_sends_is_interrupted(nodes: Nodes) -> None:
+    def interrupt(exchange: Exchange) -> None:
+        signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
+        exchange.act("hang")
+
+    async def behind_the_main_thread() -> None:
+        await shop.fill_slots()
+        slots_are_full.set()
+        await shop.waiting(1)
+        shop.create("a", "b")
+        await shop.waiting(3)
+        answers.set()
+        await shop.each_gets_its_own()
+
+    slots_are_full = threading.Event()
+    node = nodes.start(after(answers := threading.Event()), after(answers), interrupt, echo)
+    shop = Shop(Holdfast, node)
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    nodes.callback(signal.signal, signal.SIGINT, before)
+    others = shop.threads.submit(asyncio.run, behind_the_main_thread())
+    assert slots_are_full.wait(30)
+    pytest.raises(KeyboardInterrupt, shop.client.orders.create, **ORDER)
+    others.result(30)
+    assert node.sizes == [1, 1, 3, 1, 1]
