@@ -3,6 +3,7 @@
 
 The history has the SDK's results, not its attempts. So an order whose call was refused is one that nobody asked for, which the oracle finds.
 One SKU has few units, which come and go: there a late attempt can succeed after its retry was refused.
+With --sell-out it runs the trial of sell_out.py instead.
 """
 
 import asyncio
@@ -12,17 +13,18 @@ import os
 import signal
 import statistics
 import subprocess
-import time
 from collections import Counter
-from collections.abc import AsyncIterator
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AsyncExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
 from harness import HOST, NODES, PATIENCE_SECONDS, Checks, Cluster, arguments, call
 from install import Installed
+from purchases import all_orders
 from relay import Relays
+from sell_out import sell_out
+from workers import Worker, clients, now_us, working
 
 BUYERS = 24
 FAULTS = ("kill the leader", "pause the node in use", "kill the node in use", "pause the leader")
@@ -35,58 +37,6 @@ SKUS: list[dict[str, Any]] = [
 ]
 HUNG_CALLS = 200
 HUNG_MEDIAN_MS = 50
-
-
-def now_us() -> int:
-    return time.monotonic_ns() // 1000
-
-
-class Worker:
-    """A process that makes calls with one client."""
-
-    def __init__(self, process: asyncio.subprocess.Process) -> None:
-        self.process = process
-        self.calls: list[dict[str, Any]] = []
-        self.waiting: dict[int, asyncio.Future[dict[str, Any]]] = {}
-        self.numbers = itertools.count()
-
-    async def listen(self) -> None:
-        assert self.process.stdout
-        async for line in self.process.stdout:
-            result = json.loads(line)
-            self.waiting.pop(result["number"]).set_result(result)
-        raise RuntimeError("the worker has ended")
-
-    async def once(self, **job: str) -> dict[str, Any]:
-        assert self.process.stdin
-        number, began_us = next(self.numbers), now_us()
-        self.waiting[number] = asyncio.get_running_loop().create_future()
-        self.process.stdin.write(json.dumps(job | {"number": number}).encode() + b"\n")
-        result = await self.waiting[number] | {"began_us": began_us, "ended_us": now_us()}
-        self.calls.append(result)
-        return result
-
-    async def settle(self, **job: str) -> dict[str, Any]:
-        """Repeats a call whose outcome is unknown, as a shop does."""
-        async with asyncio.timeout(2 * PATIENCE_SECONDS):
-            while (result := await self.once(**job))["outcome"] == "unknown":
-                await asyncio.sleep(0.1)
-        return result
-
-
-@asynccontextmanager
-async def working(command: list[str], urls: list[str], retry_for: float) -> AsyncIterator[Worker]:
-    words = [*command[:2], ",".join(urls), str(retry_for), *command[2:]]
-    worker = Worker(await asyncio.create_subprocess_exec(*words, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-    try:
-        async with asyncio.TaskGroup() as tasks:
-            listening = tasks.create_task(worker.listen())
-            yield worker
-            listening.cancel()
-    finally:
-        if worker.process.returncode is None:
-            worker.process.kill()
-        await worker.process.wait()
 
 
 class Sale:
@@ -154,16 +104,6 @@ def judge(cluster: Cluster, program: Path, calls: list[dict[str, Any]]) -> tuple
     return judged.returncode == 0, (judged.stdout + judged.stderr).strip()[:2000]
 
 
-def buyers_with_orders(cluster: Cluster) -> list[str]:
-    buyers, cursor = [], ""
-    while True:
-        page = call(f"{cluster.url(cluster.leader(), 'admin')}/v1/orders?limit=1000{cursor}")
-        buyers += [order["buyer"] for order in page["orders"]]
-        if "next" not in page:
-            return buyers
-        cursor = f"&cursor={page['next']}"
-
-
 async def under_faults(cluster: Cluster, command: list[str], args: Any, checks: Checks) -> None:
     relays = Relays(args.seed)
     async with AsyncExitStack() as stack:
@@ -182,7 +122,8 @@ async def under_faults(cluster: Cluster, command: list[str], args: Any, checks: 
     checks.that(holds, f"the oracle: {verdict}")
     # Also after an unknown outcome, which would explain an order to the oracle.
     told = sorted(buyer for buyer, outcome in sale.outcomes.items() if outcome == "ok")
-    checks.that(sorted(buyers_with_orders(cluster)) == told, "a buyer has one order if the SDK said so, and otherwise none")
+    buyers = sorted(order["buyer"] for order in all_orders(cluster))
+    checks.that(buyers == told, "a buyer has one order if the SDK said so, and otherwise none")
 
 
 async def with_a_hung_node(cluster: Cluster, command: list[str], checks: Checks) -> None:
@@ -201,16 +142,20 @@ async def with_a_hung_node(cluster: Cluster, command: list[str], checks: Checks)
 
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
-    parser.add_argument("--judge", type=Path, required=True, help="the example of that name in tests/harness")
+    trial = parser.add_mutually_exclusive_group(required=True)
+    trial.add_argument("--sell-out", type=int, metavar="PURCHASES", help="so many for each client, through nginx")
+    trial.add_argument("--judge", type=Path, help="the example of that name in tests/harness")
     parser.add_argument("--orders", type=int, default=5000, help="the least for each client")
     parser.add_argument("--only", choices=["TypeScript", "Python", "asyncio"], help="one client")
     parser.add_argument("--seed", type=int, default=0)
     args = parser.parse_args()
     with TemporaryDirectory(prefix="holdfast-") as folder:
-        commands = Installed(Path(folder)).commands("worker")
-        commands["asyncio"] = [*commands["Python"], "asyncio"]
+        commands = clients(Installed(Path(folder)))
         for name in [args.only] if args.only else commands:
             print(name, flush=True)
+            if args.sell_out:
+                sell_out(name, commands[name], args, checks)
+                continue
             with Cluster(args.holdfast, args.base_port) as cluster:
                 cluster.configure("")
                 cluster.serve(*NODES)

@@ -1,12 +1,22 @@
 #!/usr/bin/env python3
-"""The SDKs of a release read replaced orders and house orders, and get the problems of replacements as refusals."""
+"""The SDKs of a release read replaced orders and house orders, and get the problems of replacements as refusals.
 
+With --upgrade it is the other way round: today's SDKs buy at the nodes of a release, and while those are upgraded one by one.
+"""
+
+import argparse
+import asyncio
+import itertools
 import json
 import os
+from contextlib import AsyncExitStack
+from pathlib import Path
 from typing import Any
 
-from harness import PATIENCE_SECONDS, Checks, Site, arguments, call, run
+from harness import NODES, PATIENCE_SECONDS, Checks, Cluster, Site, arguments, call, run, running
 from install import Installed
+from purchases import Purchases, all_orders
+from workers import clients, working
 
 # The status and the seat of each order, and its events. Each of the first three replaces the one before.
 ORDERS = [
@@ -16,6 +26,9 @@ ORDERS = [
     ("confirmed", "1-D", ["order-confirmed"]),
 ]
 REFUSALS = [["order-replaced", False], ["order-replaced", False], ["order-state", False], ["no-write-off", False], ["stock-stale", False]]
+BUYERS = 64
+# Longer than a client sends its calls alone after an old node has refused a joined request.
+UPGRADED_SECONDS = 12
 
 
 def change_orders(site: Site) -> list[str]:
@@ -38,11 +51,47 @@ def change_orders(site: Site) -> list[str]:
     return ids
 
 
-def main() -> None:
-    parser = arguments(__doc__)
-    parser.add_argument("--release", required=True, help="its version")
-    parser.add_argument("--commit", required=True, help="of the release")
-    args, checks = parser.parse_args(), Checks()
+async def upgrade(cluster: Cluster, commands: dict[str, list[str]], args: argparse.Namespace, checks: Checks) -> list[Purchases]:
+    """All clients buy at once, and each begins at another node."""
+
+    async def more_purchases() -> None:
+        before = [crowd.ends.total() for crowd in crowds]
+        while any(crowd.ends.total() < made + args.purchases for crowd, made in zip(crowds, before, strict=True)):
+            await asyncio.sleep(0.05)
+
+    shop_key, urls, is_over = cluster.ask_for_keys(), [cluster.url(node) for node in NODES], False
+    async with AsyncExitStack() as stack:
+        crowds = [
+            Purchases(name, await stack.enter_async_context(working(command, urls[at:] + urls[:at], 10, shop_key)), BUYERS)
+            for at, (name, command) in enumerate(commands.items())
+        ]
+        async with asyncio.TaskGroup() as tasks:
+            for crowd in crowds:
+                tasks.create_task(crowd.make(itertools.takewhile(lambda _: not is_over, itertools.count())))
+            await more_purchases()
+            refused = [cluster.metric(node, 'holdfast_problems_total{type="malformed"}') for node in NODES]
+            checks.that(all(refused), f"the old nodes have sold, and have refused joined requests: {refused}")
+            cluster.program = args.holdfast
+            leader = cluster.leader()
+            for node in sorted(NODES, key=lambda node: node == leader):
+                await asyncio.to_thread(cluster.serve, node)
+                await more_purchases()
+            await asyncio.gather(asyncio.sleep(UPGRADED_SECONDS), more_purchases())
+            is_over = True
+    return crowds
+
+
+def at_old_nodes(args: argparse.Namespace, checks: Checks) -> None:
+    with running(args.upgrade, args.base_port, access_secret=True) as cluster:
+        crowds = asyncio.run(upgrade(cluster, clients(Installed(cluster.dir / "installed")), args, checks))
+        orders = all_orders(cluster)
+        for crowd in crowds:
+            outcomes = crowd.outcomes()
+            checks.that(outcomes.keys() <= {"ok", "replayed"}, f"{crowd.name}: every call succeeds: {dict(outcomes)}")
+            crowd.compare(orders, checks)
+
+
+def with_old_sdks(args: argparse.Namespace, checks: Checks) -> None:
     has_links = args.release != "0.3.0"
     with Site(args.holdfast, args.base_port) as site:
         installed = Installed(site.dir / "installed", commit=args.commit, programs=("reader.py", "reader.ts"))
@@ -63,6 +112,18 @@ def main() -> None:
             seen = json.loads(run(*command, *ids, env=os.environ | site.environment(), seconds=2 * PATIENCE_SECONDS))
             for part, value in expected.items():
                 checks.that(seen[part] == value, f"{name}, {part}: {seen[part]}")
+
+
+def main() -> None:
+    parser, checks = arguments(__doc__), Checks()
+    parser.add_argument("--release", help="its version")
+    parser.add_argument("--commit", help="of the release")
+    parser.add_argument("--upgrade", type=Path, metavar="PROGRAM", help="of the release")
+    parser.add_argument("--purchases", type=int, default=2000, help="the least for each client and each mixture of nodes")
+    args = parser.parse_args()
+    if not args.upgrade and not (args.release and args.commit):
+        parser.error("pass --upgrade, or --release and --commit")
+    (at_old_nodes if args.upgrade else with_old_sdks)(args, checks)
     checks.end()
 
 

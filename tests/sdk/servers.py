@@ -32,7 +32,7 @@ LONGEST_ATTEMPT_SECONDS = 5
 UNKNOWN = "OutcomeUnknownError"
 NGINX_CONF = """daemon off; master_process off; pid nginx.pid; error_log stderr crit; events {}
 http {
-    access_log off; client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
+    access_log requests.txt; client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
     include holdfast.conf;
 }"""
 
