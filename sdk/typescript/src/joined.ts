@@ -7,7 +7,7 @@ import { isObject, isProblem, Reply } from "./transport.js";
 export interface Kind {
   /** The call as an item of that request. Undefined if it must go alone. */
   item(request: Request): string | undefined;
-  path: string;
+  operation: "createOrders" | "confirmOrders";
   /** The body up to its first item. */
   opening: string;
 }
@@ -21,7 +21,7 @@ export const CREATES: Kind = {
     const isPlain = "buyer" in subject && Object.keys(subject).every((field) => JOINED_FIELDS.has(field));
     return isPlain ? `{"idempotency_key":${JSON.stringify(idempotencyKey)},${body.slice(1)}` : undefined;
   },
-  path: "/v1/orders/batch",
+  operation: "createOrders",
   opening: '{"joined":true,"orders":[',
 };
 
@@ -31,13 +31,13 @@ export const CONFIRMS: Kind = {
     if (body === "{}") return `${id}}`;
     return ONLY_PAYMENT.test(body) ? `${id},${body.slice(1)}` : undefined;
   },
-  path: "/v1/orders/confirms",
+  operation: "confirmOrders",
   opening: '{"confirms":[',
 };
 
-/** Both kinds are sent like a batch of orders. It has no body yet. */
+/** It has no body yet. */
 export function joinedRequest(kind: Kind, signal: AbortSignal | undefined): Request {
-  return { ...prepare("createOrders", { headers: { "content-type": "application/json" } }, { signal }), target: kind.path };
+  return prepare(kind.operation, { headers: { "content-type": "application/json" } }, { signal });
 }
 
 export function joinedBody(kind: Kind, items: string[]): string {
