@@ -44,7 +44,11 @@ class Transport:
     def __init__(self, trust: ssl.SSLContext) -> None:
         resolver = aiohttp.ThreadedResolver()
         self._connector = _Connector(ssl=trust, limit=0, keepalive_timeout=IDLE_SECONDS, resolver=resolver, use_dns_cache=False)
-        self._session = aiohttp.ClientSession(
+        self._session = self._new_session()
+        self._closing: AsyncGenerator[None, None] | None = None
+
+    def _new_session(self) -> aiohttp.ClientSession:
+        session = aiohttp.ClientSession(
             connector=self._connector,
             headers=USER_AGENT,
             skip_auto_headers=["content-type"],
@@ -54,14 +58,17 @@ class Transport:
             # Nodes are near, so the environment's proxy is not for them.
             trust_env=False,
         )
-        self._closing: AsyncGenerator[None, None] | None = None
         # Otherwise aiohttp logs an error for a client that nobody closed.
-        weakref.finalize(self, self._session.detach)
+        weakref.finalize(self, session.detach)
+        return session
 
     async def send(self, sent: Outgoing) -> Stream:
         if self._closing is None:
             self._closing = _close_at_end(self._connector)
             await anext(self._closing)
+        # The session is also detached when the program exits, and a later hook of `atexit` may still make a call.
+        if self._session.connector is None:
+            self._session = self._new_session()
         try:
             response = await self._session.request(
                 sent.method,

@@ -89,13 +89,13 @@ class AsyncJoiner:
                 _withdraw(calls, until_ms)
             return Setback(reply.detail(node), cause=reply.cause)
         reply.until_ms = until_ms
-        sender.note_served(reply)
         if (replies := split(reply, len(calls))) is None:
             # A proxy that refuses the request may have given a copy to a newer node.
             if 400 <= reply.status < 500 and was_delivered_once(reply):
                 _withdraw(calls, until_ms)
             queue.pause()
             return None
+        sender.note_served(min(replies, key=lambda each: each.status))
         if reply.is_success and (failed := [each for each in replies if each.status >= 500]):
             sender.note_failed(sender.api, node, failed)
         with LOCK:
