@@ -1,4 +1,4 @@
-//! Many independent orders in one request.
+//! Many independent orders, or confirms, in one request.
 
 use std::borrow::Cow;
 
@@ -14,6 +14,11 @@ use crate::{Metadata, NewLine, OrderInfo, Problem, whole};
 #[schema(as = CreateOrders)]
 #[non_exhaustive]
 pub struct NewOrders<'a> {
+    /// For clients that join single calls. Each result then says what the single answer would: a replayed `order` has `"replayed":true`
+    /// beside it, and a problem has the single call's pointer and puzzle. A node before 0.5.0 refuses the whole batch.
+    // Private, because `OrderResult` cannot read `replayed`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub(crate) joined: bool,
     /// 1–8,192 orders. Each is accepted or refused by itself.
     #[serde(borrow)]
     #[schema(min_items = 1, max_items = 8192)]
@@ -23,7 +28,7 @@ pub struct NewOrders<'a> {
 impl<'a> NewOrders<'a> {
     /// A batch of these orders.
     pub fn new(orders: Vec<NewKeyedOrder<'a>>) -> Self {
-        Self { orders }
+        Self { joined: false, orders }
     }
 }
 
@@ -81,6 +86,46 @@ pub struct NewKeyedOrder<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(ignore)]
     pub(crate) restock: Option<bool>,
+}
+
+/// Body of `POST /v1/orders/confirms`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Confirms<'a> {
+    /// 1–256 confirms. Each gets the answer of a single confirm.
+    #[serde(borrow)]
+    #[schema(min_items = 1, max_items = 256)]
+    pub confirms: Vec<KeyedConfirm<'a>>,
+}
+
+impl<'a> Confirms<'a> {
+    /// A batch of these confirms.
+    pub fn new(confirms: Vec<KeyedConfirm<'a>>) -> Self {
+        Self { confirms }
+    }
+}
+
+/// One confirm of a batch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct KeyedConfirm<'a> {
+    /// The id of the order.
+    #[serde(borrow)]
+    #[schema(value_type = String)]
+    pub id: Cow<'a, str>,
+    /// The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with `refund_required`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, example = "pay-7731", pattern = "^[!-~]{1,255}$")]
+    pub payment: Option<Cow<'a, str>>,
+}
+
+impl<'a> KeyedConfirm<'a> {
+    /// A confirm of this order.
+    pub fn new(id: &'a str, payment: Option<&'a str>) -> Self {
+        Self { id: id.into(), payment: payment.map(Cow::Borrowed) }
+    }
 }
 
 /// Answer to a batch. The status is 200 even if every order was refused.

@@ -60,6 +60,8 @@ pub const MAX_FORMAT_NUMBERS: u16 = 100;
 pub const RECEIPT_BYTES: usize = 16;
 /// Most orders of one batch; the fewest is 1.
 pub const MAX_BATCH_ORDERS: usize = 8_192;
+/// Most confirms of one batch; the fewest is 1.
+pub const MAX_BATCH_CONFIRMS: usize = 256;
 /// Longest order of a batch without names or keys above [`MAX_NAME_BYTES`] and without terms of its own, written as JSON without spaces: a
 /// quotation mark or backslash in a key or a buyer's name takes two bytes. A full batch of such orders fits into a body.
 pub const MAX_BATCH_ORDER_BYTES: usize = 1_856;

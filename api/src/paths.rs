@@ -40,6 +40,8 @@ pub const PLACE: &str = "/v1/places/{place}";
 pub const ORDERS: &str = "/v1/orders";
 /// Create many independent orders.
 pub const ORDERS_BATCH: &str = "/v1/orders/batch";
+/// Confirm many held orders.
+pub const ORDERS_CONFIRMS: &str = "/v1/orders/confirms";
 /// Read an order.
 pub const ORDER: &str = "/v1/orders/{id}";
 /// The events of an order.

@@ -133,7 +133,7 @@ impl<'a> From<KeyedOrder<'a>> for NewKeyedOrder<'a> {
 
 impl<'a> From<CreateOrders<'a>> for NewOrders<'a> {
     fn from(batch: CreateOrders<'a>) -> Self {
-        Self { orders: batch.orders.into_iter().map(Into::into).collect() }
+        Self::new(batch.orders.into_iter().map(Into::into).collect())
     }
 }
 

@@ -31,6 +31,8 @@ pub const MAX_ENTITY_TAGS: usize = 8_192;
 pub const MAX_POINTED_BYTES: usize = 128;
 /// Of a longer message of the parser, a problem repeats this many bytes from the start and as many from the end.
 pub const REASON_END_BYTES: usize = 200;
+/// A batch gets room for this many orders before they are checked. Clients join no more.
+pub const USUAL_BATCH_ORDERS: usize = 256;
 /// Refused orders of a batch whose problems are kept. Those of further ones are postponed until the client reads them.
 pub const MAX_KEPT_REFUSALS: usize = 64;
 /// Longest order whose problem is postponed. A longer one takes more memory than its problem.
@@ -72,10 +74,8 @@ pub const MAX_CATCH_UPS: u32 = 2;
 pub const LISTS_AT_ONCE: u32 = 2;
 /// A page with more orders is written on a blocking thread.
 pub const MAX_INLINE_ORDERS: usize = 32;
-/// The availability and the board of a sale with more SKUs under it are built in a lane, and shared.
+/// The availability and the board of a sale with more SKUs under it, or with a train, are built in a lane, and shared.
 pub const MAX_INLINE_SKUS: usize = 16;
-/// A SKU on a train counts as this many of those, because its map is scanned.
-pub const SKUS_PER_TRAIN: usize = 4;
 /// Steps that reads take between two rounds of the other tasks, for each worker thread.
 pub const READ_STEPS_AT_ONCE: usize = 4;
 /// Queues in front of a lane. A hash of what is read chooses one.

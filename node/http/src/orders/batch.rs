@@ -4,21 +4,21 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use bytes::{BufMut, BytesMut};
-use holdfast_inventory::{Answer, Ask, Level, Refusal, Seated, Seats, Stamp};
-use http::{HeaderValue, StatusCode};
+use holdfast_inventory::{Answer, Ask, Level, Refusal, Seated, Seats};
 use std::sync::Arc;
 
 use super::batch_body::{self, Draft, Drafts};
+use super::batch_pieces::Form;
 use super::find::{Found, find_whole};
 use super::order_json::OrderView;
 use super::postponed::Postponed;
+use super::results::Results;
 use super::{create, given, reply};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::port::{Answered, Port};
+use crate::reply::Reply;
 use crate::reply::reroute::NotSelling;
-use crate::reply::{Reply, direct, json_bytes};
 use crate::request::body;
 use crate::request::deadline::Deadline;
 use crate::throttle::Allowance;
@@ -34,7 +34,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let deadline = caller.deadline(body::apply_before(&headers))?;
     let (mut drafts, postponed) = batch_body::read(caller, bytes, deadline.apply_before).await?;
     reach(caller, &mut drafts).await;
-    let limited = caller.limited_by(&headers).map(|limited| limited.without_puzzle());
+    let limited =
+        caller.limited_by(&headers).map(|limited| if postponed.form == Form::Joined { *limited } else { limited.without_puzzle() });
     let admitted = admit(caller, limited.as_ref(), deadline, &mut drafts);
     let (asks, drafts) = split(drafts);
     let (answers, charged) = submit(caller, asks, admitted).await;
@@ -132,11 +133,12 @@ fn render<P: Port>(
     settled: Vec<Settled>,
     deadline: Deadline,
 ) -> Response {
-    let mut page = Page::new(drafts.len(), deadline);
+    let mut page = Page { results: Results::new(drafts.len()), form: postponed.form, deadline };
     let (mut drafts, mut outlines, mut settled) = (drafts.into_iter(), postponed.outlines().peekable(), settled.into_iter());
     for number in 0.. {
         if let Some((_, outline)) = outlines.next_if(|(place, _)| *place == number) {
-            page.hole(app, &outline);
+            create::count(app, Err(&outline));
+            page.results.hole(&outline);
             continue;
         }
         match drafts.next() {
@@ -151,40 +153,21 @@ fn render<P: Port>(
         }
     }
     drop(outlines);
-    page.finish(app, postponed)
+    page.results.finish(app, Some(postponed))
 }
 
-/// Appends the result of a refused order.
-pub(super) fn put_problem<P: Port>(app: &App<P>, reply: Reply, out: &mut BytesMut) {
-    let mut reply = app.finish(reply);
-    reply.problem.stamp_ms = reply.stamp.map(|stamp| stamp.0);
-    out.put_slice(b"{\"problem\":");
-    // Serializing text and numbers into memory cannot fail.
-    out.put_slice(&serde_json::to_vec(&reply.problem).unwrap_or_default());
-    out.put_u8(b'}');
-}
-
-/// Builds the answer.
+/// Builds the answer, and counts each order.
 struct Page {
-    body: BytesMut,
-    /// Where the postponed problems belong in `body`.
-    holes: Vec<usize>,
-    /// The lowest stamp of all definite answers.
-    stamp: Option<Stamp>,
+    results: Results,
+    form: Form,
     deadline: Deadline,
 }
 
 impl Page {
-    fn new(orders: usize, deadline: Deadline) -> Self {
-        let mut body = BytesMut::with_capacity(32 + orders * OrderView::USUAL_BYTES);
-        body.put_slice(b"{\"results\":[");
-        Self { body, holes: Vec::new(), stamp: None, deadline }
-    }
-
     fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer, seats: &[Seated]) {
         let Answer::Accepted { order, status, index, stamp } = *answer else {
             let reply = self.deadline.explain(create::refused_purchase(app, &draft.purchase, answer));
-            return self.problem(app, reply.within(&format!("/orders/{number}")));
+            return self.problem(app, self.form.placed(number, reply));
         };
         match app.seal() {
             Err(reply) => self.problem(app, reply),
@@ -205,7 +188,7 @@ impl Page {
                 };
                 app.metrics.orders_accepted.increment(1);
                 drop(app.names.sold(&draft.lines, seats, || app.port.inventory()));
-                self.order(app, &view, stamp);
+                self.results.order(app, &view, stamp, false);
             }
         }
     }
@@ -215,59 +198,13 @@ impl Page {
             Err(reply) => self.problem(app, reply),
             Ok(id) => {
                 app.metrics.orders.add("replayed", 1);
-                self.order(app, &reply::view_whole(app, &id, found, found.order.at.index), found.stamp);
+                self.results.order(app, &reply::view_whole(app, &id, found, found.order.at.index), found.stamp, self.form == Form::Joined);
             }
         }
     }
 
-    fn order<P: Port>(&mut self, app: &App<P>, view: &OrderView<'_>, stamp: Stamp) {
-        self.separate();
-        self.lower_stamp(stamp);
-        self.body.put_slice(b"{\"order\":");
-        view.write(&mut self.body, &view.names(app));
-        self.body.put_u8(b'}');
-    }
-
     fn problem<P: Port>(&mut self, app: &App<P>, reply: Reply) {
-        self.begin_problem(app, &reply);
-        put_problem(app, reply, &mut self.body);
-    }
-
-    /// Leaves room for a postponed problem. It is never the first result.
-    fn hole<P: Port>(&mut self, app: &App<P>, outline: &Reply) {
-        self.begin_problem(app, outline);
-        self.holes.push(self.body.len());
-    }
-
-    fn begin_problem<P: Port>(&mut self, app: &App<P>, reply: &Reply) {
-        self.separate();
-        app.metrics.orders.add(reply.counted_as(), 1);
-        if let Some(stamp) = reply.stamp {
-            self.lower_stamp(stamp);
-        }
-    }
-
-    fn separate(&mut self) {
-        if self.body.last() != Some(&b'[') {
-            self.body.put_u8(b',');
-        }
-    }
-
-    fn lower_stamp(&mut self, stamp: Stamp) {
-        self.stamp = Some(self.stamp.map_or(stamp, |lowest| lowest.min(stamp)));
-    }
-
-    fn finish<P: Port>(mut self, app: &Arc<App<P>>, postponed: Postponed) -> Response {
-        self.body.put_slice(b"]}");
-        let body = self.body.freeze();
-        let mut response = json_bytes(StatusCode::OK, body.clone());
-        direct::mark(response.headers_mut());
-        if !self.holes.is_empty() {
-            *response.body_mut() = postponed.fill(Arc::clone(app), body, self.holes);
-        }
-        if let Some(stamp) = self.stamp {
-            response.headers_mut().insert(holdfast_api::headers::HOLDFAST_STAMP, HeaderValue::from(stamp.0));
-        }
-        response
+        create::count(app, Err(&reply));
+        self.results.problem(app, reply);
     }
 }

@@ -15,7 +15,7 @@ use super::postponed::Postponed;
 use super::purchase::Purchase;
 use crate::app::App;
 use crate::gate::Caller;
-use crate::limits::{MAX_KEPT_REFUSALS, MAX_POSTPONED_BYTES, PARSE_INLINE_BYTES};
+use crate::limits::{MAX_KEPT_REFUSALS, MAX_POSTPONED_BYTES, PARSE_INLINE_BYTES, USUAL_BATCH_ORDERS};
 use crate::port::Port;
 use crate::reply::Reply;
 
@@ -66,16 +66,17 @@ async fn parse<P: Port>(caller: &Caller<P>, bytes: Bytes, apply_before: Stamp) -
 }
 
 fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(Drafts, Postponed), Reply> {
-    let pieces = batch_pieces::cut(bytes)?;
+    let (form, pieces) = batch_pieces::cut(bytes)?;
     app.seal()?;
     let bounds = app.order_bounds();
-    let (mut drafts, mut postponed) = (Drafts::new(), Postponed::new(bytes.clone(), bounds));
+    let (mut drafts, mut postponed) =
+        (Drafts::with_capacity(pieces.len().min(USUAL_BATCH_ORDERS)), Postponed::new(bytes.clone(), form, bounds));
     let (mut skus, mut kept) = (Vec::new(), 0);
     for (place, piece) in pieces.into_iter().enumerate() {
         skus.clear();
         let find = |name: &str| app.names.ordered(name, || app.port.inventory()).inspect(|sku| skus.push(*sku));
-        match batch_pieces::check(place, piece, bounds, find) {
-            Ok(order) => drafts.push(draft(app, bytes, order, apply_before).map_err(|reply| reply.within(&format!("/orders/{place}")))),
+        match batch_pieces::check(form, place, piece, bounds, find) {
+            Ok(order) => drafts.push(draft(app, bytes, order, apply_before).map_err(|reply| form.placed(place, reply))),
             Err(reply) if kept >= MAX_KEPT_REFUSALS && piece.len() <= MAX_POSTPONED_BYTES => {
                 postponed.push(place, piece, reply.kind, &skus);
             }

@@ -23,6 +23,22 @@ const ORDERS_POINTER: &str = "/orders/";
 /// With the digits of any number.
 const POINTER_BYTES: usize = ORDERS_POINTER.len() + 20;
 
+/// How a batch wants its results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Form {
+    /// As those of one call: pointers go into the batch.
+    Listed,
+    /// As the answers of single calls, which a client has joined.
+    Joined,
+}
+
+impl Form {
+    /// The result at `place` for the problem of a single order.
+    pub(super) fn placed(self, place: usize, reply: Reply) -> Reply {
+        if self == Self::Joined { reply } else { reply.within(&format!("{ORDERS_POINTER}{place}")) }
+    }
+}
+
 /// An order that has passed the checks of its form.
 pub(super) struct Checked<'a> {
     pub(super) key: Cow<'a, str>,
@@ -34,28 +50,34 @@ pub(super) struct Checked<'a> {
 }
 
 /// The unparsed orders of a body, as slices of it. Fails if the body itself is malformed.
-pub(super) fn cut(body: &[u8]) -> Result<Vec<&[u8]>, Reply> {
+pub(super) fn cut(body: &[u8]) -> Result<(Form, Vec<&[u8]>), Reply> {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
     struct Batch<'a> {
+        #[serde(default)]
+        joined: bool,
         #[serde(borrow)]
         orders: Pieces<'a>,
     }
-    let Pieces { kept, count } = match plain_list(body).and_then(|list| serde_json::from_slice(list).ok()) {
-        Some(pieces) => pieces,
-        None => json::parse::<Batch<'_>>(body)?.orders,
-    };
+    let plain = plain_list(body).and_then(|(joined, list)| Some(Batch { joined, orders: serde_json::from_slice(list).ok()? }));
+    let Batch { joined, orders: Pieces { kept, count } } = plain.map_or_else(|| json::parse(body), Ok)?;
     if (1..=MAX_BATCH_ORDERS).contains(&count) {
-        return Ok(kept);
+        return Ok((if joined { Form::Joined } else { Form::Listed }, kept));
     }
     Err(Reply::malformed_at("/orders", format!("A batch must have 1 to {MAX_BATCH_ORDERS} orders, and this one has {count}.")))
 }
 
-/// The list in `{"orders":[…]}`. Parsing it alone saves the passes of [`json::parse`] over the body.
-fn plain_list(body: &[u8]) -> Option<&[u8]> {
-    let start = [&b"{"[..], b"\"orders\"", b":"];
-    let list = start.into_iter().try_fold(body, |rest, token| without_spaces(rest).strip_prefix(token))?;
-    Some(without_spaces(without_spaces(list).strip_suffix(b"}")?)).filter(|list| list.starts_with(b"["))
+/// The list in `{"orders":[…]}`, and whether `"joined":true` is before it. Parsing it alone saves the passes of [`json::parse`] over the body.
+fn plain_list(body: &[u8]) -> Option<(bool, &[u8])> {
+    let fields = after(body, &["{"])?;
+    let joined = after(fields, &["\"joined\"", ":", "true", ","]);
+    let list = after(joined.unwrap_or(fields), &["\"orders\"", ":"])?;
+    let list = without_spaces(without_spaces(list).strip_suffix(b"}")?);
+    list.starts_with(b"[").then_some((joined.is_some(), list))
+}
+
+fn after<'a>(text: &'a [u8], tokens: &[&str]) -> Option<&'a [u8]> {
+    tokens.iter().try_fold(text, |rest, token| without_spaces(rest).strip_prefix(token.as_bytes()))
 }
 
 fn without_spaces(mut text: &[u8]) -> &[u8] {
@@ -67,13 +89,14 @@ fn without_spaces(mut text: &[u8]) -> &[u8] {
 
 /// Parses and checks the order at `place`. The result depends only on the arguments, and on what `find` returns for each SKU.
 pub(super) fn check(
+    form: Form,
     place: usize,
     piece: &[u8],
     bounds: OrderBounds,
     find: impl FnMut(&str) -> Option<SkuId>,
 ) -> Result<Checked<'_>, Reply> {
     let mut room = [0; POINTER_BYTES];
-    let at = pointer(place, &mut room);
+    let at = if form == Form::Joined { "" } else { pointer(place, &mut room) };
     let (key, order) = match plain_order::read(piece) {
         Some(plain) => plain,
         None => json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split(),
@@ -130,5 +153,25 @@ impl<'de: 'a, 'a> Visitor<'de> for Pieces<'a> {
             }
         }
         Ok(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn joined_purchases_take_the_quick_readers() {
+        let order = r#"{"idempotency_key":"0c1e-41","buyer":"77a0-9f","lines":[{"sku":"bar","quantity":1}],"reference":"WEB-0c1e","metadata":{"channel":"web","price":12900}}"#;
+        let list = format!("[{order},{order}]");
+        assert_eq!(plain_list(format!(r#"{{"joined":true,"orders":{list}}}"#).as_bytes()), Some((true, list.as_bytes())));
+        assert!(plain_order::assert_agrees(order.as_bytes()));
+    }
+
+    #[test]
+    fn joined_may_be_anywhere() {
+        for (body, form) in [(r#"{"orders":[0],"joined":true}"#, Form::Joined), (r#"{"joined":false,"orders":[0]}"#, Form::Listed)] {
+            assert_eq!(cut(body.as_bytes()).unwrap(), (form, vec![&b"0"[..]]));
+        }
     }
 }

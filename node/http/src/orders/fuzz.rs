@@ -31,10 +31,11 @@ pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     assert_eq!((order.if_units, order.any_age, order.restock), (contract.if_units, contract.any_age, contract.restock));
 }
 
-/// A batch is cut into the orders that the contract's struct has. Checking an order again gives the same result, and a short problem.
+/// Both readers of confirms agree. A batch is cut into the orders that the contract's struct has. Checking an order again gives the same result, and a short problem.
 pub fn order_batch(body: &[u8]) {
+    super::confirms_body::assert_agrees(body);
     let contract = serde_json::from_slice::<NewOrders<'_>>(body).ok().map(|batch| batch.orders);
-    let Ok(pieces) = batch_pieces::cut(body) else {
+    let Ok((form, pieces)) = batch_pieces::cut(body) else {
         let is_list = body.trim_ascii_start().starts_with(b"[");
         return assert!(is_list || contract.is_none_or(|orders| !(1..=MAX_BATCH_ORDERS).contains(&orders.len())));
     };
@@ -49,7 +50,8 @@ pub fn order_batch(body: &[u8]) {
             assert_eq!(key, keyed.idempotency_key);
             assert_same(&order, &single);
         }
-        let check = |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(place, piece, OrderBounds::default(), find).err();
+        let check =
+            |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(form, place, piece, OrderBounds::default(), find).err();
         let mut skus = Vec::new();
         let Some(first) = check(&mut |name| name.starts_with('t').then_some(SkuId(0)).inspect(|sku| skus.push(*sku))) else { continue };
         assert!(

@@ -6,6 +6,8 @@ pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
 mod chain;
+mod confirms;
+mod confirms_body;
 pub(crate) mod create;
 mod erase;
 mod find;
@@ -27,6 +29,7 @@ mod read;
 mod received;
 mod replace;
 pub(crate) mod reply;
+mod results;
 mod terms;
 pub(crate) mod transition;
 mod wishes;
@@ -35,8 +38,8 @@ pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_l
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchResults, CancelOrder, ConfirmOrder, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery,
-    ProblemKind as K, ProblemType as P, ReleaseOrder,
+    BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage,
+    OrderQuery, ProblemKind as K, ProblemType as P, ReleaseOrder,
 };
 
 use crate::gate::endpoints;
@@ -83,6 +86,11 @@ endpoints! {
     CONFIRM_ORDER = "confirmOrder" POST CONFIRM => transition::confirm {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: Body::Optional(Schema::of::<ConfirmOrder>()),
         answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+    }
+    /// Confirms many held orders. Each gets the answer of a single confirm.
+    CONFIRM_ORDERS = "confirmOrders" POST ORDERS_CONFIRMS => confirms::confirm_many {
+        listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<Confirms<'_>>(),
+        answer: json::<BatchResults>(), sends: &[STAMP, DELIVERY, KEEP_ALIVE],
     }
     /// Releases a held order, or some of its units: they go back to stock.
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {

@@ -33,7 +33,12 @@ pub(super) fn parse(bytes: &[u8]) -> Result<OrderOptions, Reply> {
     if asked::says_nothing(bytes) {
         return Ok(OrderOptions::NONE);
     }
-    let Some(id) = json::parse::<ConfirmOrder>(bytes)?.payment else { return Ok(OrderOptions::NONE) };
+    options(json::parse::<ConfirmOrder>(bytes)?.payment.as_deref())
+}
+
+/// The options of a confirm that names this payment.
+pub(super) fn options(payment: Option<&str>) -> Result<OrderOptions, Reply> {
+    let Some(id) = payment else { return Ok(OrderOptions::NONE) };
     if !(1..=MAX_PAYMENT_BYTES).contains(&id.len()) || !id.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(Reply::malformed_at("/payment", format!("The payment must have 1 to {MAX_PAYMENT_BYTES} visible ASCII characters.")));
     }

@@ -33,16 +33,16 @@ pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
     rest.0.is_empty().then_some((key?.into(), order))
 }
 
-fn once<T>(field: &mut Option<T>, value: T) -> Option<()> {
+pub(super) fn once<T>(field: &mut Option<T>, value: T) -> Option<()> {
     field.replace(value).is_none().then_some(())
 }
 
 /// The text not read yet.
-struct Rest<'a>(&'a str);
+pub(super) struct Rest<'a>(pub(super) &'a str);
 
 impl<'a> Rest<'a> {
     /// Calls `field` with the name of each field, to read its value. There must be one.
-    fn object(&mut self, mut field: impl FnMut(&'a str, &mut Self) -> Option<()>) -> Option<()> {
+    pub(super) fn object(&mut self, mut field: impl FnMut(&'a str, &mut Self) -> Option<()>) -> Option<()> {
         self.list(('{', '}'), |rest| {
             let name = rest.text()?;
             rest.sign(':')?;
@@ -50,7 +50,7 @@ impl<'a> Rest<'a> {
         })
     }
 
-    fn list(&mut self, (open, close): (char, char), mut item: impl FnMut(&mut Self) -> Option<()>) -> Option<()> {
+    pub(super) fn list(&mut self, (open, close): (char, char), mut item: impl FnMut(&mut Self) -> Option<()>) -> Option<()> {
         self.sign(open)?;
         loop {
             item(self)?;
@@ -83,7 +83,7 @@ impl<'a> Rest<'a> {
     }
 
     #[inline]
-    fn text(&mut self) -> Option<&'a str> {
+    pub(super) fn text(&mut self) -> Option<&'a str> {
         self.sign('"')?;
         let (text, rest) = self.0.split_at_checked(self.0.bytes().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?)?;
         self.0 = rest.strip_prefix('"')?;

@@ -12,8 +12,8 @@ use bytes::{Buf, Bytes, BytesMut};
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::SkuId;
 
-use super::batch::put_problem;
-use super::batch_pieces;
+use super::batch_pieces::{self, Form};
+use super::results::put_problem;
 use crate::app::{App, ProvenFresh};
 use crate::limits::BATCH_CHUNK_BYTES;
 use crate::port::Port;
@@ -23,6 +23,7 @@ use crate::request::order_body::OrderBounds;
 /// The postponed refusals of one batch, in the order of its body.
 pub(super) struct Postponed {
     body: Bytes,
+    pub(super) form: Form,
     bounds: OrderBounds,
     refusals: Vec<Refusal>,
     /// The freshness proof that `unknown-sku` requires, or why there is none.
@@ -40,8 +41,8 @@ struct Refusal {
 
 impl Postponed {
     /// No refusal yet.
-    pub(super) fn new(body: Bytes, bounds: OrderBounds) -> Self {
-        Self { body, bounds, refusals: Vec::new(), proof: None }
+    pub(super) fn new(body: Bytes, form: Form, bounds: OrderBounds) -> Self {
+        Self { body, form, bounds, refusals: Vec::new(), proof: None }
     }
 
     /// Adds the order at `place`. `piece` is a slice of the body.
@@ -92,7 +93,7 @@ impl Postponed {
 
     fn problem(&self, refusal: &Refusal) -> Reply {
         let mut skus = refusal.skus.iter().copied();
-        let checked = batch_pieces::check(refusal.place, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
+        let checked = batch_pieces::check(self.form, refusal.place, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
         self.proven(checked.err().unwrap_or_else(Reply::internal))
     }
 }

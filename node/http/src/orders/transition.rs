@@ -190,25 +190,8 @@ pub(crate) async fn take<P: Port>(
 }
 
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, said: &Said) -> Result<Stepped, Reply> {
-    let part = said.part.as_ref();
     for _ in 0..if said.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let (found, said, mut options) = read(caller, order, said).await?;
-        if found.order.is_erased() {
-            options = masked(caller, order, &options)?;
-        }
-        let transition = Transition { order, content: Some(content(&found.order)), apply_before: deadline.apply_before };
-        options.set_seats(&found.seats);
-        let returned = part.map(|part| part.of(caller, &found)).transpose()?;
-        let request = match part.zip(returned.as_ref()) {
-            None => step.request(transition),
-            Some((part, back)) => {
-                options.set_wishes(back.wishes.iter().cloned());
-                part.request(step, transition, back.lines.clone())
-            }
-        };
-        let request = request.with(options);
-        let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
-        let ask = Ask::new(request, &caller.seal()?.hashes);
+        let (ask, found, returned, said) = prepare(caller, order, deadline, step, said).await?;
         caller.reach(ask.request.level()).await?;
         match caller.port.submit(ask).await.answer {
             // Units were returned, or the buyer was erased, after this node had read the order. The deadline ends the attempts too.
@@ -220,6 +203,34 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
         }
     }
     Err(find::behind())
+}
+
+/// The Desk's request for one attempt of a step, and what [`settled`] needs for its answer.
+pub(super) async fn prepare<'s, P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    deadline: Deadline,
+    step: Step,
+    said: &'s Said,
+) -> Result<(Ask, Found, Option<Back>, &'s Said), Reply> {
+    let part = said.part.as_ref();
+    let (found, said, mut options) = read(caller, order, said).await?;
+    if found.order.is_erased() {
+        options = masked(caller, order, &options)?;
+    }
+    let transition = Transition { order, content: Some(content(&found.order)), apply_before: deadline.apply_before };
+    options.set_seats(&found.seats);
+    let returned = part.map(|part| part.of(caller, &found)).transpose()?;
+    let request = match part.zip(returned.as_ref()) {
+        None => step.request(transition),
+        Some((part, back)) => {
+            options.set_wishes(back.wishes.iter().cloned());
+            part.request(step, transition, back.lines.clone())
+        }
+    };
+    let request = request.with(options);
+    let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
+    Ok((Ask::new(request, &caller.seal()?.hashes), found, returned, said))
 }
 
 /// Reads the order of a step. Returns it with what the step says once its chain is known, and with the options of its request.
@@ -251,7 +262,7 @@ fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Res
     inventory.erased().contains(order).then(|| inventory.masked_options(order, options)).ok_or_else(find::behind)
 }
 
-async fn settled<P: Port>(
+pub(super) async fn settled<P: Port>(
     caller: &Caller<P>,
     mut found: Found,
     answer: Answer,

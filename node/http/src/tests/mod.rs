@@ -23,6 +23,7 @@ mod guarded;
 mod headers;
 mod holdings;
 mod if_match;
+mod joined;
 mod level;
 mod limited;
 mod line;

@@ -38,7 +38,9 @@ async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_reques
             let order = post("k", fields, &one("bob"));
             let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: shop\r\n{fields}\r\n");
             let many = post("k", fields, &batch).replace("/v1/orders", "/v1/orders/batch").replace("Idempotency-Key: k\r\n", "");
-            for request in [order, confirm, many] {
+            let confirms = post("k", fields, &format!(r#"{{"confirms":[{{"id":"{id}"}}]}}"#));
+            let confirms = confirms.replace("/v1/orders", "/v1/orders/confirms").replace("Idempotency-Key: k\r\n", "");
+            for request in [order, confirm, many, confirms] {
                 node.script.lock().unwrap().push_back(answer);
                 let expected = matches!(answer, Answer::Draining) && !fields.is_empty();
                 assert_eq!(is_rerouted(&ask(&mut client(), &request).await), expected, "{answer:?} to {request}");

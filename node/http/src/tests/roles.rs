@@ -24,6 +24,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("readOrder", "bsvmo"),
     ("readOrderHistory", "vmo"),
     ("confirmOrder", "so"),
+    ("confirmOrders", "so"),
     ("releaseOrder", "bsmo"),
     ("cancelOrder", "smo"),
     ("extendOrder", "bso"),

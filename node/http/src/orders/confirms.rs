@@ -1,0 +1,112 @@
+//! `POST /v1/orders/confirms`: many independent confirms in one request.
+//!
+//! The confirms of holds that the state has whole, as nearly all are, go to the Desk together. Every other one is taken like a single
+//! confirm, concurrently. So is one that the Desk refuses: the refusal had no effect, and [`transition::take`] knows what follows from it.
+
+use axum::extract::Request;
+use axum::response::Response;
+use futures_util::future::{join, join_all};
+use holdfast_api::KeyedConfirm;
+use holdfast_inventory::{Answer, Inventory, OrderRef, Status};
+
+use super::results::Results;
+use super::transition::{self, Said, Step, Stepped};
+use super::{confirms_body, payment, reply};
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::reply::reroute::NotSelling;
+use crate::request::body;
+use crate::request::deadline::Deadline;
+
+/// A confirm that has passed the checks of its form.
+struct Confirm {
+    place: usize,
+    order: OrderRef,
+    said: Said,
+}
+
+/// What became of the confirm at a place.
+type Outcome = (usize, Result<Stepped, Reply>);
+
+/// Confirms many held orders.
+pub(crate) async fn confirm_many<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = run(&caller, request).await;
+    caller.respond(outcome)
+}
+
+async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, Reply> {
+    let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let deadline = caller.deadline(body::apply_before(&headers))?;
+    let listed = confirms_body::read(&bytes)?;
+    let seal = caller.seal()?;
+    let (mut confirms, mut faulty) = (Vec::with_capacity(listed.len()), Vec::new());
+    for (place, KeyedConfirm { id, payment, .. }) in listed.into_iter().enumerate() {
+        match payment::options(payment.as_deref()).and_then(|options| Ok((options, seal.open(&id)?))) {
+            Ok((options, order)) => confirms.push(Confirm { place, order, said: Said { options, ..Said::default() } }),
+            Err(reply) => faulty.push((place, Err(reply))),
+        }
+    }
+    if let Some(newest) = confirms.iter().map(|confirm| confirm.order.index).max() {
+        // If this fails, each confirm of an order that is still missing says so.
+        caller.port.await_applied(newest).await;
+    }
+    let (holds, others) = {
+        let inventory = caller.port.inventory();
+        confirms.iter().partition(|confirm| is_whole_hold(&inventory, confirm.order))
+    };
+    let (mut outcomes, others) = join(together(caller, holds, deadline), singly(caller, others, deadline)).await;
+    outcomes.extend(others.into_iter().chain(faulty));
+    outcomes.sort_unstable_by_key(|(place, _)| *place);
+
+    let is_not_selling = outcomes.iter().all(|(_, outcome)| outcome.as_ref().is_err_and(|reply| reply.is_not_selling));
+    let mut results = Results::new(outcomes.len());
+    for (_, outcome) in outcomes {
+        transition::count(caller, outcome.as_ref());
+        match outcome {
+            Ok(done) => results.order(caller, &reply::view_stepped(caller, &seal.token(done.order.at), &done), done.stamp, false),
+            Err(reply) => results.problem(caller, reply),
+        }
+    }
+    let mut response = results.finish(caller, None);
+    if is_not_selling {
+        response.extensions_mut().insert(NotSelling);
+    }
+    Ok(response)
+}
+
+/// Whether a confirm of this order is prepared without a wait.
+fn is_whole_hold(inventory: &Inventory, order: OrderRef) -> bool {
+    inventory.order(order).is_some_and(|now| matches!(now.status.status, Status::Held { .. }) && now.notes.is_some())
+}
+
+async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
+    let (level, count) = (caller.port.inventory().level(), holds.len());
+    let (mut asks, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
+    for confirm in holds {
+        match transition::prepare(caller, confirm.order, deadline, Step::Confirm, &confirm.said).await {
+            Ok((ask, found, _, said)) if ask.request.level() <= level => {
+                asks.push(ask);
+                asked.push((confirm, found, said));
+            }
+            _ => left.push(confirm),
+        }
+    }
+    let (mut answers, mut outcomes) = (caller.port.submit_many(asks).await.into_iter(), Vec::with_capacity(count));
+    for (confirm, found, said) in asked {
+        match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
+            Answer::Refused { .. } => left.push(confirm),
+            answer => outcomes.push((confirm.place, transition::settled(caller, found, answer, deadline, Step::Confirm, None, said).await)),
+        }
+    }
+    outcomes.extend(singly(caller, left, deadline).await);
+    outcomes
+}
+
+async fn singly<P: Port>(caller: &Caller<P>, confirms: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
+    let mut taken = Vec::with_capacity(confirms.len());
+    for Confirm { place, order, said } in confirms {
+        taken.push(Box::pin(async move { (*place, transition::take(caller, *order, deadline, Step::Confirm, said).await) }));
+    }
+    join_all(taken).await
+}

@@ -1,0 +1,70 @@
+//! Parses the body of `POST /v1/orders/confirms`. Pure.
+
+use holdfast_api::limits::MAX_BATCH_CONFIRMS;
+use holdfast_api::{Confirms, KeyedConfirm};
+
+use super::plain_order::{Rest, once};
+use crate::limits::MAX_BODY_TEXT_BYTES;
+use crate::reply::Reply;
+use crate::request::json;
+
+/// The confirms of a body. Their texts are not checked yet.
+pub(super) fn read(body: &[u8]) -> Result<Vec<KeyedConfirm<'_>>, Reply> {
+    let confirms = plain(body).map_or_else(|| json::parse::<Confirms<'_>>(body).map(|body| body.confirms), Ok)?;
+    if (1..=MAX_BATCH_CONFIRMS).contains(&confirms.len()) {
+        return Ok(confirms);
+    }
+    let detail = format!("A batch must have 1 to {MAX_BATCH_CONFIRMS} confirms, and this one has {}.", confirms.len());
+    Err(Reply::malformed_at("/confirms", detail))
+}
+
+/// Reads a valid body without escapes in one pass. Returns what the general parser returns, or nothing.
+fn plain(body: &[u8]) -> Option<Vec<KeyedConfirm<'_>>> {
+    let (mut rest, mut all) = (Rest(str::from_utf8(body).ok()?), None);
+    rest.object(|name, rest| {
+        let mut confirms = Vec::new();
+        (name == "confirms").then_some(())?;
+        rest.list(('[', ']'), |rest| (confirms.len() < MAX_BATCH_CONFIRMS).then(|| plain_confirm(rest))?.map(|one| confirms.push(one)))?;
+        once(&mut all, confirms)
+    })?;
+    all.filter(|_| rest.0.is_empty())
+}
+
+fn plain_confirm<'a>(rest: &mut Rest<'a>) -> Option<KeyedConfirm<'a>> {
+    let (mut id, mut payment) = (None, None);
+    rest.object(|name, rest| {
+        let text = rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?;
+        match name {
+            "id" => once(&mut id, text),
+            "payment" => once(&mut payment, text),
+            _ => None,
+        }
+    })?;
+    Some(KeyedConfirm::new(id?, payment))
+}
+
+/// Whatever the quick reader reads, the general parser reads alike. Returns whether it was read.
+#[cfg(any(test, feature = "fuzzing"))]
+pub(super) fn assert_agrees(body: &[u8]) -> bool {
+    let Some(plain) = plain(body) else { return false };
+    assert_eq!(Some(plain), json::parse::<Confirms<'_>>(body).ok().map(|body| body.confirms));
+    true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn usual_confirms_are_read_quickly_and_after_any_change_of_a_byte_as_the_general_parser_does() {
+        let usual = br#"{"confirms": [{"id":"0a","payment":"pi_0c1e-41"}, {"id":"0b"}]}"#;
+        assert!(assert_agrees(usual));
+        for (before, after) in (0..usual.len()).map(|at| usual.split_at(at)) {
+            assert_agrees(&[before, &after[1..]].concat());
+            for byte in 0..=u8::MAX {
+                assert_agrees(&[before, &[byte], after].concat());
+                assert_agrees(&[before, &[byte], &after[1..]].concat());
+            }
+        }
+    }
+}
