@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use holdfast_api::{Problem, ProblemType, ServerTime, headers, paths};
-use http::Method;
+use http::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
@@ -14,6 +14,7 @@ use crate::cluster_clock::millis;
 use crate::copies::Recheck;
 use crate::endpoints::{Authority, Listener};
 use crate::fate::{Effect, Fate};
+use crate::join::Slot;
 use crate::pace::Pace;
 use crate::reasons::Reasons;
 use crate::subject::foreign_field;
@@ -42,11 +43,20 @@ struct Indexed {
 }
 
 /// One attempt and its result.
+#[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     /// The place of its node among the endpoints.
-    place: usize,
+    pub(crate) place: usize,
     pub(crate) apply_before: Option<u64>,
     pub(crate) answer: Result<Reply, Fault>,
+}
+
+/// The first attempt of a call.
+pub(crate) enum First {
+    /// It is still to be sent, and holds this slot meanwhile.
+    Unsent(Option<Slot>),
+    /// It was a part of a joined request. The fate is that from before it.
+    Made(Fate, Box<Attempt>),
 }
 
 impl Call {
@@ -80,35 +90,47 @@ impl Call {
 impl Client {
     /// Makes `call` and parses its answer.
     pub(crate) async fn answer<T: DeserializeOwned>(&self, call: &Call) -> Result<T, ClientError> {
-        read_body(&self.tracked_reply(call, &mut Fate::Settled).await?)
-    }
-
-    /// Like [`reply`](Self::reply), and shares the open attempts with this client's earlier and later calls of the same request.
-    pub(crate) async fn tracked_reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
-        let Some(identity) = self.identity(call) else { return self.reply(call, fate).await };
-        let tracked = self.shared.open_steps.track(identity, fate);
-        self.reply(call, tracked.fate).await
+        let mut fate = Fate::Settled;
+        let Some(identity) = self.identity(call) else { return read_body(&self.reply(call, &mut fate).await?) };
+        // Shares the open attempts with this client's earlier and later calls of the same request.
+        let tracked = self.shared.open_steps.track(identity, &mut fate);
+        read_body(&self.reply(call, tracked.fate).await?)
     }
 
     /// What repetitions of a call with a deadline have in common.
     fn identity(&self, call: &Call) -> Option<Identity> {
-        let same_request = || self.shared.successes.identify((&call.request.method, &call.request.target, &call.key, &call.request.body));
-        call.identity.or_else(|| (call.effect == Effect::Bounded).then(same_request))
+        call.identity.or_else(|| (call.effect == Effect::Bounded).then(|| self.same_request(call)))
+    }
+
+    pub(crate) fn same_request(&self, call: &Call) -> Identity {
+        self.shared.successes.identify((&call.request.method, &call.request.target, &call.key, &call.request.body))
     }
 
     /// Makes `call` until an answer is final. On entry `fate` says which attempts of earlier calls with the same key are still open. On
     /// return, or if the call is dropped, it includes those of this one.
     pub(crate) async fn reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
-        let mut pace = Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait);
+        self.reply_from(First::Unsent(None), call, Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait), fate).await
+    }
+
+    /// Like [`reply`](Self::reply), for a call that has begun.
+    pub(crate) async fn reply_from(&self, mut next: First, call: &Call, mut pace: Pace<'_>, fate: &mut Fate) -> Result<Reply, ClientError> {
         let (successes, identity, mut call) = (&self.shared.successes, self.identity(call), Cow::Borrowed(call));
         let (mut succeeded_at, mut reasons, mut recheck) = (None, Reasons::default(), Recheck::default());
         loop {
-            let before = *fate;
-            let attempt = self.attempt(&call, &pace, recheck.deadline(before), |effect, until| fate.note_sent(effect, until)).await?;
+            let (before, attempt) = match std::mem::replace(&mut next, First::Unsent(None)) {
+                First::Made(before, attempt) => (before, *attempt),
+                First::Unsent(slot) => {
+                    let (before, repeated) = (*fate, recheck.deadline(*fate));
+                    let attempt =
+                        self.attempt(&call, pace.turn_deadline(), repeated, |_, until| fate.note_sent(call.effect, until)).await?;
+                    drop(slot);
+                    (before, attempt)
+                }
+            };
             succeeded_at = succeeded_at.max(identity.and_then(|identity| successes.index_of(identity)));
             let (mut wait, problem, detail) = match attempt.answer {
                 Ok(reply) if reply.status.is_success() => {
-                    check_subject(&call, &reply)?;
+                    check_subject(&call, &reply.body)?;
                     *fate = Fate::Settled;
                     if let Some(identity) = identity
                         && let Ok(Indexed { index }) = serde_json::from_slice(&reply.body)
@@ -160,18 +182,18 @@ impl Client {
         }
     }
 
-    /// Sends `call` once, to the current node. If that node does not serve, the next attempt goes to another one. Calls `sending` with the
-    /// time until which the attempt may be applied, before anything is sent. That is `repeated_deadline`, if there is one.
+    /// Sends `call` once, to the current node. If that node does not serve, the next attempt goes to another one. Before anything is sent,
+    /// calls `sending` with the request and the time until which it may be applied. That is `repeated_deadline`, if there is one.
     pub(crate) async fn attempt(
         &self,
         call: &Call,
-        timing: &Pace<'_>,
+        turn_deadline: Instant,
         repeated_deadline: Option<u64>,
-        mut sending: impl FnMut(Effect, Option<u64>),
+        mut sending: impl FnMut(&mut NodeRequest, Option<u64>),
     ) -> Result<Attempt, ClientError> {
         // The attempt gets its node and its time after the wait. Reads that a node delays must not hold orders up.
-        let turn = if call.wait.is_zero() { self.shared.transport.turn(timing.turn_deadline()).await.map(Some) } else { Ok(None) };
-        let deadline = timing.attempt_deadline() + call.wait;
+        let turn = if call.wait.is_zero() { self.shared.transport.turn(turn_deadline).await.map(Some) } else { Ok(None) };
+        let deadline = Instant::now() + self.shared.config.attempt_timeout + call.wait;
         let endpoints = self.shared.endpoints(call.listener);
         let Some((place, node)) = endpoints.current() else {
             return Err(ClientError::Usage { detail: format!("no address of an {} listener is configured", listener_name(call.listener)) });
@@ -191,15 +213,10 @@ impl Client {
         if let Some(ms) = apply_before {
             request.headers.push((headers::APPLY_BEFORE, ms.to_string()));
         }
-        sending(call.effect, apply_before);
+        sending(&mut request, apply_before);
         let answer = self.shared.transport.send(node, &request, deadline).await;
         match &answer {
-            Ok(reply) => {
-                self.update_clock(reply);
-                if reply.status.is_server_error() {
-                    endpoints.fail_over(place);
-                }
-            }
+            Ok(reply) => self.learn_from(call.listener, place, reply),
             Err(_) => endpoints.leave(place, Instant::now() >= deadline),
         }
         Ok(Attempt { place, apply_before, answer })
@@ -227,8 +244,11 @@ impl Client {
         Ok(self.shared.clock.now_ms().map(|now| now.saturating_add(millis(self.shared.config.attempt_timeout))))
     }
 
-    /// Updates cluster time from an answer.
-    fn update_clock(&self, reply: &Reply) {
+    /// Updates cluster time from an answer of the node at `place`, and leaves that node if it does not serve.
+    pub(crate) fn learn_from(&self, listener: Listener, place: usize, reply: &Reply) {
+        if reply.status.is_server_error() {
+            self.shared.endpoints(listener).fail_over(place);
+        }
         if let Some(ms) = reply.stamp_ms() {
             self.shared.clock.learn_stamp(ms);
         }
@@ -248,14 +268,18 @@ pub(crate) fn give_up(call: &Call, fate: Fate, succeeded_at: Option<u64>, proble
 }
 
 /// Fails if a success belongs to another request.
-pub(crate) fn check_subject(call: &Call, reply: &Reply) -> Result<(), ClientError> {
-    let foreign = foreign_field(&call.request, &reply.body);
+pub(crate) fn check_subject(call: &Call, body: &[u8]) -> Result<(), ClientError> {
+    let foreign = foreign_field(&call.request, body);
     foreign.map_or(Ok(()), |field| Err(ClientError::Protocol { detail: format!("it has another {field} than the request") }))
 }
 
 /// Parses the body of a successful answer.
 pub(crate) fn read_body<T: DeserializeOwned>(reply: &Reply) -> Result<T, ClientError> {
-    crate::json::parse(&reply.body).map_err(|error| ClientError::Protocol { detail: format!("{} with {error}", reply.status) })
+    read_json(reply.status, &reply.body)
+}
+
+pub(crate) fn read_json<T: DeserializeOwned>(status: StatusCode, body: &[u8]) -> Result<T, ClientError> {
+    crate::json::parse(body).map_err(|error| ClientError::Protocol { detail: format!("{status} with {error}") })
 }
 
 /// Parses the problem of any other answer. It has no type if something between client and node answered.

@@ -7,6 +7,7 @@ use http::HeaderValue;
 
 use crate::cluster_clock::ClusterClock;
 use crate::endpoints::{Endpoints, Listener};
+use crate::join::Joiner;
 use crate::open_steps::OpenSteps;
 use crate::pace::RetryBudget;
 use crate::successes::Successes;
@@ -22,6 +23,9 @@ pub struct Client {
     /// Its `Debug` output hides it.
     pub(crate) authorization: Option<HeaderValue>,
     pub(crate) max_puzzle_bits: u32,
+    pub(crate) join_calls: bool,
+    /// Only calls with the same credential share a request.
+    pub(crate) joiner: Option<Arc<Joiner>>,
 }
 
 #[derive(Debug)]
@@ -57,12 +61,19 @@ impl Client {
             admin,
             config,
         };
-        Ok(Self { shared: Arc::new(shared), authorization, max_puzzle_bits: 0 })
+        Ok(Self {
+            shared: Arc::new(shared),
+            joiner: Joiner::of(authorization.as_ref()),
+            authorization,
+            max_puzzle_bits: 0,
+            join_calls: true,
+        })
     }
 
     /// This client with another key or token, such as a buyer's next one. It shares connections, cluster time and retries with this one.
     pub fn with_credential(&self, credential: &Credential) -> Result<Self, ClientError> {
-        Ok(Self { authorization: Some(authorization(credential)?), ..self.clone() })
+        let authorization = Some(authorization(credential)?);
+        Ok(Self { joiner: Joiner::of(authorization.as_ref()), authorization, ..self.clone() })
     }
 }
 

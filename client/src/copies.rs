@@ -53,7 +53,7 @@ impl Recheck {
 }
 
 /// Whether the response came straight from a node, or from a proxy that says it made no copy. Nodes before 0.4.0 mark no response.
-fn was_delivered_once(reply: &Reply) -> bool {
+pub(crate) fn was_delivered_once(reply: &Reply) -> bool {
     let has = |name| reply.headers.contains_key(name);
     match reply.header(headers::HOLDFAST_DELIVERY) {
         Some("once") => true,

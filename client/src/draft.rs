@@ -199,6 +199,11 @@ impl OrderDraft {
         successes.identify((&self.buyer, &self.key))
     }
 
+    /// Whether it has none of the fields that a batch refuses.
+    pub(crate) fn fits_batch(&self) -> bool {
+        self.replaces.is_none() && self.if_units.is_none() && self.restock.is_none() && !self.any_age && !self.house
+    }
+
     pub(crate) fn body(&self) -> NewOrder<'_> {
         let mut order = NewOrder::new(self.buyer.as_str(), self.lines.clone());
         order.confirm = self.confirm;

@@ -45,6 +45,11 @@
 //! process may restart between two attempts, store [`OrderDraft::key`] before the first one and rebuild the draft with
 //! [`OrderDraft::under`].
 //!
+//! # Many buyers at once
+//!
+//! Share one client between all tasks. While two orders are unanswered, further ones wait for at most 100 ms and then go in one request, and
+//! so do confirms. Each call keeps its own key, answer and error. [`Holdfast::with_join_calls`] switches this off.
+//!
 //! # Keys and tokens
 //!
 //! If the cluster asks for keys, the client sends one with every request:
@@ -104,6 +109,7 @@
 //! | `holdfast` | the calls as the SDKs name them |
 //! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls, with the types of each release |
 //! | `call`, `verdict`, `copies`, `subject`, `fate`, `open_steps`, `successes`, `pace`, `puzzle` | one call over many attempts: judge an answer, track open attempts, pause |
+//! | `join` | concurrent calls in one request |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
 //! | `line`, `draw` | the calls of lines; recomputes a draw |
@@ -127,6 +133,7 @@ mod error;
 mod events;
 mod fate;
 mod holdfast;
+mod join;
 mod json;
 pub mod limits;
 mod line;

@@ -46,3 +46,14 @@ pub(crate) const POLL_PAUSE: Duration = Duration::from_millis(100);
 
 /// Hashes of a puzzle between which other tasks run.
 pub(crate) const PUZZLE_ROUND: u64 = 512;
+
+/// Unanswered requests with orders, and with confirms, from which on further calls wait and are joined.
+pub(crate) const JOIN_SLOTS: usize = 2;
+/// A request that is unanswered for this long no longer makes calls wait.
+pub(crate) const JOIN_SLOT_TIME: Duration = Duration::from_millis(100);
+/// Most calls in one joined request.
+pub(crate) const MAX_JOINED_CALLS: usize = holdfast_api::limits::MAX_BATCH_CONFIRMS;
+/// Most bytes of those calls. Nodes and proxies accept 64 KiB in any request.
+pub(crate) const MAX_JOINED_BYTES: usize = 60 << 10;
+/// Calls go alone for this long after a node or a proxy did not serve a joined request.
+pub(crate) const JOIN_PAUSE: Duration = Duration::from_secs(10);

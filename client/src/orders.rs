@@ -7,7 +7,8 @@ use holdfast_api::{
 
 use crate::call::Call;
 use crate::endpoints::Listener;
-use crate::fate::Effect;
+use crate::fate::{Effect, Fate};
+use crate::join::Kind;
 use crate::{Client, ClientError, IdempotencyKey};
 
 impl Client {
@@ -31,7 +32,7 @@ impl Client {
 
     /// Like [`confirm`](Self::confirm), with the order's seats.
     pub async fn confirm_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
-        self.answer(&step(paths::CONFIRM, id)).await
+        self.confirm_call(step(paths::CONFIRM, id), id, None).await
     }
 
     /// Like [`confirm`](Self::confirm), and names the payment. The order keeps its first payment and refuses any other. Refund a payment if,
@@ -41,7 +42,12 @@ impl Client {
     }
 
     pub(crate) async fn confirm_order(&self, id: &str, body: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
-        self.answer(&step(paths::CONFIRM, id).with_body(body)?).await
+        self.confirm_call(step(paths::CONFIRM, id).with_body(body)?, id, body.payment.as_deref()).await
+    }
+
+    async fn confirm_call(&self, call: Call, id: &str, payment: Option<&str>) -> Result<OrderInfo, ClientError> {
+        let is_own = |order: &OrderInfo| order.id == id && order.payment.as_deref() == payment;
+        Ok(self.order_call(&call, Some((Kind::Confirm, id)), is_own, &mut Fate::Settled).await?.order)
     }
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm`].

@@ -1,10 +1,11 @@
 //! Places one order.
 
-use holdfast_api::{Order, OrderInfo, headers, paths};
+use holdfast_api::{LineInfo, Order, OrderInfo, headers, paths};
 
-use crate::call::{Call, read_body};
+use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
+use crate::join::Kind;
 use crate::{Client, ClientError, OrderDraft};
 
 /// An accepted order: it is durable on a majority of nodes.
@@ -42,8 +43,12 @@ impl Client {
             .with_header(headers::IDEMPOTENCY_KEY, draft.key.header());
         call.key = Some(draft.key.as_str().to_owned());
         call.identity = Some(draft.identity(&self.shared.successes));
-        let reply = self.tracked_reply(&call, &mut draft.fate).await?;
-        let replayed = reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true");
-        Ok(PlacedInfo { order: read_body(&reply)?, replayed })
+        let joinable = draft.fits_batch().then_some((Kind::Order, draft.key.as_str()));
+        let (buyer, reference, lines) = (&draft.buyer, &draft.reference, &draft.lines);
+        let is_own = |order: &OrderInfo| {
+            let is_asked = |line: &LineInfo| lines.iter().any(|asked| asked.sku == line.sku);
+            order.buyer == *buyer && order.reference == *reference && order.lines.iter().all(is_asked)
+        };
+        self.order_call(&call, joinable, is_own, &mut draft.fate).await
     }
 }

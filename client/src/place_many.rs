@@ -61,7 +61,7 @@ impl Client {
         let mut batch = Batch::new(drafts, &self.shared.open_steps, &self.shared.successes);
         loop {
             let call = batch.call()?;
-            let attempt = self.attempt(&call, &pace, batch.repeated_deadline(), |effect, until| batch.note_sent(effect, until)).await?;
+            let attempt = self.attempt(&call, pace.turn_deadline(), batch.repeated_deadline(), |_, until| batch.note_sent(until)).await?;
             batch.take(&call, attempt, pace.left());
             if batch.is_done() || !pace.pause_before(batch.wait, batch.repeated_deadline().is_some()).await {
                 return Ok(batch.finish(&call));
@@ -100,9 +100,9 @@ impl<'a> Batch<'a> {
         self.open().try_fold(0, |latest, (draft, state)| Some(state.recheck.deadline(draft.fate)?.max(latest)))
     }
 
-    fn note_sent(&mut self, effect: Effect, until: Option<u64>) {
+    fn note_sent(&mut self, until: Option<u64>) {
         for (draft, _) in self.open() {
-            draft.fate.note_sent(effect, until);
+            draft.fate.note_sent(Effect::Bounded, until);
         }
     }
 
@@ -130,7 +130,7 @@ impl<'a> Batch<'a> {
 
     fn take_results(&mut self, call: &Call, reply: &Reply, apply_before: Option<u64>) {
         let asked = self.open().count();
-        let mut results = match check_subject(call, reply).and_then(|()| read_body::<BatchResults>(reply)) {
+        let mut results = match check_subject(call, &reply.body).and_then(|()| read_body::<BatchResults>(reply)) {
             Ok(answer) if answer.results.len() == asked => answer.results.into_iter(),
             Ok(answer) => {
                 let detail = format!("{} results for {asked} orders", answer.results.len());

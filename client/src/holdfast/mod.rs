@@ -41,6 +41,12 @@ impl Holdfast {
         self
     }
 
+    /// Whether orders and confirms that are in progress at the same time may share a request. Default: `true`.
+    #[must_use]
+    pub fn with_join_calls(self, join_calls: bool) -> Self {
+        Self(self.0.with_join_calls(join_calls))
+    }
+
     /// The calls of orders.
     pub fn orders(&self) -> Orders<'_> {
         Orders(&self.0)

@@ -8,6 +8,9 @@ mod access;
 #[cfg(feature = "bench")]
 mod bench;
 mod feed;
+mod joined;
+mod joined_scenarios;
+mod joining;
 mod limited;
 mod many;
 mod operators;

@@ -12,26 +12,45 @@ use serde_json::{Value, json};
 use tokio::net::TcpSocket;
 use tokio::task::JoinSet;
 
-use crate::script::{NOW_MS, Node, Seen, Step};
+use crate::joined::{singles, wrapped};
+use crate::script::{NOW_MS, Node, Seen, Step, Steps};
 
 #[tokio::test]
 async fn the_scenarios_of_all_clients_hold() {
-    let file: Value = serde_json::from_str(include_str!("../../../sdk/scenarios.json")).unwrap();
-    let mut runs = JoinSet::new();
-    for scenario in list(&file["scenarios"]) {
-        runs.spawn(run(scenario.clone(), file["answers"].clone()));
-    }
-    assert!(!runs.join_all().await.is_empty());
+    run_all(false).await;
 }
 
-async fn run(scenario: Value, answers: Value) {
+#[tokio::test]
+async fn they_hold_when_each_call_is_joined() {
+    assert!(run_all(true).await > 50);
+}
+
+pub(crate) fn file() -> Value {
+    serde_json::from_str(include_str!("../../../sdk/scenarios.json")).unwrap()
+}
+
+/// Returns the number of joined requests.
+async fn run_all(is_joined: bool) -> usize {
+    let (file, mut runs) = (file(), JoinSet::new());
+    for mut scenario in list(&file["scenarios"]).iter().cloned() {
+        let changes = scenario["joined"].as_object().filter(|_| is_joined).cloned();
+        scenario.as_object_mut().unwrap().extend(changes.unwrap_or_default());
+        runs.spawn(run(scenario, file["answers"].clone(), is_joined));
+    }
+    assert!(!runs.is_empty());
+    runs.join_all().await.into_iter().sum()
+}
+
+async fn run(scenario: Value, answers: Value, is_joined: bool) -> usize {
     let (name, settings) = (&scenario["name"], &scenario["settings"]);
     let mut nodes = Vec::new();
     for script in list(&scenario["nodes"]) {
         let time = step(scenario["time"].as_str().unwrap_or("time"), &answers);
-        let steps = script.as_array().map(|names| names.iter().map(|name| step(text(name), &answers)).collect::<Vec<_>>());
+        let steps = script.as_array().map(|names| Steps::new(names.iter().map(|name| step(text(name), &answers))));
         nodes.push(match steps {
-            Some(steps) => Some(Node::start_with_time(steps, time).await),
+            Some(steps) => {
+                Some(Node::answering(move |seen| if singles(seen).is_some() { wrapped(steps.next()) } else { steps.next() }, time).await)
+            }
             None => None,
         });
     }
@@ -40,27 +59,42 @@ async fn run(scenario: Value, answers: Value) {
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let down = format!("http://{}", closed.local_addr().unwrap());
     let urls: Vec<_> = nodes.iter().map(|node| node.as_ref().map_or(&down, |node| &node.url)).collect();
-    let attempt_ms = settings["attempt_timeout_ms"].as_u64().unwrap_or(5_000);
-    let config = ClientConfig {
-        attempt_timeout: Duration::from_millis(attempt_ms),
-        retry_for: Duration::from_secs(30),
-        retry_burst: settings["retry_burst"].as_u64().unwrap_or(20).try_into().unwrap(),
-        ..ClientConfig::with_api(urls.clone()).and_admin(urls).and_credential(settings["key"].as_str().map(Credential::new))
-    };
-    let bits = settings["max_puzzle_bits"].as_u64().unwrap_or(0).try_into().unwrap();
-    let client = Holdfast::new(config).unwrap().with_max_puzzle_bits(bits);
+    let client = client(&urls, settings);
+    client.client().gather(is_joined.into());
     for call in list(&scenario["calls"]) {
-        let began = Instant::now();
-        let got = outcome(perform(&client, call).await);
-        assert!(has(&got, &call["expect"]), "{name}: {call} got {got}");
-        assert!(began.elapsed() >= Duration::from_millis(call["at_least_ms"].as_u64().unwrap_or(0)), "{name}: {call} did not wait");
+        check(&client, name, call).await;
     }
     for (node, expected) in nodes.iter().zip(list(&scenario["requests"])) {
-        let seen: Vec<_> = node.iter().flat_map(Node::seen).collect();
-        let seen: Vec<_> = seen.iter().map(|each| request(each, &seen[0], attempt_ms)).collect();
+        let seen: Vec<_> = node.iter().flat_map(Node::seen).flat_map(|seen| singles(&seen).unwrap_or(vec![seen])).collect();
+        let seen: Vec<_> = seen.iter().map(|each| request(each, &seen[0], attempt_ms(settings))).collect();
         let got = if expected.is_number() { json!(seen.len()) } else { json!(seen) };
         assert!(has(&got, expected), "{name}: a node got {got} instead of {expected}");
     }
+    nodes.iter().flatten().flat_map(Node::seen).filter(|seen| singles(seen).is_some()).count()
+}
+
+fn attempt_ms(settings: &Value) -> u64 {
+    settings["attempt_timeout_ms"].as_u64().unwrap_or(5_000)
+}
+
+pub(crate) fn client(urls: &[&String], settings: &Value) -> Holdfast {
+    let nodes = ClientConfig::with_api(urls.iter().copied()).and_admin(urls.iter().copied());
+    let config = ClientConfig {
+        attempt_timeout: Duration::from_millis(attempt_ms(settings)),
+        retry_for: Duration::from_secs(30),
+        retry_burst: settings["retry_burst"].as_u64().unwrap_or(20).try_into().unwrap(),
+        ..nodes.and_credential(settings["key"].as_str().map(Credential::new))
+    };
+    let bits = settings["max_puzzle_bits"].as_u64().unwrap_or(0).try_into().unwrap();
+    Holdfast::new(config).unwrap().with_max_puzzle_bits(bits)
+}
+
+/// Makes a call of the scenario `name`, and compares its outcome.
+pub(crate) async fn check(client: &Holdfast, name: &Value, call: &Value) {
+    let began = Instant::now();
+    let got = outcome(perform(client, call).await);
+    assert!(has(&got, &call["expect"]), "{name}: {call} got {got}");
+    assert!(began.elapsed() >= Duration::from_millis(call["at_least_ms"].as_u64().unwrap_or(0)), "{name}: {call} did not wait");
 }
 
 async fn perform(client: &Holdfast, call: &Value) -> Result<Value, ClientError> {
@@ -210,7 +244,7 @@ fn request(seen: &Seen, first: &Seen, attempt_ms: u64) -> Value {
     })
 }
 
-fn step(name: &str, answers: &Value) -> Step {
+pub(crate) fn step(name: &str, answers: &Value) -> Step {
     match (name, &answers[name]) {
         ("lose", _) => Step::Lose,
         ("hang", _) => Step::Hang,
@@ -234,10 +268,10 @@ fn has(got: &Value, expected: &Value) -> bool {
     }
 }
 
-fn list(value: &Value) -> &[Value] {
+pub(crate) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap()
 }
 
-fn text(value: &Value) -> &str {
+pub(crate) fn text(value: &Value) -> &str {
     value.as_str().unwrap()
 }

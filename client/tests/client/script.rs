@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::io;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderMap, Method, Request, Response};
@@ -12,6 +13,7 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
 use holdfast_client::api::{Problem, ProblemType, headers};
@@ -28,6 +30,8 @@ pub(crate) enum Step {
     Lose,
     /// Reads the request and never answers.
     Hang,
+    /// Does this once the semaphore is closed.
+    Held(Arc<Semaphore>, Box<Step>),
 }
 
 /// A received request.
@@ -57,27 +61,43 @@ pub(crate) struct Node {
 }
 
 struct Script {
-    steps: Mutex<VecDeque<Step>>,
-    last: Step,
+    step: Box<dyn Fn(&Seen) -> Step + Send + Sync>,
     time: Step,
     seen: Arc<Mutex<Vec<Seen>>>,
+}
+
+/// Steps of which the last repeats.
+pub(crate) struct Steps(Mutex<VecDeque<Step>>);
+
+impl Steps {
+    pub(crate) fn new(steps: impl IntoIterator<Item = Step>) -> Self {
+        Self(Mutex::new(steps.into_iter().collect()))
+    }
+
+    pub(crate) fn next(&self) -> Step {
+        let mut steps = self.0.lock().unwrap();
+        if steps.len() > 1 { steps.pop_front() } else { steps.front().cloned() }.unwrap_or(Step::Lose)
+    }
 }
 
 impl Node {
     /// A node that follows `steps` and then repeats the last one forever.
     pub(crate) async fn start(steps: impl IntoIterator<Item = Step>) -> Self {
-        let time = answer(200, &format!(r#"{{"now_ms":{NOW_MS},"error_bound_ms":5}}"#));
-        Self::start_with_time(steps, time).await
+        Self::start_with_time(steps, time()).await
     }
 
     /// The same, with `time` as the answer to `GET /v1/time`.
     pub(crate) async fn start_with_time(steps: impl IntoIterator<Item = Step>, time: Step) -> Self {
+        let steps = Steps::new(steps);
+        Self::answering(move |_| steps.next(), time).await
+    }
+
+    /// A node that chooses its step by the request.
+    pub(crate) async fn answering(step: impl Fn(&Seen) -> Step + Send + Sync + 'static, time: Step) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let steps: VecDeque<_> = steps.into_iter().collect();
         let seen = Arc::default();
-        let last = steps.back().cloned().unwrap_or(Step::Lose);
-        let script = Arc::new(Script { steps: Mutex::new(steps), last, time, seen: Arc::clone(&seen) });
+        let script = Arc::new(Script { step: Box::new(step), time, seen: Arc::clone(&seen) });
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let script = Arc::clone(&script);
@@ -92,6 +112,16 @@ impl Node {
     pub(crate) fn seen(&self) -> Vec<Seen> {
         self.seen.lock().unwrap().clone()
     }
+
+    /// Waits until so many have come.
+    pub(crate) async fn sees(&self, requests: usize) {
+        let wait = async {
+            while self.seen.lock().unwrap().len() < requests {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), wait).await.unwrap();
+    }
 }
 
 impl Drop for Node {
@@ -104,12 +134,17 @@ async fn serve(script: Arc<Script>, request: Request<Incoming>) -> Result<Respon
     let (parts, body) = request.into_parts();
     let target = parts.uri.path_and_query().unwrap().to_string();
     let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
-    let step = if target == "/v1/time" {
+    let mut step = if target == "/v1/time" {
         script.time.clone()
     } else {
-        script.seen.lock().unwrap().push(Seen { method: parts.method, target, headers: parts.headers, body });
-        script.steps.lock().unwrap().pop_front().unwrap_or_else(|| script.last.clone())
+        let seen = Seen { method: parts.method, target, headers: parts.headers, body };
+        script.seen.lock().unwrap().push(seen.clone());
+        (script.step)(&seen)
     };
+    if let Step::Held(gate, then) = step {
+        drop(gate.acquire().await);
+        step = *then;
+    }
     match step {
         Step::Answer { status, headers, body } => {
             let mut response = Response::builder().status(status);
@@ -118,9 +153,14 @@ async fn serve(script: Arc<Script>, request: Request<Incoming>) -> Result<Respon
             }
             Ok(response.body(Full::from(body)).unwrap())
         }
-        Step::Lose => Err(io::Error::other("lost by the script")),
+        Step::Lose | Step::Held(..) => Err(io::Error::other("lost by the script")),
         Step::Hang => Ok(std::future::pending::<Result<_, Infallible>>().await.unwrap()),
     }
+}
+
+/// The usual answer to `GET /v1/time`.
+pub(crate) fn time() -> Step {
+    answer(200, &format!(r#"{{"now_ms":{NOW_MS},"error_bound_ms":5}}"#))
 }
 
 /// An answer without headers.

@@ -1,0 +1,175 @@
+//! When the waiting calls of one kind go out: as soon as a slot is free, or when they fill a request. No timer gathers calls.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tokio::sync::{Notify, oneshot};
+use tokio::time::{Instant, timeout_at};
+
+use super::{Joiner, Kind, Outcome};
+use crate::Client;
+use crate::fate::Fate;
+use crate::limits::{JOIN_PAUSE, JOIN_SLOT_TIME, JOIN_SLOTS, MAX_JOINED_BYTES, MAX_JOINED_CALLS};
+
+#[derive(Debug, Default)]
+pub(super) struct Lane {
+    state: Mutex<State>,
+    /// Wakes the dispatcher.
+    changed: Notify,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    slots: [SlotState; JOIN_SLOTS],
+    waiting: Option<Group>,
+    /// Whether a task waits for a slot for them.
+    has_dispatcher: bool,
+    paused_until: Option<Instant>,
+}
+
+#[derive(Debug, Default)]
+struct SlotState {
+    /// How often it was taken.
+    takes: u64,
+    taken_until: Option<Instant>,
+}
+
+/// The calls of one request.
+#[derive(Debug)]
+pub(super) struct Group {
+    /// The JSON of each, and the way to its caller.
+    pub(super) calls: Vec<(Vec<u8>, oneshot::Sender<Outcome>)>,
+    pub(super) bytes: usize,
+    /// Until when its oldest call may wait for a turn.
+    pub(super) turn_deadline: Instant,
+    /// Its attempt, from just before that is sent.
+    pub(super) sent: Arc<Mutex<Fate>>,
+}
+
+/// The way of a new call.
+pub(super) enum Entry {
+    Alone(Option<Slot>),
+    Waits(oneshot::Receiver<Outcome>, Arc<Mutex<Fate>>),
+}
+
+/// Makes further calls wait, until it is dropped or for [`JOIN_SLOT_TIME`]. So a node that hangs does not hold up all calls.
+#[derive(Debug)]
+pub(crate) struct Slot {
+    joiner: Arc<Joiner>,
+    kind: Kind,
+    place: usize,
+    take: u64,
+}
+
+/// The right to send the waiting calls. If its runtime drops it too early, they go alone.
+struct Dispatcher {
+    joiner: Arc<Joiner>,
+    kind: Kind,
+    is_done: bool,
+}
+
+pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Joiner {
+    pub(super) fn enter(self: &Arc<Self>, client: &Client, kind: Kind, item: Vec<u8>, turn_deadline: Instant) -> Entry {
+        let gather = self.gather.load(Ordering::Relaxed);
+        let mut state = locked(&self.lane(kind).state);
+        if state.is_paused() || item.len() >= MAX_JOINED_BYTES {
+            return Entry::Alone(None);
+        }
+        if state.waiting.is_none()
+            && gather == 0
+            && let Ok(slot) = state.take_slot(self, kind)
+        {
+            return Entry::Alone(Some(slot));
+        }
+        let too_long = state.waiting.take_if(|group| group.bytes + item.len() >= MAX_JOINED_BYTES);
+        let group = state.waiting.get_or_insert_with(|| Group { calls: Vec::new(), bytes: 0, turn_deadline, sent: Arc::default() });
+        let (sender, receiver) = oneshot::channel();
+        group.bytes += item.len() + ",".len();
+        group.calls.push((item, sender));
+        let entry = Entry::Waits(receiver, Arc::clone(&group.sent));
+        let full = state.waiting.take_if(|group| group.calls.len() >= if gather == 0 { MAX_JOINED_CALLS } else { gather });
+        let needs_dispatcher = gather == 0 && state.waiting.is_some() && !std::mem::replace(&mut state.has_dispatcher, true);
+        drop(state);
+        for group in too_long.into_iter().chain(full) {
+            self.gather.fetch_min(1, Ordering::Relaxed);
+            tokio::spawn(client.clone().send_joined(kind, group, None));
+        }
+        if needs_dispatcher {
+            tokio::spawn(Dispatcher { joiner: Arc::clone(self), kind, is_done: false }.run(client.clone()));
+        }
+        entry
+    }
+
+    /// Sends all calls of this kind alone for a while, also those that wait. A later try may meet an upgraded node.
+    pub(super) fn pause(&self, kind: Kind) {
+        let mut state = locked(&self.lane(kind).state);
+        (state.paused_until, state.waiting) = (Some(Instant::now() + JOIN_PAUSE), None);
+    }
+}
+
+impl State {
+    fn is_paused(&self) -> bool {
+        self.paused_until.is_some_and(|until| Instant::now() < until)
+    }
+
+    /// A free slot, or the time at which one is free at the latest.
+    fn take_slot(&mut self, joiner: &Arc<Joiner>, kind: Kind) -> Result<Slot, Instant> {
+        let now = Instant::now();
+        let (place, slot) = self.slots.iter_mut().enumerate().min_by_key(|(_, slot)| slot.taken_until).ok_or(now)?;
+        if let Some(until) = slot.taken_until.filter(|until| now < *until) {
+            return Err(until);
+        }
+        *slot = SlotState { takes: slot.takes + 1, taken_until: Some(now + JOIN_SLOT_TIME) };
+        Ok(Slot { joiner: Arc::clone(joiner), kind, place, take: slot.takes })
+    }
+}
+
+impl Dispatcher {
+    async fn run(mut self, client: Client) {
+        let (mut group, slot) = loop {
+            match self.try_take() {
+                Ok(Some(taken)) => break taken,
+                Ok(None) => return,
+                Err(free_at) => drop(timeout_at(free_at, self.joiner.lane(self.kind).changed.notified()).await),
+            }
+        };
+        group.calls.retain(|(_, caller)| !caller.is_closed());
+        if group.calls.len() > 1 {
+            client.send_joined(self.kind, group, Some(slot)).await;
+        } else if let Some((_, caller)) = group.calls.pop() {
+            drop(caller.send(Outcome::Alone(Some(slot))));
+        }
+    }
+
+    /// The waiting calls, if any, with a slot. Otherwise the time at which to try again.
+    fn try_take(&mut self) -> Result<Option<(Group, Slot)>, Instant> {
+        let mut state = locked(&self.joiner.lane(self.kind).state);
+        let slot = if state.waiting.is_some() { Some(state.take_slot(&self.joiner, self.kind)?) } else { None };
+        (state.has_dispatcher, self.is_done) = (false, true);
+        Ok(state.waiting.take().zip(slot))
+    }
+}
+
+impl Drop for Dispatcher {
+    fn drop(&mut self) {
+        if !self.is_done {
+            let mut state = locked(&self.joiner.lane(self.kind).state);
+            (state.has_dispatcher, state.waiting) = (false, None);
+        }
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let lane = self.joiner.lane(self.kind);
+        let mut state = locked(&lane.state);
+        if state.slots[self.place].takes == self.take {
+            state.slots[self.place].taken_until = None;
+            lane.changed.notify_one();
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Joins concurrent orders, and concurrent confirms, into one request.
+//!
+//! Joining replaces only the sending of a call's first attempt. The call gets what a single request would have got, and judges it in its
+//! ordinary loop. Retries go alone, because a recheck must repeat its own deadline.
+
+mod lane;
+mod request;
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+
+use bytes::Bytes;
+use holdfast_api::{OrderInfo, headers};
+use http::{HeaderValue, StatusCode};
+use tokio::sync::oneshot;
+use tokio::time::timeout_at;
+
+pub(crate) use self::lane::Slot;
+use self::lane::{Entry, Lane, locked};
+use crate::call::{Attempt, Call, First, check_subject, read_body, read_json};
+use crate::fate::{Effect, Fate};
+use crate::limits::JOIN_SLOT_TIME;
+use crate::pace::Pace;
+use crate::{Client, ClientError, PlacedInfo};
+
+/// What can be joined.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Order,
+    Confirm,
+}
+
+/// The waiting calls of one credential.
+#[derive(Debug, Default)]
+pub(crate) struct Joiner {
+    /// One for each [`Kind`]: a confirm has a payment behind it, and must not wait for orders.
+    lanes: [Lane; 2],
+    /// Zero outside of tests: see [`Client::gather`].
+    gather: AtomicUsize,
+}
+
+/// What a waiting call gets.
+#[derive(Debug)]
+enum Outcome {
+    /// It must go alone. A joined attempt, if there was one, may have taken effect.
+    Alone(Option<Slot>),
+    /// It must go alone, and the joined attempt had no effect.
+    TurnedAway,
+    /// The JSON of its order.
+    Order { json: Bytes, replayed: bool },
+    /// A problem, or no answer.
+    Failed(Box<Attempt>),
+}
+
+/// A waiting call. When this is dropped, so also if the call is, either its fate has the joined attempt or it will never be sent.
+struct Waiting<'a> {
+    outcome: oneshot::Receiver<Outcome>,
+    sent: Arc<Mutex<Fate>>,
+    fate: &'a mut Fate,
+}
+
+impl Joiner {
+    /// None for a buyer's token, which no batch accepts. Between its points a key has a number, and a token its claims.
+    pub(crate) fn of(authorization: Option<&HeaderValue>) -> Option<Arc<Self>> {
+        let middle = authorization.and_then(|value| value.as_bytes().split(|byte| *byte == b'.').nth(1));
+        middle.is_none_or(|middle| middle.iter().all(u8::is_ascii_digit)).then(Arc::default)
+    }
+
+    fn lane(&self, kind: Kind) -> &Lane {
+        &self.lanes[kind as usize]
+    }
+}
+
+impl Client {
+    /// Whether orders and confirms that are in progress at the same time may share a request. Default: `true`.
+    #[must_use]
+    pub fn with_join_calls(mut self, join_calls: bool) -> Self {
+        self.join_calls = join_calls;
+        self
+    }
+
+    /// For tests: the next request waits for so many calls, and every first attempt is a joined request.
+    #[doc(hidden)]
+    pub fn gather(&self, calls: usize) {
+        if let Some(joiner) = &self.joiner {
+            joiner.gather.store(calls, Ordering::Relaxed);
+        }
+    }
+
+    /// Makes a call whose answer is an order. `joinable` has its key or its order's id, if a batch can take it. `is_own` may say that an
+    /// order plainly belongs to the call, which saves the general check.
+    pub(crate) async fn order_call(
+        &self,
+        call: &Call,
+        joinable: Option<(Kind, &str)>,
+        is_own: impl Fn(&OrderInfo) -> bool,
+        fate: &mut Fate,
+    ) -> Result<PlacedInfo, ClientError> {
+        let identity = call.identity.unwrap_or_else(|| self.same_request(call));
+        let tracked = self.shared.open_steps.track(identity, fate);
+        let (pace, before) = (Pace::start(&self.shared.config, &self.shared.budget), *tracked.fate);
+        let first = match self.join(call, joinable, &pace, tracked.fate).await {
+            Outcome::Order { json, replayed } => {
+                let order = read_json::<OrderInfo>(StatusCode::OK, &json);
+                if !order.as_ref().is_ok_and(is_own) {
+                    check_subject(call, &json)?;
+                }
+                *tracked.fate = Fate::Settled;
+                let order = order?;
+                self.shared.successes.note(identity, order.index);
+                return Ok(PlacedInfo { order, replayed });
+            }
+            Outcome::Alone(slot) => First::Unsent(slot),
+            Outcome::TurnedAway => {
+                *tracked.fate = before;
+                First::Unsent(None)
+            }
+            Outcome::Failed(attempt) => First::Made(before, attempt),
+        };
+        // Boxed, because every waiting call would have the memory for it.
+        let reply = Box::pin(self.reply_from(first, call, pace, tracked.fate)).await?;
+        Ok(PlacedInfo { order: read_body(&reply)?, replayed: reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true") })
+    }
+
+    async fn join(&self, call: &Call, joinable: Option<(Kind, &str)>, pace: &Pace<'_>, fate: &mut Fate) -> Outcome {
+        let Some((joiner, (kind, name))) = self.joiner.as_ref().filter(|_| self.join_calls).zip(joinable) else {
+            return Outcome::Alone(None);
+        };
+        let item = request::item(kind, name, call.request.body.as_deref());
+        let mut waiting = match joiner.enter(self, kind, item, pace.turn_deadline()) {
+            Entry::Alone(slot) => return Outcome::Alone(slot),
+            Entry::Waits(outcome, sent) => Waiting { outcome, sent, fate },
+        };
+        // The request is a task on the runtime of another call, which may have stopped.
+        let latest = pace.turn_deadline() + self.shared.config.attempt_timeout + 2 * JOIN_SLOT_TIME;
+        timeout_at(latest, &mut waiting.outcome).await.ok().and_then(Result::ok).unwrap_or(Outcome::Alone(None))
+    }
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        // Closed first: the request picks its open calls and notes its deadline under this lock.
+        self.outcome.close();
+        let sent = *locked(&self.sent);
+        if !sent.is_settled() {
+            self.fate.note_sent(Effect::Bounded, sent.until_ms());
+        }
+    }
+}

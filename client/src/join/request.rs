@@ -1,0 +1,126 @@
+//! One joined request: sends it, and gives each call what a single request would have got.
+
+use holdfast_api::{headers, paths};
+use http::{HeaderValue, StatusCode};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use super::lane::{Group, Slot, locked};
+use super::{Kind, Outcome};
+use crate::Client;
+use crate::call::{Attempt, Call};
+use crate::copies::was_delivered_once;
+use crate::endpoints::Listener;
+use crate::fate::Effect;
+use crate::transport::{NodeRequest, Reply};
+
+#[derive(Deserialize)]
+struct Results<'a> {
+    #[serde(borrow)]
+    results: Vec<OneResult<'a>>,
+}
+
+/// Each call parses its own part, so that one faulty result does not fail the others.
+#[derive(Deserialize)]
+struct OneResult<'a> {
+    #[serde(borrow)]
+    order: Option<&'a RawValue>,
+    #[serde(borrow)]
+    problem: Option<&'a RawValue>,
+    #[serde(default)]
+    replayed: bool,
+}
+
+/// What a single answer has in its head.
+#[derive(Deserialize)]
+struct ProblemHead {
+    status: u16,
+    stamp_ms: Option<u64>,
+}
+
+/// A call as an item of a batch: its key or its order's id, and the fields of its single body.
+pub(super) fn item(kind: Kind, name: &str, body: Option<&[u8]>) -> Vec<u8> {
+    let start: &[u8] = if kind == Kind::Order { b"{\"idempotency_key\":" } else { b"{\"id\":" };
+    let fields = body.and_then(|body| body.strip_prefix(b"{")).unwrap_or(b"}");
+    let mut item = Vec::with_capacity(start.len() + name.len() + "\"\",".len() + fields.len());
+    item.extend_from_slice(start);
+    // Serializing text into memory cannot fail.
+    drop(serde_json::to_writer(&mut item, name));
+    if fields != b"}" {
+        item.push(b',');
+    }
+    item.extend_from_slice(fields);
+    item
+}
+
+impl Client {
+    /// Makes one attempt for the calls that still wait when it is sent. A call whose sender is dropped goes alone.
+    pub(super) async fn send_joined(self, kind: Kind, mut group: Group, slot: Option<Slot>) {
+        let (path, start) = match kind {
+            Kind::Order => (paths::ORDERS_BATCH, r#"{"joined":true,"orders":["#),
+            Kind::Confirm => (paths::ORDERS_CONFIRMS, r#"{"confirms":["#),
+        };
+        let (call, turn_deadline) = (Call::write(Listener::Api, Effect::Bounded, path.to_owned()), group.turn_deadline);
+        let sending = |request: &mut NodeRequest, until| {
+            let mut sent = locked(&group.sent);
+            sent.note_sent(Effect::Bounded, until);
+            group.calls.retain(|(_, caller)| !caller.is_closed());
+            drop(sent);
+            let mut body = Vec::with_capacity(start.len() + group.bytes + "]}".len());
+            body.extend_from_slice(start.as_bytes());
+            for (item, _) in &group.calls {
+                body.extend_from_slice(item);
+                body.push(b',');
+            }
+            body.pop_if(|last| *last == b',');
+            body.extend_from_slice(b"]}");
+            request.body = Some(body.into());
+        };
+        let attempt = self.attempt(&call, turn_deadline, None, sending).await;
+        drop(slot);
+        let Some(attempt) = attempt.ok().filter(|_| !group.calls.is_empty()) else { return };
+        let outcomes = self.outcomes(kind, &attempt, group.calls.len());
+        for ((_, caller), outcome) in group.calls.into_iter().zip(outcomes) {
+            drop(caller.send(outcome));
+        }
+    }
+
+    fn outcomes(&self, kind: Kind, attempt: &Attempt, count: usize) -> Vec<Outcome> {
+        let for_all = |outcome: &dyn Fn() -> Outcome| std::iter::repeat_with(outcome).take(count).collect();
+        let reply = match &attempt.answer {
+            Ok(reply) if !reply.status.is_server_error() && reply.status != StatusCode::TOO_MANY_REQUESTS => reply,
+            _ => return for_all(&|| Outcome::Failed(Box::new(attempt.clone()))),
+        };
+        match serde_json::from_slice::<Results<'_>>(&reply.body) {
+            Ok(Results { results }) if reply.status == StatusCode::OK && results.len() == count => {
+                results.iter().map(|result| self.outcome(attempt, reply, result)).collect()
+            }
+            _ => {
+                tracing::debug!(?kind, status = reply.status.as_u16(), "a joined request was not served, so its calls go alone");
+                self.joiner.iter().for_each(|joiner| joiner.pause(kind));
+                // A proxy may have given a copy to a node that serves such requests.
+                let had_no_effect = reply.status.is_client_error() && was_delivered_once(reply);
+                for_all(&|| if had_no_effect { Outcome::TurnedAway } else { Outcome::Alone(None) })
+            }
+        }
+    }
+
+    fn outcome(&self, attempt: &Attempt, whole: &Reply, result: &OneResult<'_>) -> Outcome {
+        let part = |json: &RawValue| whole.body.slice_ref(json.get().as_bytes());
+        let Some(body) = result.problem.map(part) else {
+            return Outcome::Order { json: result.order.map(part).unwrap_or_default(), replayed: result.replayed };
+        };
+        let head = serde_json::from_slice::<ProblemHead>(&body).ok().filter(|head| head.status >= 400);
+        let Some((status, stamp)) = head.and_then(|head| Some((StatusCode::from_u16(head.status).ok()?, head.stamp_ms))) else {
+            return Outcome::Alone(None);
+        };
+        let mut reply = Reply { status, headers: whole.headers.clone(), body };
+        // The stamp of another result says nothing about this one.
+        reply.headers.remove(headers::HOLDFAST_STAMP);
+        if let Some(stamp) = stamp {
+            reply.headers.insert(headers::HOLDFAST_STAMP, HeaderValue::from(stamp));
+        }
+        self.learn_from(Listener::Api, attempt.place, &reply);
+        Outcome::Failed(Box::new(Attempt { place: attempt.place, apply_before: attempt.apply_before, answer: Ok(reply) }))
+    }
+}
