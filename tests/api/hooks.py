@@ -42,8 +42,8 @@ def filter_case(context, case):
     # Node 1 gets the requests, and would end.
     if (case.method.upper(), str((case.path_parameters or {}).get("node"))) == ("DELETE", "1"):
         return False
-    # This asks for the order with the id "batch", so it is no undeclared method.
-    if (case.method.upper(), case.path) == ("GET", "/v1/orders/batch"):
+    # This asks for the order with the id "batch" or "confirms", so it is no undeclared method.
+    if case.method.upper() == "GET" and case.path in ("/v1/orders/batch", "/v1/orders/confirms"):
         return False
     # The description says that other values have no effect, and gives them a pattern all the same.
     if not is_text(WORD, (case.headers or {}).get("Holdfast-Metadata", "all")):

@@ -132,6 +132,7 @@ export interface ConfirmOrder {
 
 /** Body of `POST /v1/orders/confirms`. */
 export interface Confirms {
+  /** 1–256 confirms. Each gets the answer of a single confirm. */
   confirms: KeyedConfirm[];
 }
 
@@ -199,6 +200,11 @@ export interface CreateOrder {
 export interface CreateOrders {
   /** 1–8,192 orders. Each is accepted or refused by itself. */
   orders: KeyedOrder[];
+  /**
+   * For clients that join single calls. Each result then says what the single answer would: a replayed `order` has `"replayed":true`
+   * beside it, and a problem has the single call's pointer and puzzle. A node before 0.5.0 refuses the whole batch.
+   */
+  joined?: boolean;
 }
 
 /** Body of `POST /v1/skus`. */
@@ -685,7 +691,12 @@ export interface JoinLine {
 
 /** One confirm of a batch. */
 export interface KeyedConfirm {
+  /** The id of the order. */
   id: string;
+  /**
+   * The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
+   * `refund_required`.
+   */
   payment?: string | null;
 }
 

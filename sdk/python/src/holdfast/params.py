@@ -63,13 +63,17 @@ class KeyedConfirm(TypedDict):
     """One confirm of a batch."""
 
     id: str
+    """The id of the order."""
     payment: NotRequired[str | None]
+    """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
+    `refund_required`."""
 
 
 class Confirms(TypedDict):
     """Body of `POST /v1/orders/confirms`."""
 
     confirms: Sequence[KeyedConfirm]
+    """1–256 confirms. Each gets the answer of a single confirm."""
 
 
 class CreateLine(TypedDict):
@@ -151,6 +155,9 @@ class CreateOrders(TypedDict):
 
     orders: Sequence[KeyedOrder]
     """1–8,192 orders. Each is accepted or refused by itself."""
+    joined: NotRequired[bool]
+    """For clients that join single calls. Each result then says what the single answer would: a replayed `order` has `\"replayed\":true`
+    beside it, and a problem has the single call's pointer and puzzle. A node before 0.5.0 refuses the whole batch."""
 
 
 LateConfirm: TypeAlias = Literal["refuse", "reacquire"]
