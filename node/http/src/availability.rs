@@ -6,7 +6,8 @@
 //! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
 //! is nothing at all to buy is always said by a node, because a buyer who reads it gives up.
 //!
-//! The answer for a large sale takes milliseconds. It is built from an excerpt of the state, without the lock, and its readers share it.
+//! The answer for a sale with many SKUs or with trains takes up to milliseconds. It is built from an excerpt of the state, without the lock,
+//! and its readers share it.
 
 use std::future::ready;
 use std::sync::Arc;

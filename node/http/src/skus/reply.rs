@@ -12,7 +12,7 @@ use siphasher::sip::SipHasher13;
 
 use super::{command, presales, seating};
 use crate::app::App;
-use crate::limits::{MAX_INLINE_SKUS, SKUS_PER_TRAIN};
+use crate::limits::MAX_INLINE_SKUS;
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
 
@@ -109,11 +109,10 @@ pub(crate) fn name_of(inventory: &Inventory, sku: SkuId) -> String {
     inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned()
 }
 
-/// Whether reading the offers of all SKUs under this one takes too long for a worker thread.
+/// Whether reading the offers of all SKUs under this one takes too long for a worker thread. A train does, because its map is scanned.
 pub(crate) fn is_large_sale(inventory: &Inventory, sku: SkuId) -> bool {
     let under = inventory.skus_under(sku);
-    let weight = |sku: &SkuId| if is_on_train(inventory, *sku) { SKUS_PER_TRAIN } else { 1 };
-    under.len() > MAX_INLINE_SKUS || under.iter().map(weight).sum::<usize>() > MAX_INLINE_SKUS
+    under.len() > MAX_INLINE_SKUS || under.iter().any(|sku| is_on_train(inventory, *sku))
 }
 
 /// Whether a SKU is a train, or lies in a sale that is one.

@@ -91,6 +91,28 @@ async fn a_crowd_costs_one_build_for_each_question_whatever_its_spelling() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_readers_of_a_small_sale_share_their_answer_if_it_has_a_train() {
+    let (shop, gate) = large_sales().await;
+    let plan = shop.get("/v1/skus/day").await.body["plan"].clone();
+    for sku in [
+        value!({ "sku": "trains", "kind": "sale" }),
+        value!({ "sku": "train", "sale": "trains", "plan": plan, "stops": ["A", "B", "C"] }),
+        value!({ "sku": "express", "kind": "sale", "plan": plan, "stops": ["A", "B", "C"] }),
+        value!({ "sku": "fare", "sale": "express" }),
+        value!({ "sku": "halls", "kind": "sale" }),
+        value!({ "sku": "hall", "sale": "halls", "plan": plan }),
+    ] {
+        let created = shop.admin(create(&sku)).await;
+        assert_eq!(created.status, 201, "{created:?}");
+    }
+    for (sale, expected) in [("trains", 1), ("express", 1), ("halls", CROWD)] {
+        let paths = ["", "?consistency=linearizable"].map(|query| format!("/v1/skus/{sale}/availability{query}"));
+        let bodies = crowd(&shop, &gate, sale, &[&paths[0], &paths[1]], async {}).await;
+        assert_eq!((builds(&bodies), &parsed(&bodies[0])["skus"][0]["available"]), (expected, &value!(2)), "{sale}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_shared_answer_has_every_earlier_order_and_the_journey_of_its_reader() {
     let (shop, gate) = large_sales().await;
     assert_eq!(shop.api(get(DAY)).await.body["available"], 2);
