@@ -1,9 +1,11 @@
 //! What `holdfast bench` learns from real nodes.
 
 use anyhow::{Context, Result};
+use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
 use holdfast_tests::http::{self, Call};
+use holdfast_tests::operator::create_sku;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -46,5 +48,74 @@ async fn a_purchase_is_what_a_shop_sends_and_counts_when_it_is_paid() -> Result<
     let order = get(format!("/v1/orders/{}", listed["orders"][0]["id"].as_str().context("no order")?)).await?;
     let lengths = ["buyer", "reference", "payment"].map(|field| order[field].as_str().map(str::len));
     assert_eq!((lengths, &order["metadata"]["channel"]), ([Some(36), Some(17), Some(39)], &json!("web")), "{order}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn purchases_that_are_paid_later_keep_their_holds_open_and_are_paid_in_any_order() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    let line = "bench purchase --open-holds 200 --rate 50 --connections 4 --threads 2 --seconds 1 --check --json";
+    let report = ask(&cluster, 1, &line.split(' ').collect::<Vec<_>>()).await?.json()?;
+    let (point, sku) = (&report["points"][0], report["skus"][0].as_str().context("no SKU")?);
+    assert_eq!((&report["violations"], &point["offered_per_second"]), (&json!([]), &json!(100.0)), "{report}");
+
+    let times = async |status: &str| -> Result<Vec<String>> {
+        let path = format!("/v1/orders?sku={sku}&status={status}&limit=500");
+        let page = http::call(cluster.admin(1), &Call::get(path)).await?.expect(200)?;
+        Ok(page["orders"]
+            .as_array()
+            .context("no orders")?
+            .iter()
+            .filter_map(|order| order["created_at"].as_str().map(str::to_owned))
+            .collect())
+    };
+    let (mut held, paid) = (times("held").await?, times("confirmed").await?);
+    assert!((200..=204).contains(&held.len()) && json!(paid.len()) == point["counts"]["steps"], "{} held: {point}", held.len());
+    held.sort_unstable();
+    let is_older = |time: &String| *time < held[held.len() / 2];
+    assert!(paid.iter().any(is_older) && !paid.iter().all(is_older), "neither the oldest first nor the newest: {paid:?} of {held:?}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn joined_purchases_are_whole_purchases_and_the_cluster_has_them_all() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    for wrong in [&["--joined", "--check"][..], &["--joined", "--open-holds", "5"], &["--buyers", "5"]] {
+        assert_eq!(ask(&cluster, 1, &[&["bench", "purchase"], wrong].concat()).await?.code, Some(2), "{wrong:?}");
+    }
+    let report = ask(&cluster, 1, &["bench", "purchase", "--joined", "--buyers", "32", "--seconds", "1", "--json"]).await?.json()?;
+    let (point, sku) = (&report["points"][0], report["skus"][0].as_str().context("no SKU")?);
+    let paid = &point["counts"]["steps"];
+    assert!(paid.as_u64() >= Some(32) && point["latency"]["steps"]["p99_ms"].is_f64(), "{point}");
+    assert_eq!((&report["violations"], &point["counts"]["acknowledged"]), (&json!([]), paid));
+
+    let get = async |path: String| http::call(cluster.admin(1), &Call::get(&path)).await?.expect(200);
+    assert_eq!(&get(format!("/v1/skus/{sku}")).await?["confirmed"], paid);
+    let order = &get(format!("/v1/orders?sku={sku}&limit=1")).await?["orders"][0];
+    let lengths = ["buyer", "reference", "payment"].map(|field| order[field].as_str().map(str::len));
+    assert_eq!((lengths, &order["metadata"]["channel"]), ([Some(36), Some(17), Some(39)], &json!("web")), "{order}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_payment_that_a_shop_adds_during_a_checked_run_is_no_violation() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    let (api, admin) = (cluster.api(1), cluster.admin(1));
+    create_sku(admin, "tee", 1_000_000).await?;
+    let amend = async {
+        for number in 0.. {
+            let held = http::call(api, &Wanted::one("ann", &format!("key-{number}"), "tee").call()).await?.expect(201)?;
+            let confirm = format!("/v1/orders/{}/confirm", held["id"].as_str().context("no id")?);
+            for body in [json!({}), json!({ "payment": format!("pay-{number}") })] {
+                assert_eq!(http::call(api, &Call::post(&confirm, &body)).await?.expect(200)?["payment"], body["payment"]);
+            }
+        }
+        anyhow::bail!("the run does not end")
+    };
+    let said = tokio::select! {
+        said = ask(&cluster, 1, &["bench", "purchase", "--connections", "1", "--seconds", "1", "--check", "--json"]) => said?,
+        failed = amend => return failed,
+    };
+    assert_eq!(said.json()?["violations"], json!([]));
     cluster.end().await
 }

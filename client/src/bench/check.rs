@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use holdfast_api::{AdjustStock, Change, Event, EventQuery};
+use holdfast_api::{AdjustStock, Change, Event, EventQuery, FeedChange, FeedEvent};
 use tokio::time::timeout;
 
 use super::error::BenchError;
@@ -88,7 +88,11 @@ async fn read_ledger(session: &Session<'_>, recorder: &Recorder, last: &str) -> 
     let mut ledger = Ledger::default();
     let reading = async {
         loop {
-            let event = feed.next().await?;
+            let event = match feed.next_or_gap().await? {
+                // It moves no unit. `Event` has no type for it, so the ledger would report an unknown event.
+                FeedEvent::Change(event) if matches!(event.change, FeedChange::OrderAmended { .. }) => continue,
+                event => Event::from(event),
+            };
             if is_of(session, &event) {
                 ledger.push(&event, &mut recorder.lock().history.names);
             }

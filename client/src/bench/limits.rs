@@ -50,6 +50,12 @@ pub const AMPLE_STOCK: u64 = 10_000_000_000;
 pub const PURCHASE_CONNECTIONS: usize = 512;
 /// Limit per buyer of their SKU. The nodes count each buyer's units, and no buyer reaches it.
 pub const PURCHASE_BUYER_LIMIT: u32 = 4;
+/// Most holds that stay open during purchases, about 60 bytes each.
+pub const MAX_OPEN_HOLDS: usize = 10_000_000;
+/// Rate at which they are offered: more than any cluster accepts, so that no connection waits.
+pub const OPEN_HOLDS_PER_SECOND: f64 = 1e9;
+/// Default for the buyers of joined purchases.
+pub const JOINED_BUYERS: usize = 2_048;
 /// Default hold of a mix, in milliseconds. Short enough for some holds to expire.
 pub const MIX_HOLD_MS: u64 = 2_000;
 /// Most requests that a point may offer. Those that were never sent are counted one by one at its end.

@@ -32,6 +32,19 @@ struct RunningThreads {
 impl Session<'_> {
     /// Measures `load`. `make` creates the work of each thread.
     pub(super) async fn measure(&mut self, load: &Load, make: impl Fn(Names) -> Box<dyn Work>) -> Result<Measured, BenchError> {
+        let life = |names| {
+            let work = make(names);
+            move |setup| thread::send(setup, work)
+        };
+        self.measure_threads(load, life).await
+    }
+
+    /// Measures `load`. `make` creates what each thread runs.
+    pub(super) async fn measure_threads<L, F>(&mut self, load: &Load, make: impl Fn(Names) -> L) -> Result<Measured, BenchError>
+    where
+        L: FnOnce(ThreadSetup) -> F + Send + 'static,
+        F: Future<Output = Option<ThreadResult>>,
+    {
         load.check_size()?;
         let mut running = self.start(load, make).await?;
         let serial_before = self.serial.read().await;
@@ -59,7 +72,11 @@ impl Session<'_> {
     }
 
     /// Starts the threads and waits until all their connections are open.
-    async fn start(&mut self, load: &Load, make: impl Fn(Names) -> Box<dyn Work>) -> Result<RunningThreads, BenchError> {
+    async fn start<L, F>(&mut self, load: &Load, make: impl Fn(Names) -> L) -> Result<RunningThreads, BenchError>
+    where
+        L: FnOnce(ThreadSetup) -> F + Send + 'static,
+        F: Future<Output = Option<ThreadResult>>,
+    {
         let connections = load.connections.clamp(1, MAX_CONNECTIONS);
         let threads = self.settings.threads.min(connections);
         let signals = Signals { stop: AtomicBool::new(false), answered: AtomicU64::new(0), recorder: self.recorder.clone() };
@@ -73,12 +90,12 @@ impl Session<'_> {
                 threads,
                 targets: targets.collect(),
                 pace: load.pace,
-                work: make(self.names()),
                 signals: Arc::clone(&running.signals),
                 ready: ready.clone(),
                 go: start.clone(),
             };
-            running.threads.spawn_blocking(move || thread::run(setup));
+            let life = make(self.names());
+            running.threads.spawn_blocking(move || thread::run(setup, life));
         }
         drop(ready);
         for _ in 0..threads {

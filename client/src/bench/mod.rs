@@ -5,14 +5,14 @@
 //! with the results so far. It creates its own SKUs, `bench-…`, and closes them at the end. Their orders stay in the cluster until it
 //! forgets them.
 //!
-//! A request costs one write and one read on one thread, without an HTTP library, lock, timer or allocation: whatever the generator uses on
-//! a shared machine is missing for the nodes.
+//! Outside `joined`, a request costs one write and one read on one thread, without an HTTP library or a timer: whatever the generator
+//! uses on a shared machine is missing for the nodes.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `run`, `settings`, `error`, `limits` | a run from its caller's view |
 //! | `ladder`, `rate`, `flash`, `mix`, `batch` | the modes |
-//! | `purchase` | whole purchases, as a shop makes them |
+//! | `purchase`, `joined` | whole purchases: as single requests, and through the client, which joins them |
 //! | `line` | one sale by button and by line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
@@ -31,6 +31,7 @@ mod fetch;
 mod flash;
 mod generator;
 mod histogram;
+pub mod joined;
 mod ladder;
 pub mod limits;
 pub mod line;

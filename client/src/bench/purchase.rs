@@ -3,16 +3,18 @@
 //!
 //! A purchase costs the nodes several times what a bare hold does, and most of the difference is history. So only a run of minutes shows the
 //! rate that a cluster sustains.
+//!
+//! A confirm that follows its hold at once finds the order in the processor's cache. Real buyers pay minutes later and in any order, which
+//! [`Plan::open_holds`] imitates.
 
-use std::collections::VecDeque;
-use std::sync::Arc;
-use std::time::Instant;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 
 use super::answer::Answer;
 use super::error::BenchError;
-use super::limits::{AMPLE_STOCK, PURCHASE_BUYER_LIMIT, PURCHASE_CONNECTIONS, WARM_UP};
+use super::limits::{AMPLE_STOCK, MAX_OPEN_HOLDS, MAX_SECONDS, OPEN_HOLDS_PER_SECOND, PURCHASE_BUYER_LIMIT, PURCHASE_CONNECTIONS, WARM_UP};
 use super::load::Load;
 use super::outcome::Outcome;
 use super::recorder::Recorder;
@@ -31,33 +33,78 @@ use crate::oracle::Step;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Plan {
-    /// Connections. Each makes one purchase after the other.
+    /// Connections. Each has one request in flight.
     pub connections: usize,
+    /// Holds that are placed before the measurement. So many stay open, and each confirm takes one of them at random. With 0, a hold is
+    /// paid at once.
+    pub open_holds: usize,
+    /// Purchases a second; `None`: each connection sends its next request when it has an answer.
+    pub rate: Option<f64>,
 }
 
 impl Default for Plan {
     fn default() -> Self {
-        Self { connections: PURCHASE_CONNECTIONS }
+        Self { connections: PURCHASE_CONNECTIONS, open_holds: 0, rate: None }
     }
 }
 
 /// Measures purchases, with the promises of [`run`](super::run()). In its point, `acknowledged_per_second` and all processor times count
 /// confirmed purchases.
 pub async fn run(settings: &Settings, plan: Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
-    if settings.hold_ttl_ms == Some(0) {
-        return Err(ClientError::Usage { detail: "a purchase is held until it is paid, so the hold time must not be 0".into() }.into());
+    check_hold_time(settings)?;
+    if plan.open_holds > MAX_OPEN_HOLDS || plan.rate.is_some_and(|rate| !(1.0..).contains(&rate)) {
+        return Err(ClientError::Usage { detail: format!("use at most {MAX_OPEN_HOLDS} open holds, and a rate of at least 1") }.into());
     }
     let mut session = Session::open(settings, watcher, stop).await?;
     let measured = point(&mut session, plan).await.map(|point| report(&mut session, "purchase", None, vec![point]));
     conclude(session, measured).await
 }
 
+pub(super) fn check_hold_time(settings: &Settings) -> Result<(), ClientError> {
+    if settings.hold_ttl_ms == Some(0) {
+        return Err(ClientError::Usage { detail: "a purchase is held until it is paid, so the hold time must not be 0".into() });
+    }
+    Ok(())
+}
+
 async fn point(session: &mut Session<'_>, plan: Plan) -> Result<Point, BenchError> {
     let sku = session.create_with_limit(AMPLE_STOCK, Some(PURCHASE_BUYER_LIMIT)).await?;
-    let (connections, measured, recorder) = (plan.connections, session.settings.measured, session.recorder.clone());
-    let load = Load { what: "purchases".to_owned(), connections, pace: Pace::Closed, warm_up: WARM_UP, measured };
-    let measured = session.measure(&load, |_| Box::new(Purchases::new(&sku, recorder.clone()))).await?;
-    Ok(Point::of_purchases(&load, &measured))
+    let (Plan { connections, open_holds, rate }, recorder, held) = (plan, session.recorder.clone(), Arc::<Held>::default());
+    let work = |_| -> Box<dyn Work> {
+        let (sku, held, recorder) = (Arc::clone(&sku), Arc::clone(&held), recorder.clone());
+        Box::new(Purchases { uuids: Uuids::random(), sku, next: 0, held, open_holds, recorder })
+    };
+    if open_holds > 0 {
+        let (pace, measured) =
+            (Pace::Open { per_second: OPEN_HOLDS_PER_SECOND, count: open_holds as u64 }, Duration::from_secs(MAX_SECONDS));
+        session.measure(&Load { what: "placing holds".to_owned(), connections, pace, warm_up: Duration::ZERO, measured }, work).await?;
+        let placed = held.lock().len();
+        if placed < open_holds {
+            session.notes.push(format!("only {placed} of {open_holds} holds were open at the start, so the figures include further holds"));
+        }
+    }
+    let what = if open_holds > 0 { format!("purchases, {open_holds} open holds") } else { "purchases".to_owned() };
+    // A purchase is two requests.
+    let pace = rate.map_or(Pace::Closed, |rate| Pace::Open { per_second: 2.0 * rate, count: u64::MAX });
+    let load = Load { what, connections, pace, warm_up: WARM_UP, measured: session.settings.measured };
+    Ok(Point::of_purchases(&load, &session.measure(&load, work).await?))
+}
+
+/// The ids of the orders that are not paid yet, of all threads. There are at most as many as open holds and connections together.
+#[derive(Default)]
+struct Held(Mutex<Vec<Box<str>>>);
+
+impl Held {
+    fn lock(&self) -> MutexGuard<'_, Vec<Box<str>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes any one of them, if there are more than `keep`.
+    fn take_beyond(&self, keep: usize) -> Option<Box<str>> {
+        let mut held = self.lock();
+        let count = held.len();
+        (count > keep).then(|| held.swap_remove(rand::random_range(0..count)))
+    }
 }
 
 /// The requests of one thread. Nothing is repeated: a refused or unanswered request ends its purchase.
@@ -65,16 +112,13 @@ struct Purchases {
     uuids: Uuids,
     sku: Arc<str>,
     next: u64,
-    /// Orders to confirm: at most one for each connection, because they go before any new order.
-    held: VecDeque<Box<str>>,
+    held: Arc<Held>,
+    /// Orders beyond this many are confirmed before any new one is placed.
+    open_holds: usize,
     recorder: Option<Arc<Recorder>>,
 }
 
 impl Purchases {
-    fn new(sku: &Arc<str>, recorder: Option<Arc<Recorder>>) -> Self {
-        Self { uuids: Uuids::random(), sku: Arc::clone(sku), next: 0, held: VecDeque::new(), recorder }
-    }
-
     /// Key and buyer of the hold that was request `number`. A payment takes the first of its two.
     fn names(&self, number: u64) -> [Uuid; 2] {
         [0, 1].map(|which| self.uuids.get(2 * number + which))
@@ -85,7 +129,7 @@ impl Work for Purchases {
     fn next(&mut self, _: Instant, host: &str, out: &mut Vec<u8>) -> Request {
         self.next += 1;
         let [key, buyer] = self.names(self.next);
-        if let Some(order) = self.held.pop_front() {
+        if let Some(order) = self.held.take_beyond(self.open_holds) {
             request::payment(out, host, &order, &key);
             return Request::Step { order, step: Step::Confirm };
         }
@@ -97,7 +141,9 @@ impl Work for Purchases {
         match request {
             Request::Order { number, .. } => {
                 tally.note(Kind::Order, outcome.verdict(), outcome.times);
-                self.held.extend(outcome.answer.as_ref().filter(|answer| answer.is_success()).and_then(Answer::order_id).map(Box::from));
+                self.held
+                    .lock()
+                    .extend(outcome.answer.as_ref().filter(|answer| answer.is_success()).and_then(Answer::order_id).map(Box::from));
                 if let Some(recorder) = &self.recorder {
                     let [key, buyer] = self.names(number);
                     recorder.order(&String::from_utf8_lossy(&key), &String::from_utf8_lossy(&buyer), &self.sku, outcome);

@@ -56,11 +56,17 @@ impl Uuids {
     }
 }
 
+/// The metadata of a purchase.
+pub(super) const METADATA: &str = r#"{"channel":"web","price":12900}"#;
+
 /// Writes `POST /v1/orders` for one unit, with a reference and metadata.
 pub(super) fn checkout(out: &mut Vec<u8>, host: &str, key: &Uuid, buyer: &Uuid, sku: &str) {
     append(out, &[b"POST /v1/orders HTTP/1.1\r\nHost: ", host.as_bytes(), b"\r\nIdempotency-Key: ", key]);
-    let (reference, rest) = (br#"","quantity":1}],"reference":"WEB-"#, br#"","metadata":{"channel":"web","price":12900}}"#);
-    json(out, &[br#"{"buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest]);
+    let (reference, rest) = (br#"","quantity":1}],"reference":"WEB-"#, br#"","metadata":"#);
+    json(
+        out,
+        &[br#"{"buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest, METADATA.as_bytes(), b"}"],
+    );
 }
 
 /// Writes the confirm of `order` with a payment id.

@@ -34,7 +34,6 @@ pub(super) struct ThreadSetup {
     /// One for each connection.
     pub(super) targets: Vec<Target>,
     pub(super) pace: Pace,
-    pub(super) work: Box<dyn Work>,
     pub(super) signals: Arc<Signals>,
     /// Reports once that all connections are open, or an error.
     pub(super) ready: mpsc::Sender<io::Result<()>>,
@@ -56,11 +55,14 @@ pub(super) struct ThreadCost {
     pub(super) whole: ThreadUse,
 }
 
-/// Runs on the calling thread. Returns `None` if it could not start, after reporting why to `ready`.
-pub(super) fn run(setup: ThreadSetup) -> Option<ThreadResult> {
+/// Runs `life` on the calling thread. Returns `None` if it could not start, after reporting why to `ready`.
+pub(super) fn run<F: Future<Output = Option<ThreadResult>>>(
+    setup: ThreadSetup,
+    life: impl FnOnce(ThreadSetup) -> F,
+) -> Option<ThreadResult> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime {
-        Ok(runtime) => LocalSet::new().block_on(&runtime, work(setup)),
+        Ok(runtime) => LocalSet::new().block_on(&runtime, life(setup)),
         Err(error) => {
             setup.ready.try_send(Err(error)).ok();
             None
@@ -68,8 +70,9 @@ pub(super) fn run(setup: ThreadSetup) -> Option<ThreadResult> {
     }
 }
 
-async fn work(setup: ThreadSetup) -> Option<ThreadResult> {
-    let ThreadSetup { number, threads, targets, pace, work, signals, ready, mut go } = setup;
+/// Sends the requests of `work` over connections of its own.
+pub(super) async fn send(setup: ThreadSetup, work: Box<dyn Work>) -> Option<ThreadResult> {
+    let ThreadSetup { number, threads, targets, pace, signals, ready, mut go } = setup;
     let worker = Rc::new(Worker::new(targets, work, signals));
     let mut pacer = match begin(&worker).await {
         Ok(pacer) => pacer,

@@ -86,7 +86,12 @@ pub(crate) const KEY_VARIABLE: &str = "HOLDFAST_KEY";
 
 /// The key or token from the environment.
 pub(crate) fn credential() -> Option<Credential> {
-    env::var(KEY_VARIABLE).ok().filter(|key| !key.trim().is_empty()).map(|key| Credential::new(&key))
+    credential_in(KEY_VARIABLE)
+}
+
+/// The key or token in this environment variable.
+pub(crate) fn credential_in(variable: &str) -> Option<Credential> {
+    env::var(variable).ok().filter(|key| !key.trim().is_empty()).map(|key| Credential::new(&key))
 }
 
 /// Reads a list of addresses. The client checks each of them.

@@ -83,7 +83,7 @@ pub(super) fn of(report: &Report) -> Vec<(&'static str, Table)> {
         "rate" => &[WHAT, OFFERED, ACKNOWLEDGED, SATURATED, P50, P99, P99_9, LAG, CLIENT_CPU, NODES_CPU, LIMIT],
         "flash" => &FLASH,
         "batch" => &[WHAT, ACKNOWLEDGED, P50, P99, P99_9, CLIENT_CPU, NODES_CPU, LIMIT],
-        "purchase" => &[WHAT, ("CONFIRMED/S", ACKNOWLEDGED.1), CLIENT_CPU, NODES_CPU, LIMIT],
+        "purchase" => &[WHAT, ("CONFIRMED/S", ACKNOWLEDGED.1), SATURATED, CLIENT_CPU, NODES_CPU, LIMIT],
         _ => &[WHAT, OFFERED, ANSWERED, ACKNOWLEDGED, P50, P99, P99_9, CLIENT_CPU, NODES_CPU, LIMIT],
     };
     let mut tables = vec![("figures", table(figures, &report.points))];

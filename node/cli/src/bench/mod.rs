@@ -2,6 +2,7 @@
 
 mod line;
 mod progress;
+mod purchase;
 
 use std::fmt::Display;
 use std::io;
@@ -11,14 +12,13 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use holdfast_client::api::limits::{MAX_BATCH_ORDERS, MAX_STOCK};
-use holdfast_client::bench::limits::{
-    AMPLE_STOCK, LADDER_TOP, MAX_CONNECTIONS, MAX_FLASH_REQUESTS, MAX_SECONDS, MAX_SKUS, MAX_THREADS, PURCHASE_CONNECTIONS,
-};
-use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares, purchase};
+use holdfast_client::bench::limits::{AMPLE_STOCK, LADDER_TOP, MAX_CONNECTIONS, MAX_FLASH_REQUESTS, MAX_SECONDS, MAX_SKUS, MAX_THREADS};
+use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares};
 use holdfast_node_process::stop;
 use tokio::sync::watch;
 
 use self::progress::Progress;
+use self::purchase::PurchaseArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
@@ -77,15 +77,6 @@ pub struct Common {
     report: Option<PathBuf>,
     #[command(flatten)]
     endpoints: Endpoints,
-}
-
-#[derive(Debug, Args)]
-struct PurchaseArgs {
-    /// Number of connections. Each makes one purchase after the other.
-    #[arg(long, default_value_t = PURCHASE_CONNECTIONS, value_parser = connections)]
-    connections: usize,
-    #[command(flatten)]
-    common: Common,
 }
 
 #[derive(Debug, Args)]
@@ -180,7 +171,8 @@ struct BatchArgs {
 /// What a run measures.
 enum Load {
     Orders(Mode),
-    Purchases(purchase::Plan),
+    Purchases(bench::purchase::Plan),
+    Joined(bench::joined::Plan),
 }
 
 impl BenchArgs {
@@ -217,7 +209,8 @@ pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
     }
     let report = match load {
         Load::Orders(mode) => bench::run(&settings, &mode, &progress, is_stopping).await,
-        Load::Purchases(plan) => purchase::run(&settings, plan, &progress, is_stopping).await,
+        Load::Purchases(plan) => bench::purchase::run(&settings, plan, &progress, is_stopping).await,
+        Load::Joined(plan) => bench::joined::run(&settings, &plan, &progress, is_stopping).await,
     };
     progress.clear();
     let report = report?;
@@ -272,11 +265,7 @@ impl Action {
 
     fn load(self) -> Result<Load, Failure> {
         Ok(Load::Orders(match self {
-            Self::Purchase(args) => {
-                let mut plan = purchase::Plan::default();
-                plan.connections = args.connections;
-                return Ok(Load::Purchases(plan));
-            }
+            Self::Purchase(args) => return Ok(args.load()),
             Self::Ladder(args) => Mode::Ladder { most: args.connections },
             Self::Rate(args) => Mode::Rate { plateau: args.plateau, percents: list::all(&args.at), connections: args.connections },
             Self::Flash(args) => Mode::Flash {

@@ -1,0 +1,156 @@
+//! Whole purchases through the [client](crate::Holdfast), which joins concurrent calls into few requests: what a shop's process gets.
+//!
+//! Each thread is such a process, with a client of its own that begins at another node. Each of its buyers calls `create` and then
+//! `confirm`, with the fields of [`purchase`](super::purchase). The client repeats failed attempts, so counts and latencies are of calls.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use holdfast_api::{ConfirmOrder, Credential, Metadata, Problem};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, sleep_until};
+
+use super::error::BenchError;
+use super::limits::{AMPLE_STOCK, CONNECT_PAUSE, JOINED_BUYERS, LONGEST_SLEEP, PURCHASE_BUYER_LIMIT, WARM_UP};
+use super::load::Load;
+use super::machine;
+use super::purchase::check_hold_time;
+use super::report::{Point, Report};
+use super::request::{METADATA, Uuids};
+use super::run::{conclude, report};
+use super::session::Session;
+use super::settings::{Settings, Watcher};
+use super::tally::{Kind, Tally, Times, Verdict};
+use super::thread::{Pace, ThreadCost, ThreadResult, ThreadSetup};
+use super::worker::Signals;
+use crate::{ClientError, Holdfast, IdempotencyKey, OrderDraft};
+
+/// Who buys.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Plan {
+    /// Buyers of all threads. Each makes one purchase after the other.
+    pub buyers: usize,
+    /// The key of their calls, such as a shop's; `None`: the key of the settings, which also creates the SKU.
+    pub key: Option<Credential>,
+}
+
+impl Default for Plan {
+    fn default() -> Self {
+        Self { buyers: JOINED_BUYERS, key: None }
+    }
+}
+
+/// Measures joined purchases, and reports them as [`purchase::run`](super::purchase::run) does. The point's `connections` are the buyers.
+///
+/// The oracle needs each attempt, which the client does not show, so [`Settings::check`] is refused. It is a violation if the cluster has
+/// confirmed more or fewer orders than the buyers' answers allow.
+pub async fn run(settings: &Settings, plan: &Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
+    check_hold_time(settings)?;
+    if settings.check {
+        return Err(ClientError::Usage { detail: "joined calls cannot be recorded for a check".into() }.into());
+    }
+    let mut session = Session::open(settings, watcher, stop).await?;
+    let measured = measure(&mut session, plan).await;
+    conclude(session, measured).await
+}
+
+async fn measure(session: &mut Session<'_>, plan: &Plan) -> Result<Report, BenchError> {
+    let client = |thread: usize| {
+        let mut config = session.settings.nodes.clone();
+        let first = thread.checked_rem(config.api.len()).unwrap_or(0);
+        config.api.rotate_left(first);
+        config.credential = plan.key.clone().or(config.credential);
+        Holdfast::new(config)
+    };
+    let clients = (0..session.settings.threads).map(client).collect::<Result<Vec<_>, _>>()?;
+    let metadata: Metadata = serde_json::from_str(METADATA).map_err(|error| BenchError::Generator(error.to_string()))?;
+    let sku = session.create_with_limit(AMPLE_STOCK, Some(PURCHASE_BUYER_LIMIT)).await?;
+    let (what, measured) = ("joined purchases".to_owned(), session.settings.measured);
+    let load = Load { what, connections: plan.buyers, pace: Pace::Closed, warm_up: WARM_UP, measured };
+    let life = |_| {
+        let (clients, sku, metadata) = (clients.clone(), Arc::clone(&sku), metadata.clone());
+        move |setup: ThreadSetup| sell(clients[setup.number].clone(), sku, metadata, setup)
+    };
+    let point = Point::of_purchases(&load, &session.measure_threads(&load, life).await?);
+    let (paid, open) = (point.counts.steps, point.counts.unknown_orders() + point.counts.errors);
+    let confirmed = session.client.audit(&sku).await?.confirmed;
+    let violation = (!(paid..=paid + open).contains(&confirmed))
+        .then(|| format!("{sku}: {paid} confirms succeeded and {open} calls have no definite answer, but {confirmed} units are sold"));
+    Ok(Report { violations: violation.into_iter().collect(), ..report(session, "purchase", None, vec![point]) })
+}
+
+/// What the buyers of one thread share.
+struct Shop {
+    client: Holdfast,
+    sku: Arc<str>,
+    metadata: Metadata,
+    signals: Arc<Signals>,
+    tally: RefCell<Tally>,
+}
+
+/// The life of one thread.
+async fn sell(client: Holdfast, sku: Arc<str>, metadata: Metadata, mut setup: ThreadSetup) -> Option<ThreadResult> {
+    setup.ready.send(Ok(())).await.ok()?;
+    let window = (*setup.go.wait_for(Option::is_some).await.ok()?)?;
+    sleep_until(window.start.into()).await;
+    let before = machine::thread_use();
+    let shop = Rc::new(Shop { client, sku, metadata, signals: setup.signals, tally: RefCell::new(Tally::new(window)) });
+    let mut buyers = JoinSet::new();
+    for _ in &setup.targets {
+        buyers.spawn_local(Rc::clone(&shop).buy());
+    }
+    while !shop.is_over() {
+        sleep(LONGEST_SLEEP).await;
+    }
+    let (sending, ended) = (machine::thread_use().since(before), Instant::now());
+    buyers.join_all().await;
+    let mut tally = shop.tally.borrow().clone();
+    // After an interrupt the measurement ended earlier.
+    tally.window.until = ended.min(window.until);
+    Some(ThreadResult { tally, cost: ThreadCost { sending, whole: machine::thread_use().since(before) } })
+}
+
+impl Shop {
+    fn is_over(&self) -> bool {
+        self.signals.stop.load(Ordering::Relaxed) || Instant::now() >= self.tally.borrow().window.until
+    }
+
+    /// The life of one buyer.
+    async fn buy(self: Rc<Self>) {
+        while !self.is_over() {
+            if self.purchase().await.is_none() {
+                sleep(CONNECT_PAUSE).await;
+            }
+        }
+    }
+
+    async fn purchase(&self) -> Option<()> {
+        let (uuids, orders) = (Uuids::random(), self.client.orders());
+        let [key, buyer, payment] = [0, 1, 2].map(|number| String::from_utf8_lossy(&uuids.get(number)).into_owned());
+        let draft = OrderDraft::new(buyer).line(&*self.sku, 1).reference(format!("WEB-{}", &key[..13])).metadata(self.metadata.clone());
+        let mut draft = draft.under(IdempotencyKey::new(&key).ok()?);
+        let order = self.counted(Kind::Order, orders.create(&mut draft)).await?.order;
+        self.counted(Kind::Step, orders.confirm(&order.id, &ConfirmOrder::paid_by(&format!("pi_{payment}")))).await.map(drop)
+    }
+
+    async fn counted<T>(&self, kind: Kind, call: impl Future<Output = Result<T, ClientError>>) -> Option<T> {
+        let began = Instant::now();
+        let answer = call.await;
+        let verdict = match &answer {
+            // Each key has one call, so a replay is the first answer for its order.
+            Ok(_) => Verdict::Success { replayed: false },
+            Err(ClientError::Unknown { .. }) => Verdict::Unknown(None),
+            Err(error) => error.problem().and_then(Problem::kind).map_or(Verdict::Error, Verdict::Refused),
+        };
+        let mut tally = self.tally.borrow_mut();
+        tally.note_sent(began, began);
+        tally.note(kind, verdict, Times { intended: began, began, ended: Instant::now() });
+        self.signals.answered.fetch_add(1, Ordering::Relaxed);
+        answer.ok()
+    }
+}

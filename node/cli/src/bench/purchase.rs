@@ -1,0 +1,45 @@
+//! The options of `holdfast bench purchase`.
+
+use clap::Args;
+use holdfast_client::bench::limits::{JOINED_BUYERS, MAX_OPEN_HOLDS, PURCHASE_CONNECTIONS};
+use holdfast_client::bench::{joined, purchase};
+
+use super::{Common, Load, connections, rate, within};
+use crate::endpoints::credential_in;
+
+/// Environment variable with the key of joined calls. The key in `HOLDFAST_KEY` must be allowed to create a SKU, which a shop's is not.
+const SHOP_KEY_VARIABLE: &str = "HOLDFAST_SHOP_KEY";
+
+#[derive(Debug, Args)]
+pub(super) struct PurchaseArgs {
+    /// Number of connections. Each makes one purchase after the other.
+    #[arg(long, default_value_t = PURCHASE_CONNECTIONS, value_parser = connections)]
+    connections: usize,
+    /// Pay later: place this many holds first, keep as many open, and confirm them in random order. Default: each hold is paid at once.
+    #[arg(long, value_name = "HOLDS", value_parser = |text: &str| within(text, MAX_OPEN_HOLDS))]
+    open_holds: Option<usize>,
+    /// Purchases per second. Default: each connection sends its next request after an answer.
+    #[arg(long, value_parser = rate)]
+    rate: Option<f64>,
+    /// Buy through the Rust client, which joins concurrent calls. Each thread has one client. It uses the key in `HOLDFAST_SHOP_KEY`, if set.
+    #[arg(long, conflicts_with_all = ["connections", "open_holds", "rate", "check"])]
+    joined: bool,
+    /// Number of buyers with --joined. Each makes one purchase after the other.
+    #[arg(long, default_value_t = JOINED_BUYERS, value_parser = connections, requires = "joined")]
+    buyers: usize,
+    #[command(flatten)]
+    pub(super) common: Common,
+}
+
+impl PurchaseArgs {
+    pub(super) fn load(&self) -> Load {
+        if self.joined {
+            let mut plan = joined::Plan::default();
+            (plan.buyers, plan.key) = (self.buyers, credential_in(SHOP_KEY_VARIABLE));
+            return Load::Joined(plan);
+        }
+        let mut plan = purchase::Plan::default();
+        (plan.connections, plan.open_holds, plan.rate) = (self.connections, self.open_holds.unwrap_or(0), self.rate);
+        Load::Purchases(plan)
+    }
+}
