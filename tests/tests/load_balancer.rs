@@ -122,7 +122,10 @@ async fn nginx_passes_requests_on_as_they_are_and_answers_for_a_stopped_cluster(
     }
     let order = |number: usize| json!({ "idempotency_key": format!("b{number}"), "buyer": "b".repeat(64), "lines": [{ "sku": "tee", "quantity": 1 }] });
     let batch = json!({ "orders": (0..1_000).map(order).collect::<Vec<_>>() });
-    http::call(nginx.address, &Call::post("/v1/orders/batch", &batch)).await?.expect(200)?;
+    let placed = http::call(nginx.address, &Call::post("/v1/orders/batch", &batch)).await?.expect(200)?;
+    let confirms = json!({ "confirms": [{ "id": placed["results"][0]["order"]["id"] }] });
+    let confirmed = http::call(nginx.address, &Call::post("/v1/orders/confirms", &confirms)).await?.expect(200)?;
+    ensure!(confirmed["results"][0]["order"]["status"] == "confirmed", "{confirmed}");
 
     cluster.stop_all().await?;
     let unanswered = http::call(nginx.address, &Call::new(Method::POST, "/v1/orders/some-id/confirm")).await?;

@@ -8,6 +8,7 @@ mod _alone {
     mod half_broken;
     mod holds;
     mod idle;
+    mod joined_calls;
     mod kill_in_sale;
     mod pulled_cable;
     mod quiet_log;

@@ -101,7 +101,10 @@ impl Actor {
         let mut request = request.clone();
         request.apply_before = self.recorder.cluster_ms().filter(|_| request.how.is_bounded).map(|now| now + APPLY_WITHIN_MS);
         let began_us = self.recorder.now_us();
-        let answer = self.driver.send(node, &request, request.how.within.unwrap_or(self.scale.attempt_within)).await;
+        let answer = match self.joined(node, &mut request).await {
+            Some(answer) => answer,
+            None => self.driver.send(node, &request, request.how.within.unwrap_or(self.scale.attempt_within)).await,
+        };
         if !matches!(answer, Err(Missed::NotSent))
             && let Some(call) = self.recorder.record(node, began_us, &request, answer.as_ref().ok())
         {

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `stage`, `actor` | the driver and what a run shares; random numbers and the retry loop |
 //! | `request`, `recorder` | requests and answers; their history for the oracle |
+//! | `joined` | attempts of several actors in one request |
 //! | `ware`, `shop`, `buyer`, `life` | SKUs; those of every run; orders and their steps; what ordinary buyers do |
 //! | `feature` | the list of workloads, and their phases |
 //! | `changes`, `keys`, `lines`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
@@ -20,6 +21,7 @@ mod changes;
 pub mod closing;
 mod feature;
 pub mod half_broken;
+mod joined;
 pub mod keys;
 pub mod life;
 pub mod limits;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use holdfast_client::oracle::Step;
 use tokio::time::Instant;
 
@@ -15,6 +16,9 @@ const MEANT_TO: usize = 16;
 
 /// Most orders in a batch.
 const BATCH_ORDERS: usize = 12;
+
+/// Buyers who come at once, so that their calls are joined.
+const CROWD: usize = 8;
 
 /// Orders to confirm after their hold has expired, and the last order.
 #[derive(Debug, Default)]
@@ -36,7 +40,8 @@ pub async fn live(buyer: &Actor, memory: &mut Memory, tour: Option<&Tour>) {
         (0..32, _) => at_once(buyer, HOT).await,
         (32..35, _) => return batch(buyer).await,
         (35..38, _) => at_once(buyer, SHUT).await,
-        (38..60, _) => hold(buyer, HELD).await,
+        (38, _) => return drop(join_all((0..CROWD).map(|_| hold(buyer, HELD))).await),
+        (39..60, _) => hold(buyer, HELD).await,
         (60..63, _) => hold(buyer, BRIEF).await,
         (63..68, _) => abandon(buyer, memory).await,
         (68..77, _) => limited(buyer, &format!("regular-{}", buyer.number(0..buyer.scale.regulars)), !buyer.one_in(8)).await,

@@ -47,3 +47,9 @@ pub const HALF_BROKEN_PAUSE: Duration = Duration::from_millis(100);
 
 /// The most that passes at once where large packets are lost.
 pub const LARGEST_PACKET: usize = 1_200;
+
+/// One in so many attempts of a shop's orders and confirms is joined with others.
+pub(crate) const JOINED_ONE_IN: u32 = 3;
+
+/// The first attempt of a joined request waits this long for others, in milliseconds.
+pub(crate) const JOINED_WITHIN_MS: Range<u64> = 0..5;

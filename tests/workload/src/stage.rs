@@ -11,6 +11,7 @@ use futures_util::future::BoxFuture;
 use holdfast_client::oracle::Sales;
 use tokio::time::Instant;
 
+use crate::joined::Waiting;
 use crate::{Actor, Answer, Feature, Missed, Recorder, Request, Ware};
 
 /// The way to a cluster, and the state of its faults.
@@ -106,6 +107,7 @@ pub struct Stage {
     pub notes: Mutex<Notes>,
     pub(crate) driver: Arc<dyn Driver>,
     pub(crate) wishes: AtomicU64,
+    pub(crate) waiting: Waiting,
 }
 
 /// What the workloads of a run have done.
@@ -127,8 +129,8 @@ pub struct Notes {
 impl Stage {
     /// Begins a run, and returns its first actor.
     pub fn begin(driver: Arc<dyn Driver>, recorder: Recorder, scale: Scale, seed: u64) -> Actor {
-        let (shop_key, haste, notes, wishes) = Default::default();
-        Actor::new(Arc::new(Self { scale, recorder, shop_key, haste, notes, driver, wishes }), None, seed)
+        let (shop_key, haste, notes, wishes, waiting) = Default::default();
+        Actor::new(Arc::new(Self { scale, recorder, shop_key, haste, notes, driver, wishes, waiting }), None, seed)
     }
 }
 
