@@ -4,17 +4,25 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use holdfast_harness::admission::Admission;
 use holdfast_harness::command_line::{against, succeed};
 use holdfast_harness::nodes::Node;
 use serde_json::Value;
 
+use crate::compare::cell::{GENERATOR, Measured};
 use crate::compare::limits::{BATCH_ORDERS, BATCHES_IN_FLIGHT, FILL_SECONDS, GENERATOR_OVERTIME, OPEN_LOOP_CONNECTIONS};
 use crate::compare::wrk::Told;
+
+/// The name of the serial part that sets the ceiling, whichever it is.
+pub const LONGEST: &str = "longest";
 
 /// Runs `holdfast bench` with this line of words against `nodes`, and returns its report. It sells SKUs of its own.
 pub async fn run(program: &str, nodes: &[Node], line: &str, seconds: u32) -> Result<Value> {
     let line = format!("bench {line} --seconds {seconds} --json");
     let mut command = against(program, nodes, &line.split_whitespace().collect::<Vec<_>>());
+    for (variable, listener) in nodes.iter().take(1).flat_map(|node| [("HOLDFAST_KEY", node.admin), ("HOLDFAST_SHOP_KEY", node.api)]) {
+        command.envs(Admission::at(listener).key.map(|key| (variable, key)));
+    }
     Ok(serde_json::from_str(&succeed(&mut command, Duration::from_secs(seconds.into()) + GENERATOR_OVERTIME).await?)?)
 }
 
@@ -42,6 +50,26 @@ pub async fn fill(program: &str, nodes: &[Node], orders: f64) -> Result<f64> {
 /// Orders at a fixed rate. Latencies count from the time when each was due.
 pub async fn open_loop(program: &str, nodes: &[Node], per_second: f64, seconds: u32) -> Result<Told> {
     told(&run(program, nodes, &format!("rate --plateau {per_second} --at 100 --connections {OPEN_LOOP_CONNECTIONS}"), seconds).await?)
+}
+
+/// Purchases with these options. Each latency is that of the slower step, and processor times are those that the generator has read.
+pub async fn purchases(program: &str, nodes: &[Node], options: &str, seconds: u32) -> Result<Measured> {
+    let report = run(program, nodes, &format!("purchase {options}"), seconds).await?;
+    report["notes"].as_array().into_iter().flatten().filter_map(Value::as_str).for_each(|note| eprintln!("  note: {note}"));
+    let of = |pointer: &str| figure(&report, &format!("/points/0/{pointer}"));
+    let slower = |name: &str| anyhow::Ok(Some(of(&format!("latency/acknowledged/{name}"))?.max(of(&format!("latency/steps/{name}"))?)));
+    let processor_us = [("nodes", of("nodes/cpu_us_per_request")?), (GENERATOR, of("generator/cpu_us_per_request")?)];
+    let mut serial_us = serial_us(&report);
+    serial_us.extend(of("serial/ceiling_per_second").ok().map(|ceiling| (LONGEST.to_owned(), 1e6 / ceiling)));
+    Ok(Measured {
+        per_second: of("acknowledged_per_second")?,
+        p50_ms: slower("p50_ms")?,
+        p99_ms: slower("p99_ms")?,
+        unexpected: told(&report)?.unexpected,
+        processor_us: processor_us.map(|(name, us)| (name.to_owned(), us)).into(),
+        serial_us,
+        ..Measured::default()
+    })
 }
 
 /// The first row of a report. The counts include the warm-up, whose processor time the caller measures too.

@@ -40,7 +40,7 @@ struct Args {
     skus: u64,
     #[command(flatten)]
     program: Program,
-    /// The `holdfast` that `keys`, `purchases` and the parts `builds…` divide by.
+    /// The `holdfast` that `keys`, `purchases`, `paid-later` and the parts `builds…` divide by.
     #[arg(long)]
     against: Option<String>,
     /// Connections at which `builds` compares.
@@ -49,12 +49,24 @@ struct Args {
     /// Milliseconds added to each sync, one after the other: for the peers, `builds` and `builds-latency`.
     #[arg(long, value_delimiter = ',', default_value = "0,2,8", value_parser = clap::value_parser!(u32).range(..=100))]
     syncs: Vec<u32>,
-    /// Lets `builds`, and the lone order of `builds-latency`, ask a follower instead of the leader.
+    /// Lets `builds`, `builds-lone` and the lone order of `builds-latency` ask a follower instead of the leader.
     #[arg(long)]
     follower: bool,
-    /// Lets `purchases` and `sustained` ask only the leader instead of all nodes.
+    /// Lets `purchases` and `sustained` ask only the leader instead of all nodes. `purchases` then shows a follower's processor time.
     #[arg(long)]
     leader: bool,
+    /// Holds that stay open in `paid-later`.
+    #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(1..))]
+    open_holds: u32,
+    /// Purchases a second of each build in `builds-sustained`.
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
+    rate: u32,
+    /// The command of a shop for `sdks`, up to the folder of its SDK. Can be repeated. `tests/sdk/compare.py` passes them.
+    #[arg(long, value_name = "COMMAND")]
+    shop: Vec<String>,
+    /// Lets `crowds` measure only those with this text in their name.
+    #[arg(long, value_name = "TEXT")]
+    crowd: Option<String>,
     /// The lowest ratio of rates for `builds`, `builds-batches` and `builds-keys`, such as 0.97. For `purchases` it is an aim.
     #[arg(long)]
     at_least: Option<f64>,
@@ -134,7 +146,7 @@ async fn whole(args: &Args) -> Result<Verdict> {
     } else {
         args.only.clone()
     };
-    let Args { rounds, seconds, batch_seconds, follower, leader, at_least, slower, .. } = *args;
+    let Args { rounds, seconds, batch_seconds, follower, leader, at_least, slower, open_holds, rate, .. } = *args;
     let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
     let (program, holdfast, against, connections) = (program()?, args.program.find()?, args.against.clone(), args.connections.clone());
     let syncs = args.syncs.clone();
@@ -148,6 +160,10 @@ async fn whole(args: &Args) -> Result<Verdict> {
         leader,
         at_least,
         slower,
+        open_holds,
+        rate,
+        shops: args.shop.clone(),
+        crowd: args.crowd.clone().unwrap_or_default(),
         rounds,
         seconds,
         batch_seconds,

@@ -22,10 +22,14 @@ pub enum System {
     Etcd,
     /// An axum service before Redis.
     Redis,
+    /// Redis without that service, with pipelined calls.
+    JoinedRedis,
     /// One `PostgreSQL`, without HTTP before it, with one row for the stock.
     HotRow,
     /// The same with a row for each unit.
     SkipLocked,
+    /// The same with one row for the stock, and many purchases in a statement.
+    JoinedPostgreSql,
     /// The disk alone.
     Disk,
 }
@@ -39,8 +43,8 @@ impl System {
                 "fdatasync on a majority of three nodes, and applied, before the answer"
             }
             System::Etcd => "fdatasync on a majority of three members before the answer",
-            System::Redis => "append-only file synced before the answer (appendfsync always); one copy",
-            System::HotRow | System::SkipLocked => {
+            System::Redis | System::JoinedRedis => "append-only file synced before the answer (appendfsync always); one copy",
+            System::HotRow | System::SkipLocked | System::JoinedPostgreSql => {
                 "write-ahead log synced before the commit returns (fsync and synchronous_commit on); one copy; no HTTP"
             }
             System::Disk => "fdatasync of 4 KiB within a preallocated file",
@@ -61,6 +65,8 @@ impl fmt::Display for System {
             System::Redis => f.write_str("axum + Redis"),
             System::HotRow => f.write_str("PostgreSQL, one hot row"),
             System::SkipLocked => f.write_str("PostgreSQL, SKIP LOCKED"),
+            System::JoinedRedis => f.write_str("Redis, pipelined"),
+            System::JoinedPostgreSql => f.write_str("PostgreSQL, many in a statement"),
             System::Disk => f.write_str("disk"),
         }
     }

@@ -30,6 +30,9 @@ use crate::generator;
 /// What is sold.
 pub const SKU: &str = "bench";
 
+/// The names under which the nodes that do not lead are watched.
+pub const FOLLOWERS: [&str; 2] = ["follower", "other follower"];
+
 /// Who leads, and in which term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Lead {
@@ -177,8 +180,8 @@ impl Holdfast {
     fn role(&self, id: u16) -> &'static str {
         match id {
             id if id == self.lead.node => "leader",
-            id if id == self.follower() => "follower",
-            _ => "other follower",
+            id if id == self.follower() => FOLLOWERS[0],
+            _ => FOLLOWERS[1],
         }
     }
 }

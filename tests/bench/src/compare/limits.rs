@@ -5,8 +5,8 @@ use std::time::Duration;
 /// What a measured process may take beyond the time it was given.
 pub const LOAD_OVERTIME: Duration = Duration::from_secs(20);
 
-/// The same for `holdfast bench`, which also creates its SKUs, warms up and may climb a ladder.
-pub const GENERATOR_OVERTIME: Duration = Duration::from_mins(1);
+/// The same for `holdfast bench`, which also creates its SKUs, warms up, and may climb a ladder or place holds first.
+pub const GENERATOR_OVERTIME: Duration = Duration::from_mins(3);
 
 /// Low-priority threads of a node write the history for this long after the load has ended.
 pub const TRAILING: Duration = Duration::from_millis(200);
@@ -58,6 +58,21 @@ pub const BUYER_LIMIT: u32 = 4;
 
 /// Connections of long runs of purchases.
 pub const PURCHASE_CONNECTIONS: u32 = 512;
+
+/// Buyers of joined purchases.
+pub const JOINED_BUYERS: u32 = 2048;
+
+/// Buyers of one shop process with an SDK.
+pub const SHOP_BUYERS: u32 = 512;
+
+/// Purchases in one statement of `PostgreSQL`: as many as the product's clients join at most.
+pub const JOINED_IN_A_STATEMENT: u32 = 256;
+
+/// Clients of pgbench that are tried with such statements. Eight have as many purchases in flight as the product has buyers.
+pub const JOINED_POSTGRESQL_LADDER: [u32; 5] = [2, 4, 8, 16, 32];
+
+/// Buyers that are tried with pipelined calls of Redis.
+pub const JOINED_REDIS_LADDER: [u32; 3] = [256, 2048, 8192];
 
 /// Connections of the rush of bare holds beside them.
 pub const RUSH_CONNECTIONS: u32 = 1024;

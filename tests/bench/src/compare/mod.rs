@@ -15,7 +15,7 @@
 //! | `holdfast`, `refusals` | the product; refusals that are what they should be |
 //! | `peer`, `recommended`, `etcd`, `stack`, `postgresql` | each system in its best form: the product, and the others |
 //! | `syncs`, `disk` | the disk alone; the disk with slower syncs |
-//! | `purchases` | purchases for minutes |
+//! | `purchases` | whole purchases: single, paid later, joined, through the SDKs, for minutes |
 //! | `overload`, `held_back` | ten times more than can be served |
 //! | `growth`, `space` | millions of orders |
 //! | `builds` | two builds, in turn |

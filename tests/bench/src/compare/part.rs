@@ -27,7 +27,13 @@ pub enum Part {
     SkipLocked,
     /// Purchases for --seconds on new systems ÷ bare ones, ÷ SKIP LOCKED and ÷ the build of --against. Not in a usual run.
     Purchases,
-    /// Purchases for --rounds × --seconds without a pause: the last round ÷ the first, and the nodes' warnings. Not in a usual run.
+    /// Purchases that are paid in random order among --open-holds, with their serial time, ÷ the build of --against. Not in a usual run.
+    PaidLater,
+    /// Purchases that the Rust client joins ÷ those of both databases, single and joined. Not in a usual run.
+    Joined,
+    /// Purchases of one process of each --shop. Not in a usual run.
+    Sdks,
+    /// Purchases for --rounds × --seconds without a pause: the last round ÷ the first, memory, and the nodes' warnings. Not in a usual run.
     Sustained,
     /// Ten times more orders than can be served. Not in a usual run.
     Overload,
@@ -39,6 +45,10 @@ pub enum Part {
     BuildsBatches,
     /// The same for the latency of a lone order and of an open loop. Not in a usual run.
     BuildsLatency,
+    /// The same for the time of a lone purchase. Not in a usual run.
+    BuildsLone,
+    /// The same for memory and latency, with both at once at --rate for --rounds × --seconds. Not in a usual run.
+    BuildsSustained,
     /// The same for the start of a killed node with --stored orders. Not in a usual run.
     BuildsRestart,
     /// The same for `sku import`, `status` and `verify --from` with --skus. Not in a usual run.

@@ -1,4 +1,4 @@
-//! One `PostgreSQL` with one hot row or with a row for each unit, driven by its own `pgbench`.
+//! One `PostgreSQL` with one hot row, with a row for each unit, or with many purchases in a statement, driven by its own `pgbench`.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -15,7 +15,10 @@ use tokio::process::Command;
 
 use super::cell::{Measured, System};
 use super::disk::Disk;
-use super::limits::{HOT_ROW_LADDER, LOAD_OVERTIME, LONG_STEP_WITHIN, POSTGRESQL_WARMED_A_SECOND, SKIP_LOCKED_LADDER, UNIT_ROWS_A_SECOND};
+use super::limits::{
+    HOT_ROW_LADDER, JOINED_IN_A_STATEMENT, JOINED_POSTGRESQL_LADDER, LOAD_OVERTIME, LONG_STEP_WITHIN, POSTGRESQL_WARMED_A_SECOND,
+    SKIP_LOCKED_LADDER, UNIT_ROWS_A_SECOND,
+};
 use super::peer::{Peer, Site};
 use super::subject::watch;
 use super::wrk::{Told, bench_file};
@@ -42,17 +45,20 @@ pub type HotRow = PostgreSql<false>;
 /// With a row for each unit.
 pub type SkipLocked = PostgreSql<true>;
 
+/// With one row for the stock, which each statement locks once for all its purchases.
+pub type JoinedPostgreSql = PostgreSql<false, JOINED_IN_A_STATEMENT>;
+
 /// A server with its data in a temporary directory. Dropped: killed.
 #[derive(Debug)]
-pub struct PostgreSql<const HAS_UNIT_ROWS: bool> {
+pub struct PostgreSql<const HAS_UNIT_ROWS: bool, const JOINED: u32 = 1> {
     server: Process,
     programs: PathBuf,
     dir: TempDir,
 }
 
-impl<const HAS_UNIT_ROWS: bool> Peer for PostgreSql<HAS_UNIT_ROWS> {
-    const SYSTEM: System = if HAS_UNIT_ROWS { System::SkipLocked } else { System::HotRow };
-    const LADDER: &'static [u32] = if HAS_UNIT_ROWS { &SKIP_LOCKED_LADDER } else { &HOT_ROW_LADDER };
+impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> Peer for PostgreSql<HAS_UNIT_ROWS, JOINED> {
+    const SYSTEM: System = Self::FORM.0;
+    const LADDER: &'static [u32] = Self::FORM.1;
 
     async fn why_not() -> Option<String> {
         let missing = programs().and_then(|_| owner()).err();
@@ -78,6 +84,10 @@ impl<const HAS_UNIT_ROWS: bool> Peer for PostgreSql<HAS_UNIT_ROWS> {
             // A commit waits a quarter of a slow sync for others to share it. On a hot row there are no others.
             command.arg(format!("--commit_delay={}", (site.disk.added_ms * 250).min(100_000)));
         }
+        if JOINED > 1 {
+            // A plan that is made while the table is small would scan all of it for each list of ids, however large it grows.
+            command.arg("--enable_seqscan=off");
+        }
         let server = Process::start(command, &dir.path().join("postgresql.log"))?;
         let started = PostgreSql { server, programs, dir };
         wait::until("postgresql", READY_WITHIN, async || succeed(&mut started.client("pg_isready"), READY_WITHIN).await.ok()).await?;
@@ -98,11 +108,13 @@ impl<const HAS_UNIT_ROWS: bool> Peer for PostgreSql<HAS_UNIT_ROWS> {
         let mut command = self.client("pgbench");
         // Prepared, over connections that stay, as a pool's do.
         command.args(["--no-vacuum", "--protocol", "prepared", "--jobs", "2", "--client", &clients.to_string(), "--progress", "1"]);
-        command.args(["--time", &lasting.to_string(), "--define", &format!("units={units}"), "--file"]);
-        command.arg(bench_file(if HAS_UNIT_ROWS { "skip-locked.sql" } else { "hot-row.sql" }));
+        command.args(["--time", &lasting.to_string(), "--define", &format!("units={units}"), "--define", &format!("joined={JOINED}")]);
+        command.arg("--file").arg(bench_file(Self::FORM.2));
         let load = async {
             let said = run_within(command, Duration::from_secs(lasting.into()) + LOAD_OVERTIME).await?;
-            read(&said.stdout, &said.stderr, warm_up).filter(|_| said.code == Some(0)).with_context(|| format!("pgbench failed: {said:?}"))
+            let told = read(&said.stdout, &said.stderr, warm_up).filter(|_| said.code == Some(0));
+            told.map(|told| Told { expected: told.expected * u64::from(JOINED), ..told })
+                .with_context(|| format!("pgbench failed: {said:?}"))
         };
         let measured = watch(&vec![("server".to_owned(), self.server.id())], load).await?;
         Ok(Measured { how: format!("{clients} clients of pgbench"), ..measured })
@@ -115,7 +127,14 @@ impl<const HAS_UNIT_ROWS: bool> Peer for PostgreSql<HAS_UNIT_ROWS> {
     }
 }
 
-impl<const HAS_UNIT_ROWS: bool> PostgreSql<HAS_UNIT_ROWS> {
+impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> PostgreSql<HAS_UNIT_ROWS, JOINED> {
+    /// Who it is, its ladder and its script.
+    const FORM: (System, &'static [u32], &'static str) = match (HAS_UNIT_ROWS, JOINED) {
+        (true, _) => (System::SkipLocked, &SKIP_LOCKED_LADDER, "skip-locked.sql"),
+        (false, 1) => (System::HotRow, &HOT_ROW_LADDER, "hot-row.sql"),
+        (false, _) => (System::JoinedPostgreSql, &JOINED_POSTGRESQL_LADDER, "joined.sql"),
+    };
+
     /// A new table of units, as after the best vacuum: no dead rows, and fresh statistics.
     async fn restock(&self, units: u32) -> Result<()> {
         let fill = format!("TRUNCATE units; INSERT INTO units SELECT 'bench', generate_series(1, {units})");

@@ -47,6 +47,14 @@ pub struct Compare {
     pub at_least: Option<f64>,
     /// The part of the time, in per cent, for which `builds` stops the nodes of side 0.
     pub slower: Option<u32>,
+    /// Holds that stay open while purchases are paid later.
+    pub open_holds: u32,
+    /// Purchases a second of each of two builds that run at once.
+    pub rate: u32,
+    /// The commands of the shops with an SDK.
+    pub shops: Vec<String>,
+    /// Only the crowds that have this text in their name are measured.
+    pub crowd: String,
     /// How often everything is measured.
     pub rounds: u32,
     /// How long each cell is.
@@ -136,11 +144,16 @@ impl Run<'_> {
             }
             Part::Overload => overload::measure(turn, &asked.holdfast, asked.rounds, asked.seconds).await,
             Part::Purchases => purchases::compared(asked, turn).await,
-            Part::Sustained => purchases::sustained(asked, turn).await,
+            Part::PaidLater => purchases::paid_later(asked, turn).await,
+            Part::Joined => purchases::joined(asked, turn).await,
+            Part::Sdks => purchases::shops(asked, turn).await,
+            Part::Sustained => purchases::sustained::measure(asked, turn).await,
             Part::Growth => asked.growth.measure(turn, &asked.holdfast, &self.bares).await,
             Part::Builds => builds::orders::single(asked, turn, self.disks).await,
             Part::BuildsBatches => builds::orders::batches(asked, turn).await,
             Part::BuildsLatency => builds::orders::latency(asked, turn, self.disks).await,
+            Part::BuildsLone => builds::purchases::lone(asked, turn).await,
+            Part::BuildsSustained => builds::purchases::sustained(asked, turn).await,
             Part::BuildsRestart => builds::restart::measure(asked, turn).await,
             Part::BuildsSkus => builds::skus::measure(asked, turn).await,
             Part::Keys | Part::BuildsKeys => sides::keys(asked, turn, part == Part::BuildsKeys).await,

@@ -38,7 +38,9 @@ pub(super) async fn measure(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> 
 
 async fn rounds(asked: &Compare, holdfast: &Holdfast) -> Result<Vec<Extra>> {
     let (_admissions, key) = holdfast.require_keys(&asked.holdfast).await?;
-    let (plain, crowds) = stage::set(holdfast, &key).await?;
+    let (plain, mut crowds) = stage::set(holdfast, &key).await?;
+    crowds.retain(|crowd| crowd.name.contains(&asked.crowd));
+    ensure!(!crowds.is_empty(), "no crowd has {:?} in its name", asked.crowd);
     let (leader, orders) = (holdfast.subject(System::Leader)?, prepare(|buyer| Some(order(buyer, &key)))?);
     let mut measured: Vec<_> = crowds.iter().map(|_| (Pairs(Vec::new()), Vec::new())).collect();
     let mut of_alone = Pairs(Vec::new());

@@ -20,6 +20,8 @@ use crate::compare::prepared::prepare;
 
 /// More than a node keeps the JSON of.
 const STADIUMS: usize = 33;
+/// The readers of a sale with more SKUs share their answer.
+const UNSHARED_SKUS: usize = 16;
 /// A map has at most this many words: one for each row and leg.
 const MAP_WORDS: usize = 4_096;
 /// Enough that their shares of a node let all readers in, with streams too.
@@ -53,7 +55,8 @@ pub(super) async fn set(holdfast: &Holdfast, key: &str) -> Result<(Crowd, Vec<Cr
         crowd("a sale of trains", 200, false, &|_| "/v1/skus/day/availability".into()).await?,
         crowd("a train's fares by journey", 200, false, &|number| format!("/v1/skus/express/availability?{}", journey(number))).await?,
         crowd("single trains", 200, false, &|number| format!("/v1/skus/train-{}/availability?{}", number % 251, journey(number))).await?,
-        crowd("a sale that is not shared", 200, false, &|_| "/v1/skus/few/availability?consistency=linearizable".into()).await?,
+        crowd("a small sale of trains", 200, false, &|_| "/v1/skus/few/availability?consistency=linearizable".into()).await?,
+        crowd("a small sale that is not shared", 200, false, &|_| "/v1/skus/halls/availability?consistency=linearizable".into()).await?,
         crowd("unknown SKUs", 404, false, &|number| format!("/v1/skus/none-{number}/availability")).await?,
         crowd("a stadium's map", 200, false, &|_| "/v1/skus/stadium/map?blocked=true".into()).await?,
         crowd("one plan", 200, false, &|_| format!("/v1/plans/{}", plans[0])).await?,
@@ -107,11 +110,11 @@ async fn stadiums(admin: SocketAddr) -> Result<Vec<String>> {
     create_sku_with(admin, &json!({ "sku": "stadium", "plan": plans[0] })).await.map(|()| plans)
 }
 
-/// The sale `day` with all the trains that fit, in a sale of their own so that each is scanned twice. `few` has the most that a worker reads.
-/// `express` is one train with all the fares that fit.
+/// The sale `day` with all the trains that fit, in a sale of their own so that each is scanned twice. `few` has four trains.
+/// `express` is one train with all the fares that fit. `halls` has the most that a worker reads.
 async fn trains(admin: SocketAddr) -> Result<()> {
     let (plan, stops) = (plan(admin, "car", MAP_WORDS / (MAX_STOPS - 1)).await?, (0..MAX_STOPS).map(stop).collect::<Vec<_>>());
-    for sale in [json!({ "sku": "day" }), json!({ "sku": "east", "sale": "day" }), json!({ "sku": "few" })] {
+    for sale in [json!({ "sku": "day" }), json!({ "sku": "east", "sale": "day" }), json!({ "sku": "few" }), json!({ "sku": "halls" })] {
         create_sku_with(admin, &json!({ "sku": sale["sku"], "sale": sale["sale"], "kind": "sale" })).await?;
     }
     create_sku_with(admin, &json!({ "sku": "express", "kind": "sale", "plan": plan, "stops": stops })).await?;
@@ -122,6 +125,10 @@ async fn trains(admin: SocketAddr) -> Result<()> {
         let (sale, title) = (if number + 1 < MAX_SALE_SKUS { "east" } else { "few" }, "票".repeat(MAX_TITLE_CHARS));
         create_sku_with(admin, &json!({ "sku": format!("train-{number}"), "sale": sale, "plan": plan, "stops": stops, "title": title }))
             .await?;
+    }
+    for number in 0..UNSHARED_SKUS {
+        let title = "票".repeat(MAX_TITLE_CHARS);
+        create_sku_with(admin, &json!({ "sku": format!("hall-{number}"), "sale": "halls", "plan": plan, "title": title })).await?;
     }
     Ok(())
 }

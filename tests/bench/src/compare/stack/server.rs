@@ -1,5 +1,7 @@
 //! The processes of the usual stack.
 
+use std::net::SocketAddr;
+
 use anyhow::{Context, Result, ensure};
 use holdfast_harness::ports;
 use holdfast_harness::process::Process;
@@ -20,7 +22,8 @@ use crate::compare::subject::Subject;
 pub struct Redis {
     store: Process,
     shop: Process,
-    subject: Subject,
+    pub(super) at: SocketAddr,
+    pub(super) subject: Subject,
     _dir: TempDir,
 }
 
@@ -53,7 +56,7 @@ impl Peer for Redis {
         listens("the service before redis", shop_at).await.context("it does not start")?;
         let watched = vec![("service".to_owned(), shop.id()), ("redis".to_owned(), store.id())];
         let subject = Subject { system: System::Redis, targets: vec![shop_at], watched };
-        Ok(Redis { store, shop, subject, _dir: dir })
+        Ok(Redis { store, shop, at, subject, _dir: dir })
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {

@@ -23,8 +23,9 @@ const ORDER: &str = include_str!("../../../order.redis.lua");
 /// What a confirm is.
 const CONFIRM: &str = include_str!("../../../confirm.redis.lua");
 
+/// Sells from Redis.
 #[derive(Debug)]
-struct Shop {
+pub(super) struct Shop {
     redis: Resp,
     /// The hashes of the two scripts.
     order: String,
@@ -41,12 +42,7 @@ struct Paid<'a> {
 pub fn serve(address: &str, redis: SocketAddr) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     runtime.block_on(async {
-        let redis = Resp::connect(redis).await?;
-        let load = async |script: &str| match redis.ask(&[b"SCRIPT", b"LOAD", script.as_bytes()]).await? {
-            Reply::Text(hash) => Ok(hash),
-            other => bail!("the script is not taken: {other:?}"),
-        };
-        let shop = Shop { order: load(ORDER).await?, confirm: load(CONFIRM).await?, limit: BUYER_LIMIT.to_string(), redis };
+        let shop = Shop::connect(redis).await?;
         let routes =
             Router::new().route("/v1/orders", post(order)).route("/v1/orders/{id}/confirm", post(confirm)).with_state(Arc::new(shop));
         Ok(axum::serve(tokio::net::TcpListener::bind(address).await?, routes).await?)
@@ -68,7 +64,7 @@ async fn confirm(State(shop): State<Arc<Shop>>, Path(number): Path<u64>, body: B
     let Ok(Paid { payment }) = serde_json::from_slice(&body) else {
         return (StatusCode::BAD_REQUEST, [JSON], String::new()).into_response();
     };
-    match shop.redis.ask(&[b"EVALSHA", shop.confirm.as_bytes(), b"1", format!("order:{number}").as_bytes(), payment.as_bytes()]).await {
+    match shop.confirm(number, payment).await {
         Ok(Reply::Text(order)) => {
             let fields = order.trim_start_matches('{');
             ([JSON], format!(r#"{{"id":"{number:026}","status":"confirmed","payment":"{payment}",{fields}"#)).into_response()
@@ -79,7 +75,20 @@ async fn confirm(State(shop): State<Arc<Shop>>, Path(number): Path<u64>, body: B
 }
 
 impl Shop {
-    async fn sell(&self, order: &Order<'_>, key: &[u8], record: &[u8]) -> Result<Reply> {
+    pub(super) async fn connect(redis: SocketAddr) -> Result<Shop> {
+        let redis = Resp::connect(redis).await?;
+        let load = async |script: &str| match redis.ask(&[b"SCRIPT", b"LOAD", script.as_bytes()]).await? {
+            Reply::Text(hash) => Ok(hash),
+            other => bail!("the script is not taken: {other:?}"),
+        };
+        Ok(Shop { order: load(ORDER).await?, confirm: load(CONFIRM).await?, limit: BUYER_LIMIT.to_string(), redis })
+    }
+
+    pub(super) async fn confirm(&self, number: u64, payment: &str) -> Result<Reply> {
+        self.redis.ask(&[b"EVALSHA", self.confirm.as_bytes(), b"1", format!("order:{number}").as_bytes(), payment.as_bytes()]).await
+    }
+
+    pub(super) async fn sell(&self, order: &Order<'_>, key: &[u8], record: &[u8]) -> Result<Reply> {
         let line = &order.lines[0];
         let known = [&b"key:"[..], order.buyer.as_bytes(), b":", key].concat();
         let (stock, counts) = (format!("stock:{}", line.sku), format!("counts:{}", line.sku));

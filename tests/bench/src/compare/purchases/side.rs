@@ -1,0 +1,150 @@
+//! Rounds in which each side has a new system to itself.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Result, ensure};
+use holdfast_harness::limits::READY_WITHIN;
+use holdfast_harness::turn::Turn;
+use holdfast_harness::{proc, skip, wait};
+use tokio::time::sleep;
+
+use super::shop;
+use crate::compare::cell::{Load, Measured, System};
+use crate::compare::disk::{self, Disk};
+use crate::compare::limits::{JOINED_BUYERS, PURCHASE_CONNECTIONS, RUSH_CONNECTIONS, RUSH_SECONDS, WRITER_RESTS_FOR};
+use crate::compare::peer::{Peer, Site};
+use crate::compare::postgresql::{JoinedPostgreSql, SkipLocked};
+use crate::compare::recommended::Recommended;
+use crate::compare::run::{Compare, in_turn};
+use crate::compare::stack::{JoinedRedis, Redis};
+use crate::compare::subject::Subject;
+use crate::generator;
+
+/// The name of the thread that writes the order log, in every release.
+pub(super) const WRITER: &str = "order-writer";
+
+/// What is measured in a round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Side {
+    Purchases,
+    OtherBuild,
+    BarePurchases,
+    /// Holds that nobody confirms, for some seconds.
+    Rush,
+    PaidLater,
+    OtherBuildPaidLater,
+    Joined,
+    /// The shop at this place of `--shop`.
+    Shop(usize),
+    PostgreSql,
+    JoinedPostgreSql,
+    Redis,
+    JoinedRedis,
+}
+
+pub(super) type Round = BTreeMap<Side, Measured>;
+
+impl Side {
+    pub(super) fn is_other_build(self) -> bool {
+        matches!(self, Side::OtherBuild | Side::OtherBuildPaidLater)
+    }
+}
+
+/// Leaves out the other build if none is named, and a peer that is not installed.
+pub(super) async fn rounds(asked: &Compare, turn: &Turn, sides: &[Side]) -> Result<Vec<Round>> {
+    let sides: Vec<Side> = sides.iter().copied().filter(|side| asked.against.is_some() || !side.is_other_build()).collect();
+    let (disk, mut rounds, mut plateaus) = (Disk::default(), Vec::new(), BTreeMap::new());
+    for number in 0..asked.rounds as usize {
+        let mut round = Round::new();
+        for side in in_turn(&sides, number) {
+            let holdfast = if side.is_other_build() { asked.builds()?[1] } else { &asked.holdfast };
+            let (site, clients) = (Site { turn, program: &asked.program, holdfast, disk: &disk }, plateaus.entry(side).or_default());
+            let measured = match side {
+                Side::PostgreSql => peer::<SkipLocked>(&site, clients, asked.seconds).await?,
+                Side::JoinedPostgreSql => peer::<JoinedPostgreSql>(&site, clients, asked.seconds).await?,
+                Side::Redis => peer::<Redis>(&site, clients, asked.seconds).await?,
+                Side::JoinedRedis => peer::<JoinedRedis>(&site, clients, asked.seconds).await?,
+                _ => {
+                    let cluster = Recommended::start(&site).await?;
+                    let measured = cluster.holdfast.with_testimony(own(asked, side, &cluster).await).await?;
+                    cluster.end().await.map(|()| Some(measured))?
+                }
+            };
+            let Some(measured) = measured else { continue };
+            let Measured { per_second, unexpected, processor_us, .. } = &measured;
+            eprintln!("  {side:?}: {per_second:.0}/s, {unexpected} failed requests; µs: {processor_us:.1?}");
+            ensure!(*per_second > 0.0, "{side:?}: no request succeeded");
+            round.insert(side, measured);
+        }
+        rounds.push(round);
+    }
+    Ok(rounds)
+}
+
+/// `clients` keeps its best number of clients, which another server finds in the first round.
+async fn peer<P: Peer>(site: &Site<'_>, clients: &mut Option<u32>, seconds: u32) -> Result<Option<Measured>> {
+    if let Some(reason) = P::why_not().await {
+        return skip::not_run(&reason).map(|()| None);
+    }
+    let best = if let Some(best) = *clients {
+        best
+    } else {
+        let server = P::start(site).await?;
+        let best = server.plateau().await?;
+        server.end().await?;
+        disk::settle().await.map(|()| *clients.insert(best))?
+    };
+    let server = P::start(site).await?;
+    let measured = server.measure(best, seconds).await?;
+    server.end().await?;
+    disk::settle().await.map(|()| Some(measured))
+}
+
+/// A side of the product. `holdfast bench` is always that of `--program`.
+async fn own(asked: &Compare, side: Side, cluster: &Recommended) -> Result<Measured> {
+    let nodes = cluster.holdfast.nodes(System::Spread);
+    let bench = async |options: String| generator::purchases(&asked.holdfast, &nodes, &options, asked.seconds).await;
+    match side {
+        Side::PaidLater | Side::OtherBuildPaidLater => bench(format!("--open-holds {}", asked.open_holds)).await,
+        Side::Joined => bench(format!("--joined --buyers {JOINED_BUYERS}")).await,
+        Side::Shop(place) => shop::measure(&asked.shops[place], &nodes, asked.seconds).await,
+        Side::BarePurchases => sell(asked, cluster, Load::BarePurchases(PURCHASE_CONNECTIONS), asked.seconds).await,
+        Side::Rush => sell(asked, cluster, Load::Orders(RUSH_CONNECTIONS), RUSH_SECONDS).await,
+        _ => sell(asked, cluster, Load::Purchases(PURCHASE_CONNECTIONS), asked.seconds).await,
+    }
+}
+
+/// Load by `wrk`. Processor time counts until the writers of the order logs have caught up, and that of the busiest is kept.
+async fn sell(asked: &Compare, cluster: &Recommended, load: Load, seconds: u32) -> Result<Measured> {
+    let subject = subject(asked, cluster)?;
+    let writers = || subject.watched.iter().map(|(_, id)| proc::thread_seconds(*id, WRITER)).fold(0.0, f64::max);
+    let rests = async || {
+        let before = writers();
+        sleep(WRITER_RESTS_FOR).await;
+        (writers() <= before).then_some(())
+    };
+    let wrk = subject.wrk(load, 0, seconds);
+    let whole = async {
+        let told = wrk.run().await?;
+        wait::until("the writers of the order logs to catch up", READY_WITHIN, rests).await.map(|()| told)
+    };
+    let mut measured = subject.watch_wrk(&wrk, whole).await?;
+    ensure!(subject.watched.iter().all(|(_, id)| has_writer(*id)), "a node has no thread named {WRITER}");
+    // In a short round it may stay below one tick of the kernel's clock.
+    if writers() > 0.0 {
+        measured.serial_us.insert(WRITER.to_owned(), writers() * 1e6 / (measured.per_second * f64::from(seconds)));
+    }
+    if let Some(moved) = cluster.holdfast.moved().await? {
+        eprintln!("  {moved}");
+    }
+    Ok(measured)
+}
+
+fn has_writer(id: u32) -> bool {
+    let name = |thread: u32| std::fs::read_to_string(format!("/proc/{id}/task/{thread}/comm")).unwrap_or_default();
+    proc::listed(id, "task").into_iter().any(|thread| name(thread).trim_end() == WRITER)
+}
+
+pub(super) fn subject(asked: &Compare, cluster: &Recommended) -> Result<Subject> {
+    cluster.holdfast.subject(if asked.leader { System::Leader } else { System::Recommended })
+}
