@@ -1,6 +1,6 @@
 //! Pauses between the attempts of a call, and their limits: the call's time and the client's retry budget.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -43,6 +43,10 @@ impl RetryBudget {
     }
 }
 
+/// One retry for all calls of a joined request that was lost: whether the budget has paid for it. Otherwise one dead node would use up the
+/// retries of the whole client.
+pub(crate) type SharedRetry = Arc<OnceLock<bool>>;
+
 /// The timing of one call: when its attempts must have started, and how often it has paused.
 #[derive(Debug)]
 pub(crate) struct Pace<'a> {
@@ -50,12 +54,14 @@ pub(crate) struct Pace<'a> {
     budget: &'a RetryBudget,
     last_begin: Instant,
     retries: u32,
+    /// Pays for the next retry.
+    pub(crate) shared_retry: Option<SharedRetry>,
 }
 
 impl<'a> Pace<'a> {
     pub(crate) fn start(config: &'a ClientConfig, budget: &'a RetryBudget) -> Self {
         budget.earn();
-        Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0 }
+        Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0, shared_retry: None }
     }
 
     /// For a call that waits at the node: an attempt that breaks late is still repeated.
@@ -88,7 +94,9 @@ impl<'a> Pace<'a> {
     pub(crate) async fn pause_before(&mut self, wait: Option<Duration>, is_recheck: bool) -> bool {
         let most = self.config.pause_first.saturating_mul(1 << self.retries.min(20)).min(self.config.pause_longest);
         let until = Instant::now() + wait.unwrap_or_default().min(self.left()) + most.mul_f64(rand::random::<f64>());
-        if until >= self.last_begin || !(is_recheck || self.budget.try_spend()) {
+        let shared = self.shared_retry.take();
+        let pay = || shared.map_or_else(|| self.budget.try_spend(), |shared| *shared.get_or_init(|| self.budget.try_spend()));
+        if until >= self.last_begin || !(is_recheck || pay()) {
             return false;
         }
         self.retries += 1;

@@ -20,7 +20,7 @@ use self::lane::{Entry, Lane, locked};
 use crate::call::{Attempt, Call, First, check_subject, read_body, read_json};
 use crate::fate::{Effect, Fate};
 use crate::limits::JOIN_SLOT_TIME;
-use crate::pace::Pace;
+use crate::pace::{Pace, SharedRetry};
 use crate::{Client, ClientError, PlacedInfo};
 
 /// What can be joined.
@@ -48,8 +48,8 @@ enum Outcome {
     TurnedAway,
     /// The JSON of its order.
     Order { json: Bytes, replayed: bool },
-    /// A problem, or no answer.
-    Failed(Box<Attempt>),
+    /// A problem, or no answer. The retry is shared if the whole request was lost.
+    Failed(Box<Attempt>, Option<SharedRetry>),
 }
 
 /// A waiting call. When this is dropped, so also if the call is, either its fate has the joined attempt or it will never be sent.
@@ -98,7 +98,7 @@ impl Client {
     ) -> Result<PlacedInfo, ClientError> {
         let identity = call.identity.unwrap_or_else(|| self.same_request(call));
         let tracked = self.shared.open_steps.track(identity, fate);
-        let (pace, before) = (Pace::start(&self.shared.config, &self.shared.budget), *tracked.fate);
+        let (mut pace, before) = (Pace::start(&self.shared.config, &self.shared.budget), *tracked.fate);
         let first = match self.join(call, joinable, &pace, tracked.fate).await {
             Outcome::Order { json, replayed } => {
                 let order = read_json::<OrderInfo>(StatusCode::OK, &json);
@@ -115,7 +115,10 @@ impl Client {
                 *tracked.fate = before;
                 First::Unsent(None)
             }
-            Outcome::Failed(attempt) => First::Made(before, attempt),
+            Outcome::Failed(attempt, shared_retry) => {
+                pace.shared_retry = shared_retry;
+                First::Made(before, attempt)
+            }
         };
         // Boxed, because every waiting call would have the memory for it.
         let reply = Box::pin(self.reply_from(first, call, pace, tracked.fate)).await?;

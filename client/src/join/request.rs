@@ -12,6 +12,7 @@ use crate::call::{Attempt, Call};
 use crate::copies::was_delivered_once;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
+use crate::pace::SharedRetry;
 use crate::transport::{NodeRequest, Reply};
 
 #[derive(Deserialize)]
@@ -89,7 +90,10 @@ impl Client {
         let for_all = |outcome: &dyn Fn() -> Outcome| std::iter::repeat_with(outcome).take(count).collect();
         let reply = match &attempt.answer {
             Ok(reply) if !reply.status.is_server_error() && reply.status != StatusCode::TOO_MANY_REQUESTS => reply,
-            _ => return for_all(&|| Outcome::Failed(Box::new(attempt.clone()))),
+            answer => {
+                let shared = answer.as_ref().ok().is_none_or(|reply| reply.status.is_server_error()).then(SharedRetry::default);
+                return for_all(&|| Outcome::Failed(Box::new(attempt.clone()), shared.clone()));
+            }
         };
         match serde_json::from_slice::<Results<'_>>(&reply.body) {
             Ok(Results { results }) if reply.status == StatusCode::OK && results.len() == count => {
@@ -121,6 +125,6 @@ impl Client {
             reply.headers.insert(headers::HOLDFAST_STAMP, HeaderValue::from(stamp));
         }
         self.learn_from(Listener::Api, attempt.place, &reply);
-        Outcome::Failed(Box::new(Attempt { place: attempt.place, apply_before: attempt.apply_before, answer: Ok(reply) }))
+        Outcome::Failed(Box::new(Attempt { place: attempt.place, apply_before: attempt.apply_before, answer: Ok(reply) }), None)
     }
 }

@@ -125,3 +125,12 @@ async fn an_upgraded_node_gets_joined_calls_again() {
     place_all(&client, 1, draft).await;
     assert_eq!(sizes(&node), [0, 0, 0, 1, 1]);
 }
+
+#[tokio::test]
+async fn the_calls_of_a_lost_request_pay_for_one_retry_together() {
+    let node = Node::answering(|seen| if singles(seen).is_some() { Step::Lose } else { answer(201, &order(seen.key())) }, time()).await;
+    let client = Client::new(ClientConfig { retry_burst: 1, retries_per_hundred_calls: 0, ..ClientConfig::with_api([&node.url]) }).unwrap();
+    client.gather(5);
+    place_all(&client, 5, draft).await;
+    assert_eq!(sizes(&node), [0, 0, 0, 0, 0, 5]);
+}
