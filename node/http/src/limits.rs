@@ -76,8 +76,10 @@ pub const LISTS_AT_ONCE: u32 = 2;
 pub const MAX_INLINE_ORDERS: usize = 32;
 /// The availability and the board of a sale with more SKUs under it, or with a train, are built in a lane, and shared.
 pub const MAX_INLINE_SKUS: usize = 16;
-/// Steps that reads take between two rounds of the other tasks, for each worker thread.
+/// First steps that reads take between two rounds of the other tasks, for each worker thread.
 pub const READ_STEPS_AT_ONCE: usize = 4;
+/// The same for steps after a wait. Fewer, because a read that waits, such as a linearizable one, costs several times as much as others.
+pub const LATER_READ_STEPS_AT_ONCE: usize = 2;
 /// Queues in front of a lane. A hash of what is read chooses one.
 pub const LANE_QUEUES: usize = 64;
 /// A lane gets one in this many parts of the time of its cores.

@@ -17,7 +17,7 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::sleep;
 
 use crate::app::lane::{Budget, crowded, workers};
-use crate::limits::{LARGE_ANSWER_BYTES_PER_SECOND, READ_STEPS_AT_ONCE, READ_WAIT};
+use crate::limits::{LARGE_ANSWER_BYTES_PER_SECOND, LATER_READ_STEPS_AT_ONCE, READ_STEPS_AT_ONCE, READ_WAIT};
 use crate::reply::Reply;
 
 /// What the readers of one listener share. So a crowd of buyers does not delay operators.
@@ -42,9 +42,14 @@ impl Wake for Woken {
 impl Readers {
     pub(crate) fn new() -> Self {
         let workers = workers();
-        let steps = || Semaphore::new(READ_STEPS_AT_ONCE * workers as usize);
+        let steps = |each: usize| Semaphore::new(each * workers as usize);
         let bytes_per_second = f64::from(LARGE_ANSWER_BYTES_PER_SECOND) * f64::from(workers);
-        Self { first_steps: steps(), later_steps: steps(), sending: Budget::default(), bytes_per_second }
+        Self {
+            first_steps: steps(READ_STEPS_AT_ONCE),
+            later_steps: steps(LATER_READ_STEPS_AT_ONCE),
+            sending: Budget::default(),
+            bytes_per_second,
+        }
     }
 
     /// Runs `read` with a turn for each step. No turn covers a wait. A turn for only the first step would not do: readers that wait for

@@ -93,7 +93,7 @@ async fn a_crowd_costs_one_build_for_each_question_whatever_its_spelling() {
 #[tokio::test(start_paused = true)]
 async fn the_readers_of_a_small_sale_share_their_answer_if_it_has_a_train() {
     let (shop, gate) = large_sales().await;
-    let plan = shop.get("/v1/skus/day").await.body["plan"].clone();
+    let plan = shop.get("/v1/skus/day").await.body["seating"]["plan"].clone();
     for sku in [
         value!({ "sku": "trains", "kind": "sale" }),
         value!({ "sku": "train", "sale": "trains", "plan": plan, "stops": ["A", "B", "C"] }),
