@@ -26,8 +26,10 @@ def this_process() -> int:
     It goes by the process id, because uWSGI forks without Python's hooks.
     """
     pid = os.getpid()
-    with LOCK:
-        for parent in [other for other in _confined if other != pid]:
-            for connection in list(_confined.pop(parent)):
-                connection.close()
+    if list(_confined) != [pid]:
+        with LOCK:
+            for parent in [other for other in _confined if other != pid]:
+                for connection in list(_confined[parent]):
+                    connection.close()
+                del _confined[parent]
     return pid

@@ -17,8 +17,9 @@ class RetryBudget:
         self._left = self._most = burst * CALLS_PER_RETRY
 
     def earn(self) -> None:
-        with LOCK:
-            self._left = min(self._left + 1, self._most)
+        if self._left < self._most:
+            with LOCK:
+                self._left = min(self._left + 1, self._most)
 
     def try_spend(self) -> bool:
         with LOCK:

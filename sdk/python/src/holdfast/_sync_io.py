@@ -4,13 +4,13 @@ import inspect
 import os
 import time
 from collections.abc import Callable
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from threading import Lock, Semaphore
 from time import sleep
 from typing import TypeAlias, TypeVar, TypeVarTuple
 
 from ._errors import UsageError
-from ._fork import LOCK, confine, this_process
+from ._fork import confine, this_process
 from ._puzzle import search
 from ._reply import Reply
 from ._sync_http import Transport
@@ -70,9 +70,8 @@ class Signal:
         self._unset.acquire()
 
     def set(self) -> None:
-        with LOCK:
-            if self._unset.locked():
-                self._unset.release()
+        with suppress(RuntimeError):
+            self._unset.release()
 
     def wait(self, seconds: float | None) -> None:
         self._unset.acquire(timeout=-1 if seconds is None else seconds)

@@ -58,10 +58,9 @@ class AsyncJoiner:
         except Exception as error:  # noqa: BLE001 - Each call meets a lasting one again, such as that of a closed client.
             outcome = Setback(f"the request failed: {type(error).__name__}", cause=error)
         finally:
-            with LOCK:
-                for call in group.calls:
-                    call.end(outcome)
-                queue.finish(group)
+            for call in group.calls:
+                call.end(outcome)
+            queue.finish(group)
 
     async def _send(self, kind: Kind, queue: JoinQueue, group: Group) -> Setback | None:
         """Returns the outcome of the calls that got none of their own."""
@@ -98,9 +97,9 @@ class AsyncJoiner:
         sender.note_served(min(replies, key=lambda each: each.status))
         if reply.is_success and (failed := [each for each in replies if each.status >= 500]):
             sender.note_failed(sender.api, node, failed)
-        with LOCK:
-            for call, own in zip(calls, replies, strict=True):
-                call.end(own)
+        # Not under the lock, at which all the woken threads would line up.
+        for call, own in zip(calls, replies, strict=True):
+            call.end(own)
         return None
 
 
