@@ -18,13 +18,17 @@ from install import Installed
 CROWD = 512
 # The least ratio of rates with the crowd, and the greatest of processor time with one buyer.
 BOUNDS = {"TypeScript": (12, 0.5), "asyncio": (6, 1), "threads": (1, 1)}
-CROWD_SECONDS, LONE_SECONDS, FROZEN_SECONDS = 2, 1, 5
+CROWD_SECONDS, FROZEN_SECONDS = 2, 5
+# Node compiles for a while, which counts as processor time.
+LONE_SECONDS = {"TypeScript": 3, "asyncio": 1, "threads": 1}
 # Purchases a second that the release's SDKs reach too.
 FROZEN_RATE = 100
 FROZEN_AFTER_SECONDS = 3
 FROZEN_P99_RATIO = 1.2
 # A call at the frozen node takes a whole attempt.
 FROZEN_CALL_MS = 1000
+# A shop that needs longer than this for its backlog has not kept the rate.
+FROZEN_OVERTIME_SECONDS = 3
 
 Figures = dict[str, float]
 
@@ -86,11 +90,13 @@ class Comparison:
             f"{CROWD} buyers, purchases a second", pairs, lambda each: each["purchases"] / each["seconds"], least_rate, at_least=True
         )
         self.judge(f"{CROWD} buyers, processor µs a purchase", pairs, processor_us, 1)
-        pairs = self.pairs(rounds, 1, LONE_SECONDS)
+        pairs = self.pairs(rounds, 1, LONE_SECONDS[self.client])
         self.judge("one buyer, processor µs a purchase", pairs, processor_us, most_cpu)
         self.judge("one buyer, median ms a call", pairs, lambda each: each["p50_ms"], 1)
         pairs = self.pairs(1, CROWD, FROZEN_SECONDS, freezes=True)
-        self.checks.that(pairs[0][0]["p99_ms"] > FROZEN_CALL_MS, f"{self.client}: the release's SDK met the frozen node")
+        seconds = [round(figures["seconds"], 1) for figures in pairs[0]]
+        is_fair = pairs[0][0]["p99_ms"] > FROZEN_CALL_MS and max(seconds) <= FROZEN_SECONDS + FROZEN_OVERTIME_SECONDS
+        self.checks.that(is_fair, f"{self.client}: the release's SDK met the frozen node, and both kept the rate: {seconds} s")
         self.judge(f"a frozen node, {FROZEN_RATE} purchases a second, p99 in ms", pairs, lambda each: each["p99_ms"], FROZEN_P99_RATIO)
 
 
