@@ -64,10 +64,12 @@ impl Level {
     pub const CHANGES: Self = Self(11);
 
     /// A replaced order [keeps a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for longer](crate::OrderOption::CartBegan),
-    /// and the audit log [names](crate::OrderOption::Audited) who sold house seats or wrote units off. A place in a line follows an exchange.
+    /// and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units off. A place in a line follows an exchange.
     ///
     /// Goods past their own closing time take no exchange, and buyers who wait only for such goods stop no direct order. A replacement's
     /// refusal counts the units that it brings. A reported shortfall stops late confirms.
+    ///
+    /// A SKU may have a line while presales are still to end. Their orders pass the line.
     pub const CHAINS: Self = Self(12);
 
     /// The newest level that this build knows.

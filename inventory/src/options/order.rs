@@ -72,7 +72,7 @@ pub enum OrderOption {
     /// In a replacement with [`HoldTtl`](Self::HoldTtl): when the first order of its chain was accepted. The longest hold counts from then.
     /// No fingerprint covers it.
     CartBegan(Stamp),
-    /// The name under which the audit log records a house sale or a write-off. No fingerprint covers it.
+    /// The name under which the audit log records a sale at the box office, a house sale or a write-off. No fingerprint covers it.
     Audited(Who),
 }
 

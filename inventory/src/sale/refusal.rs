@@ -62,7 +62,7 @@ pub enum SaleRefusal {
         /// When the last one ends.
         until: Stamp,
     },
-    /// A presale would be still to end while a line runs.
+    /// The presales would end later while a line runs; from [`Level::CHAINS`](crate::Level::CHAINS) on, a line that somebody has joined.
     #[error("no presale can run beside a line")]
     PresaleWithLine,
 }

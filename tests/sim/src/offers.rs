@@ -114,6 +114,12 @@ impl<'a> Shop<'a> {
     }
 
     /// All numbers that were ever given.
+    /// Whether a presale of the SKU is still to end, so that orders pass its line.
+    pub(super) fn is_in_presales(self, sku: SkuId, at: Stamp) -> bool {
+        let lasts = |presale: &Presale| presale.closes_at.is_none_or(|end| at < end);
+        self.get(sku).is_some_and(|offer| offer.opens_after(at).is_some() && offer.presales().iter().any(lasts))
+    }
+
     pub(super) fn ids(self) -> impl Iterator<Item = SkuId> {
         (0..).map(SkuId).take(self.offers.all.len())
     }

@@ -88,6 +88,13 @@ impl Inventory {
             _ if request.since() > self.level => Outcome::Refused(Refusal::UnknownOrder),
             _ if options.is_change() && !cx.has_room_for_change() => Outcome::Refused(Refusal::Capacity { of_buyer: false }),
             Request::Order(ask) if options.is_change() => self.replace(cx, proposer, ask, (options, options.fit(bare)), hashes),
+            Request::Order(ask) if options.audited().is_some() => {
+                let outcome = self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes);
+                if let Outcome::Accepted { order, .. } = outcome {
+                    self.audit(cx, options, "order box-office sale", order, ask.lines.iter().copied());
+                }
+                outcome
+            }
             Request::Order(ask) => self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes),
             Request::OrderWith(_) | Request::With(_) => unreachable!("options do not nest"),
             _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),

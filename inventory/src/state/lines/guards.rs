@@ -16,7 +16,18 @@ impl Inventory {
     ///
     /// `work_at` alone misses a draw that waits for its number, and the line's `due` what this entry has freed.
     pub(in crate::state) fn has_claim(&self, sku: SkuId) -> bool {
-        self.is_kept_for_draw(sku) || self.work_at(sku, self.clock).is_some()
+        (self.is_kept_for_draw(sku) || self.work_at(sku, self.clock).is_some()) && !self.yields_to_presales(sku, self.clock)
+    }
+
+    /// Whether a presale of the SKU is still to end. Until then only its orders get units: a line serves nobody before the opening.
+    pub(in crate::state) fn yields_to_presales(&self, sku: SkuId, clock: Stamp) -> bool {
+        let has_presale = |Sku { settings, .. }: &Sku| settings.options.presales().iter().any(|it| clock < it.ends_at(settings.opens_at));
+        self.level >= Level::CHAINS && self.skus.get(sku).is_some_and(has_presale)
+    }
+
+    /// Whether the SKU's line forbids presales to end later. Buyers who have joined know how long others may pass them.
+    pub(in crate::state) fn fixes_end_of_presales(&self, sku: SkuId) -> bool {
+        self.lines.running(sku).is_some_and(|line| self.level < Level::CHAINS || line.head.joined > 0)
     }
 
     /// Whether the places in the line of a sale wait only for goods that are past their closing time, such as this morning's time slot.

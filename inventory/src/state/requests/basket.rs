@@ -95,6 +95,7 @@ impl Inventory {
         if let Some(waiting) = sku.waiting
             && (waiting > 0 && !self.waits_only_for_closed_goods(sku.id, clock) || self.is_kept_for_draw(sku.id))
             && sku.closed_since(self.clock).is_none()
+            && !self.yields_to_presales(sku.id, clock)
             && !planted::is(Planted::SellPastTheLine)
         {
             return Err(Refusal::InLine { sku: sku.id, waiting });

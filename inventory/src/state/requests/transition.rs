@@ -198,7 +198,7 @@ impl Inventory {
     }
 
     /// Records who has changed the stock by these units with a request, if the request names anybody.
-    pub(super) fn audit(
+    pub(in crate::state) fn audit(
         &self,
         cx: &mut EntryContext,
         options: &OrderOptions,

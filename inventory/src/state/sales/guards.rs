@@ -2,7 +2,7 @@
 
 use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
-use crate::{MAX_LINE_SKUS, MAX_PATH, MAX_SALE_SKUS, SaleRefusal, Settings, SettingsPatch, SkuId, SkuRefusal, Stamp};
+use crate::{Level, MAX_LINE_SKUS, MAX_PATH, MAX_SALE_SKUS, SaleRefusal, Settings, SettingsPatch, SkuId, SkuRefusal, Stamp};
 
 impl Inventory {
     /// Judges the settings that `patch` leads to. `before`: none for a new SKU.
@@ -30,7 +30,7 @@ impl Inventory {
         }
     }
 
-    /// Judges a line for a SKU. While anybody waits, or a draw is to come, a line refuses all direct orders: those of a presale too.
+    /// Judges a line for a SKU. Below [`Level::CHAINS`] it would refuse the orders of a presale.
     pub(in crate::state) fn judge_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         if sku.sale().is_some() {
             return Err(SaleRefusal::LineInSale);
@@ -38,7 +38,8 @@ impl Inventory {
         if self.count_under(sku.id) > MAX_LINE_SKUS {
             return Err(SaleRefusal::TooManySkus { most: MAX_LINE_SKUS });
         }
-        self.presales_end(&sku.settings).map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
+        let end = self.presales_end(&sku.settings).filter(|_| self.level < Level::CHAINS);
+        end.map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
     }
 
     /// Whether `sale` can take a SKU.
@@ -84,7 +85,11 @@ impl Inventory {
         }
         // A later opening can revive a presale that has ended.
         let revives = |sku: &Sku| self.presales_end(after) > self.presales_end(&sku.settings);
-        if before.is_some_and(|sku| self.has_running_line(sku.id) && revives(sku)) { Err(SaleRefusal::PresaleWithLine) } else { Ok(()) }
+        if before.is_some_and(|sku| self.fixes_end_of_presales(sku.id) && revives(sku)) {
+            Err(SaleRefusal::PresaleWithLine)
+        } else {
+            Ok(())
+        }
     }
 
     /// When the last presale ends, if that is still to come.

@@ -112,7 +112,7 @@ fn only_a_shortfall_stops_late_confirms_and_only_until_the_stock_is_right() {
 }
 
 #[test]
-fn the_audit_log_names_who_sold_a_house_seat_or_wrote_a_unit_off() {
+fn the_audit_log_names_who_sold_directly_or_wrote_a_unit_off() {
     let (venue, hall) = Venue::hall(&[4], &[]);
     let (mut venue, by) = (venue.with_chains(), OrderOption::Audited(Who::new("web.1")));
     let acts = |venue: &Venue| -> Vec<String> {
@@ -121,6 +121,10 @@ fn the_audit_log_names_who_sold_a_house_seat_or_wrote_a_unit_off() {
         venue.events.iter().filter_map(act).collect()
     };
     venue.block(hall, &[0], true).unwrap();
+    for expected in [&["web.1 order box-office sale"][..], &[]] {
+        assert_eq!(venue.buy(paid("bob", &[(hall, 3)]).with(by.clone())).is_ok(), !expected.is_empty());
+        assert_eq!(acts(&venue), expected);
+    }
     let order = venue.buy(house("ann", hall, &[0]).with(by.clone())).unwrap();
     assert_eq!(acts(&venue), ["web.1 order house sale"]);
     let cancel = adding(writing_off(venue.step(order, Request::Cancel)), by);

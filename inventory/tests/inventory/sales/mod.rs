@@ -119,7 +119,7 @@ fn a_sale_has_fewer_skus_while_its_line_runs_and_none_leave() {
 }
 
 #[test]
-fn a_presale_and_a_line_never_run_together() {
+fn below_the_level_of_chains_a_presale_and_a_line_never_run_together() {
     let mut world = World::for_sales(Params::default());
     let tour = world.add(9, opening(5_000), [SkuOption::IsSale, SkuOption::Presales(vec![fans(2_000)])]).unwrap();
     assert_eq!(world.set_line(tour, ARRIVAL), refused(SaleRefusal::PresaleBeforeLine { until: Stamp(5_000) }));
@@ -127,6 +127,35 @@ fn a_presale_and_a_line_never_run_together() {
     world.set_line(tour, ARRIVAL).unwrap();
     assert_eq!(world.change(tour, opening(9_000), None), refused(SaleRefusal::PresaleWithLine), "a later opening would revive it");
     assert_eq!(world.change(tour, opening(9_000), Some(SkuOption::Presales(Vec::new()))), Ok(tour));
+}
+
+#[test]
+fn a_presale_sells_past_a_draw_that_serves_the_rest_at_the_opening() {
+    let mut world = World::for_sales(Params::default());
+    world.raise(Level::CHAINS);
+    let tour = world.add(2, opening(9_000), [SkuOption::IsSale]).unwrap();
+    let tee = world.add_goods(9, tour).unwrap();
+    let until = |end| Some(SkuOption::Presales(vec![Presale { closes_at: Some(Stamp(end)), ..fans(2_000) }]));
+    let draw = LineTerms { order: LineOrder::Draw { at: Stamp(7_000), beacon: None }, ..ARRIVAL };
+    // Either may be set first.
+    world.change(tour, SettingsPatch::default(), until(4_000)).unwrap();
+    world.set_line(tour, draw).unwrap();
+    world.change(tour, SettingsPatch::default(), until(5_000)).unwrap();
+    for buyer in ["bob", "cy"] {
+        assert!(matches!(world.choose(tour, buyer, 1, &[tee]), Outcome::Placed { .. }));
+    }
+    assert_eq!(world.change(tour, SettingsPatch::default(), until(6_000)), refused(SaleRefusal::PresaleWithLine));
+    let mut buy = |clock, buyer, presale: &str| {
+        world.clock = clock;
+        world.request(1, Request::Order(order(buyer, "k", &[(tee, 1)])).with(OrderOption::Presale(presale.into()).into()))
+    };
+    let not_open = Outcome::Refused(Refusal::NotOpen { sku: tour, opens_at: Stamp(9_000) });
+    assert_eq!(buy(3_000, "eve", "other"), not_open);
+    assert!(matches!(buy(4_999, "ann", "fans"), Outcome::Accepted { .. }));
+    assert_eq!(buy(5_000, "di", "fans"), not_open);
+    assert_eq!(buy(9_000, "di", "fans"), Outcome::Refused(Refusal::InLine { sku: tour, waiting: 2 }));
+    let board = through_bytes(&world.state).board(tour).unwrap();
+    assert_eq!((board.frozen, board.served, board.waiting, board.available), (Some(2), 1, 1, 0));
 }
 
 #[test]

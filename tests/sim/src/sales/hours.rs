@@ -54,7 +54,8 @@ impl Ledger {
             let Some(offer) = shop.get(line.sku) else { continue };
             hold!(ExactStock, !offer.is_short, "{order} is confirmed late, with units of {} that are missing", line.sku);
             let may_wait_in_vain = head.level() >= Level::CHAINS && shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
-            let is_passed = !offer.is_closed(now) && !may_wait_in_vain && self.turns.has_waited_throughout(line.sku, head.last_index());
+            let may_pass = offer.is_closed(now) || may_wait_in_vain || shop.is_in_presales(line.sku, now);
+            let is_passed = !may_pass && self.turns.has_waited_throughout(line.sku, head.last_index());
             hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);
             if offer.opens_after(now).is_some() && (needs_own || !offer.presales().is_empty()) {
                 let mut presales = offer.presales().iter().filter(|presale| !needs_own || own == Some(&*presale.name));

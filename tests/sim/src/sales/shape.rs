@@ -1,8 +1,8 @@
 //! Checks each command on a SKU: it does what it says or nothing, the sales keep their shape, and a refusal for their sake is true.
 
 use holdfast_inventory::{
-    Command, Inventory, LineCommand, MAX_PATH, OperatorCommand, Presale, SaleRefusal, SettingsPatch, SkuDone, SkuId, SkuOption, SkuOptions,
-    SkuRefusal, Stamp,
+    Command, Inventory, Level, LineCommand, MAX_PATH, OperatorCommand, Presale, SaleRefusal, SettingsPatch, SkuDone, SkuId, SkuOption,
+    SkuOptions, SkuRefusal, Stamp,
 };
 
 use crate::ledger::Ledger;
@@ -137,13 +137,18 @@ impl Change<'_> {
             tally.saw(if was.sale().is_some() { Seen::GoodsLeft } else { Seen::GoodsEntered });
         }
         if self.sets_line && !done.replayed {
+            let has_chains = self.head.level() >= Level::CHAINS;
             hold!(SaleShape, was.sale().is_none(), "{sku} gets a line, and lies in a sale");
             let has_ended = presales_end(was).is_none_or(|until| until <= self.head.clock());
-            hold!(SaleShape, has_ended || self.line_runs(sku), "{sku} gets a line during a presale: {was:?}");
+            hold!(SaleShape, has_ended || self.line_runs(sku) || has_chains, "{sku} gets a line during a presale: {was:?}");
         }
-        let has_new = now.is_some_and(|now| now.presales() != was.presales() && presales_end(now) > Some(self.head.clock()));
-        hold!(SaleShape, !(has_new && self.line_runs(sku)), "{sku} gets presales while its line runs: {now:?}");
+        let ends_later = now.is_some_and(|now| presales_end(now) > presales_end(was).max(Some(self.head.clock())));
+        hold!(SaleShape, !(ends_later && self.fixes_presales(sku)), "{sku} gets longer presales while its line runs: {now:?}");
         Ok(())
+    }
+
+    fn fixes_presales(&self, sku: SkuId) -> bool {
+        self.line_runs(sku) && (self.head.level() < Level::CHAINS || self.head.board(sku).is_some_and(|board| board.joined > 0))
     }
 
     fn is_true(&self, refusal: SaleRefusal) -> bool {
@@ -177,7 +182,7 @@ impl Change<'_> {
             SaleRefusal::PresaleBeforeLine { until } => {
                 self.sets_line && until > self.head.clock() && offer.and_then(presales_end) == Some(until)
             }
-            SaleRefusal::PresaleWithLine => !presales.is_empty() && own(&|sku| self.line_runs(sku)),
+            SaleRefusal::PresaleWithLine => !presales.is_empty() && own(&|sku| self.fixes_presales(sku)),
         }
     }
 }

@@ -29,7 +29,7 @@ impl Turns {
     /// Notes the lines over the goods of a change. What was free then is known only with the entry's events.
     pub(super) fn note_claims(&mut self, (attempt, outcome): (usize, Outcome), lines: &[Line], stamp: Stamp, shop: Shop<'_>) {
         for Line { sku, .. } in shop.implied(lines) {
-            let Some(line) = self.lines.get(&sku) else { continue };
+            let Some(line) = self.lines.get(&sku).filter(|_| !shop.is_in_presales(sku, stamp)) else { continue };
             let waiting = line.places.iter().filter(|spot| spot.waits);
             let wanted = waiting.flat_map(|spot| spot.choices.iter().map(|&sku| Line { sku, units: spot.wants.0 })).collect();
             let (is_pending, keeps_units, rests_until) = (line.is_pending(), line.keeps_units(stamp), line.rests_until);

@@ -225,7 +225,8 @@ impl Turns {
             (Wish::Order { lines, terms, .. }, Outcome::Accepted { order, .. }) if !terms.options.is_change() => {
                 let is_kept =
                     |line: &Queue| line.has_waiting(self.has_chains.then_some((shop, stamp))) || is_guarded && line.keeps_units(stamp);
-                let passed = shop.implied(lines).into_iter().find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
+                let mut judged = shop.implied(lines).into_iter().filter(|units| !shop.is_in_presales(units.sku, stamp));
+                let passed = judged.find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
                 hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");
             }
             (Wish::Order { .. }, Outcome::Refused(Refusal::InLine { sku, waiting: 0 })) => {
