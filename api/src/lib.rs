@@ -15,7 +15,7 @@
 //! | `paths`, `headers`, `limits` | constants |
 //! | `problem_type`, `problem_kind`, `problem`, `problem_reference` | every refusal and error, their body, their reference table |
 //! | `sku`, `adjustment`, `audit`, `availability`, `retirement` | stock |
-//! | `sale` | sales over several SKUs, and presales |
+//! | `sale`, `report` | sales over several SKUs, and presales; how a sale went |
 //! | `plan`, `seat_map` | seating plans, and which of their seats are free |
 //! | `order`, `order_line`, `batch`, `order_list`, `order_history`, `event` | orders |
 //! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
@@ -81,6 +81,7 @@ mod problem;
 mod problem_kind;
 mod problem_reference;
 mod problem_type;
+mod report;
 mod retirement;
 mod role;
 mod sale;
@@ -129,6 +130,7 @@ pub use problem::*;
 pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
+pub use report::*;
 pub use retirement::*;
 pub use role::*;
 pub use sale::*;

@@ -39,7 +39,7 @@ pub struct HistoryEvent {
     /// Of the last event: the id of the order that has replaced this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<String>,
-    /// The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers.
+    /// The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
     /// Whether a line made the order, when the buyer's turn came.

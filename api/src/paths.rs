@@ -72,6 +72,10 @@ pub const ORDERS_EXPORT: &str = "/v1/exports/orders";
 pub const STOCK_EXPORT: &str = "/v1/exports/stock";
 /// The places of a line as CSV.
 pub const PLACES_EXPORT: &str = "/v1/exports/places";
+/// How a sale went.
+pub const REPORT: &str = "/v1/skus/{sku}/report";
+/// The report of a sale as CSV.
+pub const REPORT_EXPORT: &str = "/v1/exports/report";
 /// Who asks, and which calls that caller may make.
 pub const ME: &str = "/v1/me";
 /// What the buyer of a token has of a SKU.

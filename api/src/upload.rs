@@ -56,6 +56,9 @@ pub struct ItemsPreview {
     /// The heading of the units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stock_column: Option<String>,
+    /// The headings of columns that were not read. Of a shop's export, only those that look like settings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread_columns: Vec<String>,
     /// How each row was read.
     pub entries: Vec<ItemEntry>,
 }

@@ -1,6 +1,6 @@
 //! The reads behind the console and the shop page.
 
-use holdfast_api::{CallerInfo, Holdings, OrderHistory, SkuSort, SkuTable, SkuTableQuery, paths};
+use holdfast_api::{CallerInfo, Holdings, OrderHistory, ReportProgress, SkuSort, SkuTable, SkuTableQuery, paths};
 
 use crate::call::Call;
 use crate::endpoints::Listener;
@@ -22,6 +22,11 @@ impl Client {
     /// The events of an order, oldest first.
     pub async fn order_history(&self, id: &str) -> Result<OrderHistory, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::ORDER_HISTORY, id))).await
+    }
+
+    /// Lets a node work on the report of a sale for a moment. Repeat the call until its answer has the report.
+    pub async fn sale_report(&self, sku: &str) -> Result<ReportProgress, ClientError> {
+        self.answer(&Call::read(Listener::Admin, paths::fill(paths::REPORT, sku))).await
     }
 
     /// A sorted page of SKUs and sales, with the totals of all that match.

@@ -1,8 +1,8 @@
 //! Orders after they were placed: read, list, confirm, release, cancel, extend.
 
 use holdfast_api::{
-    Availability, CancelOrder, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, ReleaseOrder, ReturnLine,
-    headers, paths,
+    Availability, CancelOrder, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, OrderSearch, ReleaseOrder,
+    ReturnLine, headers, paths,
 };
 
 use crate::call::Call;
@@ -136,6 +136,11 @@ impl Client {
 
     /// Like [`orders`](Self::orders), and names the accepted gaps in history and the orders whose status they have taken.
     pub async fn order_page(&self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
+        self.search_orders(&query.clone().into()).await
+    }
+
+    /// A page of orders, by the query that has all parameters.
+    pub async fn search_orders(&self, query: &OrderSearch) -> Result<OrderPage, ClientError> {
         let listener = if query.buyer.is_some() { Listener::Api } else { Listener::Admin };
         let target = with_query(
             paths::ORDERS,
@@ -147,6 +152,8 @@ impl Client {
                 ("status", query.status.map(|status| status.to_string())),
                 ("cursor", query.cursor.clone()),
                 ("limit", query.limit.map(|limit| limit.to_string())),
+                ("q", query.q.clone()),
+                ("facts", query.facts.then(|| "true".to_owned())),
             ],
         );
         // Without the header a node leaves out metadata that the client of release 0.2.0 cannot read.

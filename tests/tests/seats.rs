@@ -165,7 +165,7 @@ async fn an_import_shows_first_and_sells_no_seat_twice(shop: &Operator<'_>) -> R
     shop.is_refused("sku show gala-front", "unknown-sku").await?;
     prints(shop, &format!("{IMPORT} --apply"), "2 SKUs created.").await?;
     prints(shop, &format!("{IMPORT} --apply"), "All SKUs exist.").await?;
-    shop.is_refused("plan import hall.json --sale gala --apply", "gala-front exists with other seats").await?;
+    shop.is_refused("plan import hall.json --sale gala --file-order --apply", "gala-front exists with other seats").await?;
     fs::write(shop.0.dir().join("renamed.json"), HALL.replace("rear", "back"))?;
     shop.is_refused("plan import renamed.json --sale gala --focus 200,0 --apply", "gala-rear in the sale gala sells the seat").await?;
 

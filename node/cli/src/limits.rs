@@ -80,3 +80,7 @@ pub const DOCTOR_ORDER_DISK_BYTES: u64 = 1_110;
 pub const DOCTOR_NAMED_SKUS: usize = 5;
 /// Most SKUs that one warning or error names.
 pub const WARNED_SKUS: usize = 5;
+/// Most rows in which a report shows the units sold over time.
+pub(crate) const REPORT_TIMELINE_ROWS: usize = 12;
+/// Length of the longest bar in those rows.
+pub(crate) const REPORT_BAR_COLUMNS: u64 = 40;

@@ -22,6 +22,11 @@ impl Progress {
         Self::start(what, total, if total.is_some() { known } else { "{spinner} {msg}: {human_pos}, {elapsed}" })
     }
 
+    /// For work of which only the share is known: count to 100.
+    pub(crate) fn of_percent(what: &'static str) -> Self {
+        Self::start(what, Some(100), "{msg} [{bar:24}] {pos} %, {elapsed}")
+    }
+
     /// For a number of bytes, which may be unknown.
     pub fn of_bytes(what: &'static str, total: Option<u64>) -> Self {
         let known = "{msg} [{bar:24}] {bytes} of {total_bytes}, {elapsed}";
@@ -48,6 +53,11 @@ impl Progress {
     /// Counts items or bytes as done.
     pub fn add(&self, done: usize) {
         self.0.inc(done as u64);
+    }
+
+    /// Sets how much is done.
+    pub(crate) fn set(&self, done: u64) {
+        self.0.set_position(done);
     }
 
     /// Clears the line before it is dropped, so that another can take its place.

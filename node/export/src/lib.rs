@@ -2,16 +2,19 @@
 //!
 //! Promise: no cell of CSV is a formula, whichever separator a spreadsheet assumes.
 //!
-//! The crate calls no cluster and writes no file. It turns pages of the API into cells.
+//! The crate calls no cluster and writes no file. It turns pages of the API into cells, and the events of a sale into its report.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `orders`, `places`, `stock` | the headings and rows of each export |
+//! | `report` | the sums of a sale, and their rows |
 //! | `csv` | cells as text |
 
 pub mod csv;
+mod limits;
 pub mod orders;
 pub mod places;
+pub mod report;
 pub mod stock;
 
 use std::borrow::Cow;

@@ -1,6 +1,6 @@
-//! The export of orders: a row for each line of an order.
+//! The export of orders: a row for each line of an order, and for each line of its partial returns.
 
-use holdfast_api::{LineInfo, OrderInfo, OrderPage, Time, UnknownOrder};
+use holdfast_api::{LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, Time, UnknownOrder};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
@@ -8,6 +8,8 @@ use serde::Serialize;
 use crate::{Cell, name_list};
 
 const HEADINGS: &str = "order status buyer reference sku units created_at expires_at payment seats from to retired replaces replaced_by";
+/// They follow the column of a time zone, which keeps its place.
+const FACTS: [&str; 3] = ["paid_at", "ended_at", "presale"];
 
 /// The status of an order that may have changed in an accepted gap of history.
 pub const UNKNOWN: &str = "unknown";
@@ -21,6 +23,8 @@ pub struct Export {
     pub until: Option<Time>,
     /// Adds a column with the time of each order there.
     pub zone: Option<Zone>,
+    /// Rows have this status, or an unknown one.
+    pub status: Option<OrderStatus>,
 }
 
 /// A time zone.
@@ -32,7 +36,19 @@ pub struct Zone(TimeZone);
 #[serde(untagged)]
 pub enum Record<'a> {
     /// Its status is known.
-    Known(&'a OrderInfo),
+    #[allow(missing_docs, reason = "the fields are those of `OrderFacts`")]
+    Known {
+        #[serde(flatten)]
+        order: &'a OrderInfo,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        paid_at: Option<Time>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        ended_at: Option<Time>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        presale: Option<&'a str>,
+        #[serde(skip_serializing_if = "<[_]>::is_empty")]
+        returns: &'a [PartialReturn],
+    },
     /// Its status is not.
     Unknown {
         /// The order.
@@ -59,26 +75,24 @@ impl Export {
     /// The first row.
     pub fn headings(&self) -> Vec<String> {
         let local = self.zone.as_ref().map(|zone| format!("created in {}", zone.0.iana_name().unwrap_or("UTC")));
-        HEADINGS.split(' ').map(str::to_owned).chain(local).collect()
+        HEADINGS.split(' ').map(str::to_owned).chain(local).chain(FACTS.map(str::to_owned)).collect()
     }
 
-    /// The orders of a page that lie in the period, each with its rows.
+    /// The status by which to list orders. Cancelled and released units may be in an order of any status.
+    pub fn listed_status(&self) -> Option<OrderStatus> {
+        self.status.filter(|status| !matches!(status, OrderStatus::Cancelled | OrderStatus::Released))
+    }
+
+    /// The orders of a page that lie in the period and have any rows, each with these.
     pub fn records<'a>(&self, page: &'a OrderPage) -> impl Iterator<Item = (Record<'a>, Vec<Vec<Cell<'a>>>)> {
         let contains = |time| self.since.is_none_or(|since| since <= time) && self.until.is_none_or(|until| time < until);
-        let known = page.orders.iter().filter(move |order| contains(order.created_at)).map(|order| {
-            let texts = [&order.reference, &order.payment, &order.replaces, &order.replaced_by];
-            let row = |line: &'a LineInfo| {
-                let retired = if order.retired.contains(&line.sku) { "yes" } else { "" };
-                self.row([&order.id, order.status.word(), &order.buyer, retired], texts, line, order.created_at, order.expires_at)
-            };
-            (Record::Known(order), order.lines.iter().map(row).collect())
-        });
+        let known = page.orders.iter().enumerate().filter(move |(_, order)| contains(order.created_at));
         let unknown = page.unknown.iter().filter(move |order| contains(order.created_at)).map(|order| {
             let texts = [&order.reference, &order.payment, &order.replaces, &order.replaced_by];
-            let row = |line| self.row([&order.id, UNKNOWN, &order.buyer, UNKNOWN], texts, line, order.created_at, None);
+            let row = |line| self.row([&order.id, UNKNOWN, &order.buyer, UNKNOWN], texts, line, order.created_at, Later::default());
             (Record::Unknown { order, status: UNKNOWN }, order.lines.iter().map(row).collect())
         });
-        known.chain(unknown)
+        known.map(|(place, order)| self.known(order, page.facts.get(place))).filter(|(_, rows)| !rows.is_empty()).chain(unknown)
     }
 
     /// Whether later pages have only orders from before the period. Orders come newest first.
@@ -87,13 +101,34 @@ impl Export {
         self.since.is_some_and(|since| times.any(|time| time < since))
     }
 
+    fn known<'a>(&self, order: &'a OrderInfo, facts: Option<&'a OrderFacts>) -> (Record<'a>, Vec<Vec<Cell<'a>>>) {
+        let (paid_at, ended_at) = facts.map_or((None, None), |facts| (facts.paid_at, facts.ended_at));
+        let (presale, returns) = facts.map_or((None, &[][..]), |facts| (facts.presale.as_deref(), &facts.returns));
+        let mut rows = Vec::new();
+        let mut add = |status: OrderStatus, lines: &'a [LineInfo], texts, later| {
+            for line in lines.iter().filter(|_| self.status.is_none_or(|wanted| wanted == status)) {
+                let retired = if order.retired.contains(&line.sku) { "yes" } else { "" };
+                rows.push(self.row([&order.id, status.word(), &order.buyer, retired], texts, line, order.created_at, later));
+            }
+        };
+        let later = Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale };
+        add(order.status, &order.lines, [&order.reference, &order.payment, &order.replaces, &order.replaced_by], later);
+        for part in returns {
+            // A later replacement did not take these units over, and a later payment did not pay for them.
+            let is_paid = part.status == OrderStatus::Cancelled;
+            let later = Later { expires: None, paid: paid_at.filter(|_| is_paid), ended: Some(part.at), presale };
+            add(part.status, &part.lines, [&order.reference, if is_paid { &order.payment } else { &None }, &order.replaces, &None], later);
+        }
+        (Record::Known { order, paid_at, ended_at, presale, returns }, rows)
+    }
+
     fn row<'a>(
         &self,
         texts: [&'a str; 4],
         optional: [&'a Option<String>; 4],
         line: &'a LineInfo,
         created: Time,
-        expires: Option<Time>,
+        later: Later<'a>,
     ) -> Vec<Cell<'a>> {
         let [id, status, buyer, retired] = texts.map(Cell::text);
         let text = |field: &'a Option<String>| Cell::text(field.as_deref().unwrap_or_default());
@@ -101,8 +136,18 @@ impl Export {
         let (sku, units) = (Cell::text(&line.sku), Cell::Number(line.quantity.into()));
         let (seats, from, to) = (Cell::text(name_list(&line.seats)), text(&line.from), text(&line.to));
         let local = self.zone.as_ref().map(|zone| Cell::optional(zone.wall_time(created)));
-        let (created, expires) = (Cell::Time(created), expires.map_or(Cell::Empty, Cell::Time));
+        let times = [Some(created), later.expires, later.paid, later.ended];
+        let [created, expires, paid, ended] = times.map(|time| time.map_or(Cell::Empty, Cell::Time));
         let cells = [id, status, buyer, reference, sku, units, created, expires, payment, seats, from, to, retired, replaces, replaced_by];
-        cells.into_iter().chain(local).collect()
+        cells.into_iter().chain(local).chain([paid, ended, Cell::optional(later.presale)]).collect()
     }
+}
+
+/// The cells of a row that an order of unknown status lacks.
+#[derive(Clone, Copy, Default)]
+struct Later<'a> {
+    expires: Option<Time>,
+    paid: Option<Time>,
+    ended: Option<Time>,
+    presale: Option<&'a str>,
 }

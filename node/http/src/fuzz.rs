@@ -196,7 +196,7 @@ pub fn query(bytes: &[u8]) {
         check::<api::MapQuery>,
         check::<api::BackupQuery>,
         check::<api::EventQuery>,
-        check::<api::OrderQuery>,
+        check::<api::OrderSearch>,
         check::<api::OverviewQuery>,
         check::<api::SkuQuery>,
         check::<api::PlaceQuery>,

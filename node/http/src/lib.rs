@@ -18,6 +18,7 @@
 //! |---|---|
 //! | `cors`, `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
 //! | `sheets` | the files of the console: uploads, and lists as CSV |
+//! | `report` | how a sale went |
 //! | `orders`, `skus`, `availability`, `seats`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
 //! | `readers` | how all reads give way to orders |
 //! | `pages` | the console and the shop page |
@@ -51,6 +52,7 @@ mod planted;
 pub mod port;
 mod readers;
 mod reply;
+mod report;
 mod request;
 mod router;
 mod seats;

@@ -143,3 +143,23 @@ pub const UNCACHED_BEFORE_OPENING: Millis = Millis(5_000);
 pub const TICKETS_PER_LOCK: usize = 65_536;
 /// Most draws that alarms name. One more alarm counts the others.
 pub const MAX_DRAW_ALARMS: usize = 10;
+/// Most reports whose sums a node keeps, so that the next request reads only newer history.
+pub const MAX_REPORTS: usize = 16;
+/// One request works on a report for this long.
+pub const REPORT_WORK: Duration = Duration::from_millis(400);
+/// A request for a report waits this long for those before it.
+pub const REPORT_WAIT: Duration = Duration::from_secs(2);
+/// An unfinished report that nobody has asked for in this time is brought up to the present.
+pub const REPORT_ABANDONED: Duration = Duration::from_secs(10);
+/// Bytes of history that a report reads at once.
+pub const REPORT_READ_BYTES: usize = 256 << 10;
+/// While orders come in, a report pauses after each read for so many times as long as the read took.
+pub const REPORT_PAUSE_FACTOR: u32 = 4;
+/// SKUs for which a node counts refusals.
+pub const REFUSAL_SLOTS: usize = 16_384;
+/// Slots that a refusal tries.
+pub const REFUSAL_PROBES: usize = 8;
+/// Most lists of 1,000 orders that one page of a search looks at.
+pub const SEARCHED_LISTS: usize = 20;
+/// Longest text of a search, in characters.
+pub const MAX_SEARCH_CHARS: usize = 255;

@@ -17,7 +17,7 @@ use crate::gate::{Caller, Gate, endpoints};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, json_bytes};
 use crate::spec::{Answer, Call, Guard, Listener, Permission, json, openapi, table};
-use crate::{access, availability, cluster, feed, holdings, line, orders, pages, seats, sheets, skus};
+use crate::{access, availability, cluster, feed, holdings, line, orders, pages, report, seats, sheets, skus};
 
 /// Defines [`TOPICS`] and `all_routes` from one list, so that no endpoint is served without being described.
 macro_rules! topics {
@@ -39,6 +39,7 @@ topics! {
     "Lines": line,
     "What a buyer has": holdings,
     "Events": feed,
+    "Reports": report,
     "Files of the console": sheets,
     "Access and rate limits": access,
     "The cluster": cluster,

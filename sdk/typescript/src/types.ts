@@ -622,7 +622,7 @@ export interface HistoryEvent {
   index: number;
   /** The units that `order-reduced` returned. Otherwise those that the order had. */
   lines: Line[];
-  /** The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers. */
+  /** The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers. */
   by?: string | null;
   /** Whether a line made the order, when the buyer's turn came. */
   by_line?: boolean;
@@ -845,6 +845,13 @@ export interface ListOrdersQuery {
   cursor?: string;
   /** Maximum number of orders on the page: 1–1,000. Default: 100. */
   limit?: number;
+  /**
+   * Only orders whose buyer, reference or payment contains this text, or that have a seat whose name ends with its words. Case does
+   * not matter. One page looks at up to 20,000 orders. Not with `key`.
+   */
+  q?: string;
+  /** Adds the `facts` of the orders to the page. */
+  facts?: boolean;
 }
 
 /** Query of `GET /v1/skus/{sku}/line/places`. */
@@ -925,6 +932,20 @@ export interface Order {
   retired?: string[];
 }
 
+/** What history adds to an order. */
+export interface OrderFacts {
+  /** The order's id. */
+  id: string;
+  /** When it was cancelled or released, or expired. */
+  ended_at?: Time | null;
+  /** When it was confirmed. */
+  paid_at?: Time | null;
+  /** The presale in whose hours it was placed, as they are set now. Several that ran at once are joined by ` or `. */
+  presale?: string | null;
+  /** Its partial returns, oldest first. */
+  returns?: PartialReturn[];
+}
+
 /** Answer to `GET /v1/orders/{id}/history`. */
 export interface OrderHistory {
   /** Oldest first. Extending a hold is no event. */
@@ -937,16 +958,32 @@ export interface OrderHistory {
 export interface OrderList {
   /** The orders of this page. A page may be empty although a next one exists. */
   orders: Order[];
+  /** With `facts`: one for each of `orders`, in the same order. */
+  facts?: OrderFacts[];
   /** The accepted gaps in history that may have taken orders of this page, or changes of them. */
   gaps?: HistoryGap[];
   /** Cursor of the next page. Absent on the last page. */
   next?: string | null;
+  /** With `q`: the number of orders that this page has looked at. */
+  searched?: number | null;
+  /** With `q`: when the oldest of them was placed. */
+  searched_back_to?: Time | null;
   /** The orders of this page whose status is unknown because of these gaps. The parameter `status` does not filter them. */
   unknown?: UnknownOrder[];
 }
 
 /** Status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`. */
 export type OrderStatus = "held" | "confirmed" | "released" | "expired" | "cancelled";
+
+/** Units that were returned from an order that went on. */
+export interface PartialReturn {
+  /** Cluster time of the return. */
+  at: Time;
+  /** `cancelled` if they were paid, otherwise `released`. */
+  status: OrderStatus;
+  /** The units, with their seats. */
+  lines: Line[];
+}
 
 /** Who made a request. */
 export type Party = "buyer" | "shop" | "operator" | "unknown";

@@ -1,9 +1,9 @@
 //! `holdfast order export`: writes all orders as a spreadsheet, a page at a time.
 
 use clap::Args;
-use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{OrderQuery, OrderStatus, Time};
+use holdfast_client::api::{OrderPage, OrderSearch, OrderStatus, ProblemType, Time};
+use holdfast_client::{Client, ClientError};
 use holdfast_node_export::orders::{Export, Zone};
 
 use super::list::read_status;
@@ -23,7 +23,7 @@ pub(super) struct ExportArgs {
     /// Only orders of this buyer.
     #[arg(long)]
     buyer: Option<String>,
-    /// Only orders with this status: held, confirmed, released, expired or cancelled.
+    /// Only rows with this status: held, confirmed, released, expired or cancelled. A partial return has a row of its own.
     #[arg(long, value_parser = read_status)]
     status: Option<OrderStatus>,
     /// Only orders that were placed at this time or later, for example 2026-11-20T00:00:00+01:00.
@@ -45,13 +45,15 @@ impl ExportArgs {
         if self.since.zip(self.until).is_some_and(|(since, until)| since >= until) {
             return Err(Failure::Usage("--since must be before --until".into()));
         }
-        let orders = Export { since: self.since, until: self.until, zone: self.time_zone };
+        let orders = Export { since: self.since, until: self.until, zone: self.time_zone, status: self.status };
         let mut export = self.target.begin(&orders.headings(), self.endpoints.json)?;
-        let mut query =
-            OrderQuery { sku: self.sku, buyer: self.buyer, status: self.status, limit: Some(MAX_PAGE), ..OrderQuery::default() };
+        let mut query = OrderSearch::default();
+        (query.sku, query.buyer, query.limit, query.facts) = (self.sku, self.buyer, Some(MAX_PAGE), true);
+        // A line of JSON is a whole order, with its own status.
+        query.status = if self.endpoints.json { self.status } else { orders.listed_status() };
         let mut gaps = Vec::new();
         loop {
-            let page = client.order_page(&query).await?;
+            let page = page(client, &mut query).await?;
             orders.records(&page).try_for_each(|(order, rows)| export.record(&order, rows))?;
             let is_last = export.is_unread() || orders.ends_with(&page);
             history::gather(&mut gaps, page.gaps);
@@ -65,10 +67,21 @@ impl ExportArgs {
     }
 }
 
+/// A node of an earlier release does not know `facts`.
+async fn page(client: &Client, query: &mut OrderSearch) -> Result<OrderPage, ClientError> {
+    match client.search_orders(query).await {
+        Err(ClientError::Refused(problem)) if query.facts && problem.kind() == Some(ProblemType::Malformed) => {
+            query.facts = false;
+            let page = client.search_orders(query).await?;
+            output::warning("the node runs an older build: the export lacks partial returns, paid_at, ended_at and presale");
+            Ok(page)
+        }
+        page => page,
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use holdfast_client::api::OrderPage;
-
     use super::*;
 
     const ORDER: &str = r#"{"id":"a","buyer":"ann","lines":[{"sku":"tee","quantity":2}],"created_at":"1970-01-01T00:00:00.005Z""#;
@@ -98,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn payment_seats_journey_retirement_and_links_are_the_last_columns() {
+    fn payment_seats_journey_retirement_and_links_keep_their_columns() {
         let order = ORDER.replace(":2}", r#":2,"seats":["1-A","1-B"],"from":"Jinan","to":"Nanjing"}"#);
         let page = serde_json::from_str(&format!(
             r#"{{"orders":[{order},"status":"confirmed","node":1,"index":2,"payment":"pay-1","retired":["tee"],"replaces":"b","replaced_by":"c"}}]}}"#
@@ -106,23 +119,27 @@ mod tests {
         assert!(
             written(&page.unwrap(), &Export::default(), false)
                 .trim_end()
-                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c""#)
+                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c","","","""#)
         );
     }
 
     #[test]
     fn a_period_includes_its_start_and_not_its_end() {
         for (since, until, is_written, is_last) in [(5, 6, true, false), (4, 5, false, false), (6, 7, false, true)] {
-            let period = Export { since: Some(Time(since)), until: Some(Time(until)), zone: None };
+            let period = Export { since: Some(Time(since)), until: Some(Time(until)), ..Export::default() };
             assert_eq!((!exported(&period, true).is_empty(), period.ends_with(&page())), (is_written, is_last), "{period:?}");
         }
     }
 
     #[test]
-    fn a_time_zone_adds_a_last_column() {
+    fn a_time_zone_adds_a_column_behind_the_links() {
         let period = Export { zone: Some(Zone::named("asia/kolkata").unwrap()), ..Export::default() };
         let text = exported(&period, false);
-        assert!(text.contains(",\"created in Asia/Kolkata\"\n") && text.ends_with(",\"1970-01-01 05:30:00\"\n"), "{text}");
+        assert!(
+            text.contains(r#""replaced_by","created in Asia/Kolkata","paid_at""#)
+                && text.trim_end().ends_with(r#","1970-01-01 05:30:00","","","""#),
+            "{text}"
+        );
         assert!(Zone::named("../../etc/passwd").is_err());
     }
 }

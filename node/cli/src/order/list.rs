@@ -1,7 +1,7 @@
 //! `holdfast order list`: finds orders.
 
 use clap::Args;
-use holdfast_client::api::{LineInfo, OrderInfo, OrderPage, OrderQuery, OrderStatus, UnknownOrder};
+use holdfast_client::api::{LineInfo, OrderInfo, OrderPage, OrderSearch, OrderStatus, UnknownOrder};
 use holdfast_client::{Client, IdempotencyKey};
 use holdfast_node_export::orders::UNKNOWN;
 
@@ -9,6 +9,7 @@ use super::show::{lines, links, marked_lines, seated};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_ORDERS;
+use crate::progress::Progress;
 use crate::values::read_key;
 use crate::{history, output};
 
@@ -24,6 +25,10 @@ pub struct ListArgs {
     /// Only orders with this reference, as `holdfast buy --reference` notes it.
     #[arg(long, value_name = "TEXT")]
     reference: Option<String>,
+    /// Only orders with this text in their buyer, reference or payment, in any case, or with a seat whose name ends so. It reads the
+    /// orders one by one, so --sku makes it faster.
+    #[arg(long, value_name = "TEXT", conflicts_with = "key")]
+    find: Option<String>,
     /// Only the order that was placed with this idempotency key. Requires --buyer, because each buyer has keys of its own.
     #[arg(long, value_name = "KEY", value_parser = read_key, requires = "buyer", conflicts_with = "cursor")]
     key: Option<IdempotencyKey>,
@@ -45,17 +50,16 @@ pub async fn collect(client: &Client, list: ListArgs) -> Result<OrderPage, Failu
     let mut found = OrderPage::default();
     found.next = list.cursor;
     let mut left = list.limit;
+    let mut query = OrderSearch::default();
+    (query.sku, query.buyer, query.reference, query.status) = (list.sku, list.buyer, list.reference, list.status);
+    (query.key, query.q) = (list.key.as_ref().map(ToString::to_string), list.find);
+    let progress = if query.q.is_some() { Progress::of_items("searching orders", None) } else { Progress::hidden() };
     loop {
-        let query = OrderQuery {
-            sku: list.sku.clone(),
-            buyer: list.buyer.clone(),
-            reference: list.reference.clone(),
-            key: list.key.as_ref().map(ToString::to_string),
-            status: list.status,
-            cursor: found.next.take(),
-            limit: Some(left.min(1_000)),
-        };
-        let page = client.order_page(&query).await?;
+        (query.cursor, query.limit) = (found.next.take(), Some(left.min(1_000)));
+        let page = client.search_orders(&query).await?;
+        found.searched = page.searched.map(|searched| searched + found.searched.unwrap_or(0));
+        found.searched_back_to = page.searched_back_to.or(found.searched_back_to);
+        progress.set(found.searched.unwrap_or(0));
         left = left.saturating_sub(u32::try_from(page.orders.len() + page.unknown.len()).unwrap_or(u32::MAX));
         found.orders.extend(page.orders);
         found.unknown.extend(page.unknown);
@@ -87,6 +91,9 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     let seats = if rows.iter().any(|[.., seats, _]| !seats.is_empty()) { "SEATS" } else { "" };
     output::lines(&output::trimmed_table_lines(["ORDER", "STATUS", "BUYER", "LINES", "CREATED", seats, "NOTE"], &rows))?;
     history::passed(&list.gaps, "orders").map_or(Ok(()), |passed| output::line(&passed))?;
+    if let Some((searched, back_to)) = list.searched.zip(list.searched_back_to) {
+        output::line(&format!("Searched {}, back to {back_to}.", output::counted(searched, "order")))?;
+    }
     match &list.next {
         Some(next) => output::line(&format!("There may be more orders: continue with --cursor {next}")),
         None => Ok(()),

@@ -7,21 +7,27 @@ use encoding_rs::Encoding;
 
 use super::header::{Columns, Reading};
 use super::pretix::Aisles;
-use super::venue::{Draft, Fault, Point, Venue};
+use super::venue::{Draft, Fault, Point, Ranking, Venue};
 use super::{json, picture, sheet};
 use crate::failure::Failure;
 use crate::sku::import::file::encoding;
 use crate::sku::import::file::workbook::Workbook;
 use crate::sku::import::read_file;
 
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(crate) struct PlanFile {
     /// The JSON, CSV or .xlsx file, or - for standard input.
     file: PathBuf,
-    /// The best place in a JSON plan, such as the middle of the stage: rows are sold by their distance from it. Default: in the order of the
-    /// file.
+    /// The best place in a JSON plan, such as the middle of the stage: rows are sold by their distance from it. Default for pretix: its
+    /// stage, or the middle before its first row.
     #[arg(long, value_name = "X,Y", value_parser = read_point, allow_hyphen_values = true)]
     pub(super) focus: Option<Point>,
+    /// Sell the parts of rows in the order of the file instead of from the middle. The plans then have the ids that they had before 0.5.0.
+    #[arg(long, conflicts_with = "focus")]
+    pub(super) file_order: bool,
+    /// Read it as an earlier release did, which found aisles in this way.
+    #[arg(skip)]
+    released: Option<Aisles>,
     /// What the picture calls the stage, such as Screen or Pitch, or `none`. Default: Stage, and none in a train.
     #[arg(long, value_name = "TEXT", value_parser = read_stage)]
     pub(super) stage: Option<String>,
@@ -51,15 +57,15 @@ impl PlanFile {
         read_file(&self.file).map_err(|error| self.wrong(&error.to_string()))
     }
 
-    /// Reads the aisles as 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
+    /// Reads it as 0.4.0 or 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
-        if others.is_empty() || self.aisle.is_some() {
-            return None;
-        }
-        let text = encoding::decode(bytes, self.encoding).ok()?.text;
-        self.parse_json(&text, Aisles::Usual).ok().filter(|earlier| others.iter().any(|plan| has(earlier, plan)))
+        let read = |aisles| Self { file_order: true, released: Some(aisles), ..self.clone() }.parse(bytes).ok();
+        let earlier = [Aisles::Judged, Aisles::Usual].into_iter().filter(|_| !others.is_empty()).filter_map(read);
+        // Both may read one category alike.
+        let known = |earlier: &Venue| others.iter().filter(|plan| has(earlier, plan)).count();
+        earlier.rev().max_by_key(known).filter(|earlier| known(earlier) > 0)
     }
 
     /// The failure of a command that has refused this file.
@@ -89,12 +95,12 @@ impl PlanFile {
             return Err("this is JSON, which has no columns to name".into());
         }
         let is_plain = self.focus.is_none() && self.stage.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
-        let read = || self.parse_json(&decoded.text, self.aisle.map_or(Aisles::Judged, Aisles::Wide));
+        let read = || self.parse_json(&decoded.text, self.aisle.map(Aisles::Wide).or(self.released).unwrap_or(Aisles::Judged));
         is_plain.then(|| Venue::saved(decoded.text.as_bytes())).flatten().map_or_else(read, Ok)
     }
 
     fn parse_json(&self, text: &str, aisles: Aisles) -> Result<Venue, String> {
-        self.venue(text, |draft| json::read(text, aisles, draft).map_err(|fault| vec![fault]))
+        self.venue(text, Ranking::Stage, |draft| json::read(text, aisles, draft).map_err(|fault| vec![fault]))
     }
 
     fn parse_sheet(&self, mut read: impl FnMut(Reading<'_>, &mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
@@ -102,13 +108,15 @@ impl PlanFile {
             return Err("this is a sheet, and --aisle is for plans of pretix: write | at an aisle".into());
         }
         let is_plain = !self.columns.names_any() && self.off_sale.is_empty();
-        let basic = is_plain.then(|| self.venue("", |draft| read(Reading::Basic, draft)).ok()).flatten();
-        basic.map_or_else(|| self.venue("", |draft| read(Reading::Full(&self.columns), draft)), Ok)
+        let basic = is_plain.then(|| self.venue("", Ranking::Middle, |draft| read(Reading::Basic, draft)).ok()).flatten();
+        basic.map_or_else(|| self.venue("", Ranking::Middle, |draft| read(Reading::Full(&self.columns), draft)), Ok)
     }
 
     /// `text` has the lines of the faults of a JSON file.
-    fn venue(&self, text: &str, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
+    fn venue(&self, text: &str, ranking: Ranking, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
         let mut draft = Draft::new(&self.off_sale);
+        draft.ranking = if self.file_order || self.focus.is_some() { Ranking::File } else { ranking };
+        draft.is_as_released = self.released.is_some();
         let venue = read(&mut draft).and_then(|()| draft.finish(self.focus, self.stage.as_deref()).map_err(|fault| vec![fault]));
         venue.map_err(|faults| faults.iter().map(|fault| fault.shown(text)).collect::<Vec<_>>().join("\n"))
     }

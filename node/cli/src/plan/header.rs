@@ -47,7 +47,7 @@ const USUAL: [&str; 8] = [
 const PLURALS: &str = "seats seatnumbers seatrange plätze sitze sitzplätze";
 
 // The headings that a user names.
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 #[allow(clippy::struct_field_names, reason = "they are the names of the options")]
 pub(super) struct Columns {
     /// Heading of the column with the rows.

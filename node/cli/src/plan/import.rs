@@ -89,6 +89,7 @@ impl ImportArgs {
         let names_stage = self.file.stage.is_some();
         if !self.stops.is_empty() {
             self.file.stage.get_or_insert_with(|| NO_STAGE.to_owned());
+            self.file.file_order = true;
         }
         let bytes = self.file.bytes()?;
         let (venue, client) = (self.file.parse(&bytes).map_err(|reason| self.file.wrong(&reason))?, self.endpoints.admin_client()?);
@@ -137,9 +138,8 @@ impl ImportArgs {
             return Err(format!("it {reason}"));
         }
         if report.count(Action::New) > 0 {
-            let has_positions = venue.categories.iter().all(|category| !category.plan.rows[0].at.is_empty());
-            let order = "Rows are sold in the order of the file. To begin near the stage, add --focus X,Y.";
-            report.notes.extend((has_positions && self.file.focus.is_none()).then(|| order.to_owned()));
+            let order = "The file shows no stage, so the best seats are in the middle, near its first row. To choose, add --focus X,Y.";
+            report.notes.extend(venue.guesses_stage.then(|| order.to_owned()));
             report.notes.push(target.hours());
         }
         Ok(report)

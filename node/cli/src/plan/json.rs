@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use super::limits::MAX_FILE_SEATS;
 use super::pretix;
-use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Seat};
+use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Ranking, Seat};
 use crate::sku::import::cells::shown;
 
 /// The text of a file.
@@ -53,7 +53,11 @@ pub(super) fn read(text: &str, aisles: pretix::Aisles, draft: &mut Draft) -> Res
     match json.whole()? {
         Format { zones: Some(_), .. } => pretix::read(json, aisles, draft),
         Format { .. } if matches!(aisles, pretix::Aisles::Wide(_)) => Err("--aisle is for plans of pretix".to_owned().into()),
-        Format { rows: Some(_), .. } => json.whole::<Plan<'_>>()?.rows.0.into_iter().try_for_each(|row| read_row(json, row, draft)),
+        Format { rows: Some(_), .. } => {
+            // This format ranks its rows itself.
+            draft.ranking = Ranking::File;
+            json.whole::<Plan<'_>>()?.rows.0.into_iter().try_for_each(|row| read_row(json, row, draft))
+        }
         Format { .. } => Err("this JSON is no plan: that of pretix has `zones`, and that of Holdfast `rows`".to_owned().into()),
     }
 }

@@ -56,6 +56,15 @@ pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run)
     positions
 }
 
+/// How far the middle of each part of one row is from that of the row, in seats.
+pub(super) fn off_middle(parts: &[Run]) -> Vec<f64> {
+    let (line, mut distances) = (Line::of(parts, (0..parts.len()).collect()), vec![0.0; parts.len()]);
+    for (part, first) in line.parts {
+        distances[part] = (first + (parts[part].seats.len() as f64 - line.width) / 2.0).abs();
+    }
+    distances
+}
+
 /// The items with equal keys, in the order of their first ones.
 pub(super) fn grouped<T, K: Copy + Eq + Hash>(items: impl Iterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<(K, Vec<T>)> {
     let (mut groups, mut places) = (Vec::<(K, Vec<T>)>::new(), HashMap::new());

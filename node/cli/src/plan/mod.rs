@@ -5,12 +5,13 @@
 //! | step | files |
 //! |---|---|
 //! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
-//! | runs to a plan for each category | `venue` |
+//! | runs to a plan for each category | `venue`, `best` |
 //! | runs to the picture of all categories | `picture`, `layout` |
 //! | plans to SKUs | `import`, `sale_picture` |
 //! | the same reading for the console | `preview` |
 //! | a plan back to a file | `remove` |
 
+mod best;
 mod doubts;
 mod file;
 mod header;

@@ -85,6 +85,19 @@ impl Signs {
         Some(plan)
     }
 
+    /// Where the file writes the word for its stage.
+    pub(super) fn written_stage(&self) -> Option<Point> {
+        self.written.iter().find(|label| label.kind == LabelKind::Stage)?.at.map(|at| at.map(f64::from))
+    }
+
+    /// Gives seats of a sheet the positions that a picture of them alone would have.
+    pub(super) fn place(&self, runs: &mut [Run]) {
+        let positions = layout::invent(runs, self.has_coaches, |run| self.zone(run));
+        for (seat, at) in runs.iter_mut().flat_map(|run| &mut run.seats).zip(positions.into_iter().flatten()) {
+            seat.at = Some(at);
+        }
+    }
+
     fn zone(&self, run: &Run) -> &str {
         self.zones.get(&run.row).map_or("", String::as_str)
     }

@@ -126,7 +126,8 @@ pub(super) fn read(json: Json<'_>, aisles: Aisles, draft: &mut Draft) -> Result<
     let mut categories: BTreeSet<String> = categories.collect::<Result<_, _>>()?;
     let (mut rows, mut count) = (Vec::new(), 0);
     for zone in file.zones.0 {
-        let zone: Zone<'_> = json.parse(zone)?;
+        let mut zone: Zone<'_> = json.parse(zone)?;
+        zone.name = zone.name.map(|name| draft.spelled("zone", name));
         zone.note_areas(json, &mut draft.signs);
         for text in &zone.rows.0 {
             let row: WrittenRow<'_> = json.parse(text)?;
@@ -249,10 +250,17 @@ impl Row {
         }
     }
 
-    /// Cuts it at its aisles, and where the category changes. A row of two seats is judged by the `usual` gap of the whole plan.
+    /// Cuts it at its aisles, and where the category changes. A row of two seats, or one of wide gaps only, is judged by the `usual` gap of the whole plan.
     fn cut(self, usual: f64, aisles: Aisles, draft: &mut Draft) -> Result<(), Fault> {
         let aisle = self.aisle(aisles);
-        let usual = if self.seats.len() > 2 { median(gaps(self.seats.iter()).collect()) } else { usual };
+        let least = gaps(self.seats.iter()).fold(f64::INFINITY, f64::min);
+        // As wheelchair bays do. By its own gaps such a row would have no aisle.
+        let stands_apart = self.seats.len() > 2 && aisle.is_none() && usual > 0.0 && least >= AISLE * usual && !draft.is_as_released;
+        if stands_apart {
+            let (name, width) = (shown(&self.name), AISLE * least);
+            draft.note(format!("The seats of the row {name} stand far apart, so each is sold alone, unless you add --aisle {width:.1}."));
+        }
+        let usual = if self.seats.len() > 2 && !stands_apart { median(gaps(self.seats.iter()).collect()) } else { usual };
         let narrow = gaps(self.seats.iter()).find(|gap| *gap > 0.0 && AISLE * gap <= usual);
         if let Some(width) = narrow.filter(|_| self.seats.len() > 2 && aisle.is_none()).map(|gap| AISLE * gap) {
             let name = shown(&self.name);

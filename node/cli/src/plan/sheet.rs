@@ -64,6 +64,13 @@ pub(super) fn read_workbook(
     }
 }
 
+/// An East Asian keyboard may write digits, letters and signs in their wide forms.
+fn narrow(text: &str) -> String {
+    text.chars()
+        .filter_map(|c| if ('！'..='～').contains(&c) { char::from_u32(u32::from(c) - u32::from('！') + u32::from('!')) } else { Some(c) })
+        .collect()
+}
+
 fn of_file(reason: String) -> Vec<Fault> {
     vec![reason.into()]
 }
@@ -79,12 +86,16 @@ impl<'a> Reader<'a> {
         self.draft.signs.has_coaches = header.has_coaches();
         let mut faults = Vec::new();
         for (number, row) in rows.enumerate() {
-            let row = row.map_err(of_file)?;
+            let mut row = row.map_err(of_file)?;
             if number == MAX_SHEET_ROWS {
                 return Err(of_file(format!("the sheet has more than {MAX_SHEET_ROWS} lines")));
             }
             let repeats_header = header.used().all(|column| row.cell(column).eq_ignore_ascii_case(&header.headings[column]));
             if row.line > header.line && !repeats_header {
+                let numbers = [ROW, SEATS, FIRST, LAST, STEP].map(|part| header.columns[part].filter(|_| !self.draft.is_as_released));
+                for (_, cell) in row.cells.iter_mut().enumerate().filter(|(column, _)| numbers.contains(&Some(*column))) {
+                    *cell = narrow(cell);
+                }
                 faults.extend(self.read_line(&row).err());
             }
             if faults.len() == MAX_FAULTS {
@@ -129,7 +140,6 @@ impl<'a> Reader<'a> {
         if runs.concat().len() == 1 && self.draft.ends_with_lone_seat(&venue::row_name(&zone, &names[0]).map_err(wrong)?) {
             notes.push(Some("this seat is not beside that of the line before: write neighbours in one line".into()));
         }
-        notes.push(self.draft.twin_of_zone(&zone).map(|twin| format!("{} and {} are read as two zones", shown(&twin), shown(&zone))));
         for note in notes.into_iter().flatten() {
             self.draft.note(format!("Line {}: {note}.", row.line));
         }
@@ -173,7 +183,7 @@ impl<'a> Reader<'a> {
             }
             let text = if header.is_full && (part != ROW || is_list) { merged.fill(what, cell, row.line)? } else { cell.to_owned() };
             // That of a row may be a range.
-            *name = if part == ROW { text } else { venue::name(what, &text)? };
+            *name = if part == ROW { text } else { self.draft.spelled(what, venue::name(what, &text)?) };
         }
         if !is_sold {
             // Its category may be named too.

@@ -7,6 +7,7 @@ use holdfast_inventory::{Label, MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, PlanEr
 use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
 
+use super::best;
 use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES, MAX_SAVED_BYTES};
 use super::picture::Signs;
 use super::unread::is_off_sale;
@@ -56,14 +57,29 @@ pub(super) struct Run {
     pub(super) is_cut: bool,
 }
 
+/// How the runs are ordered, unless `--focus` says it.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) enum Ranking {
+    /// As they are listed.
+    #[default]
+    File,
+    /// The parts of each row from its middle.
+    Middle,
+    /// By their distance from the stage.
+    Stage,
+}
+
 /// What has been read of a file.
 #[derive(Debug, Default)]
 pub(super) struct Draft {
     runs: Vec<Run>,
     /// By full name, over all categories: two SKUs must not sell one seat.
     places: HashMap<String, Place>,
-    /// The last spelling of each zone, by its [`plain`] name.
-    zones: HashMap<String, String>,
+    /// The first spelling of each zone and category, by its [`plain`] name.
+    spellings: HashMap<(&'static str, String), String>,
+    pub(super) ranking: Ranking,
+    /// Whether to repeat the misreadings of earlier releases, to recognize their plans.
+    pub(super) is_as_released: bool,
     /// The categories and statuses of `--off-sale`, and whether the file has each.
     off_sale: Vec<(String, bool)>,
     pub(super) signs: Signs,
@@ -80,6 +96,9 @@ pub(super) struct Venue {
     pub(super) picture: Option<Category>,
     /// What the user may not expect.
     pub(super) notes: Vec<String>,
+    /// Whether the seats were ranked by a stage that the file does not show.
+    #[serde(skip)]
+    pub(super) guesses_stage: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -186,9 +205,17 @@ impl Draft {
         }
     }
 
-    /// Remembers a zone, and returns another spelling of it. Under two spellings a repeated seat would not be found.
-    pub(super) fn twin_of_zone(&mut self, zone: &str) -> Option<String> {
-        self.zones.insert(plain(zone), zone.to_owned()).filter(|other| other != zone)
+    /// The first spelling of a zone or a category. Under two spellings it would be two, and a repeated seat would not be found.
+    pub(super) fn spelled(&mut self, what: &'static str, name: String) -> String {
+        let first = self.spellings.entry((what, plain(&name))).or_insert_with(|| name.clone()).clone();
+        if first == name || self.is_as_released {
+            return name;
+        }
+        let note = format!("The {what} {} is read as {}.", shown(&name), shown(&first));
+        if !self.notes.contains(&note) {
+            self.note(note);
+        }
+        first
     }
 
     pub(super) fn ends_with_lone_seat(&self, row: &str) -> bool {
@@ -212,7 +239,9 @@ impl Draft {
         }
         let category = if self.is_named_off_sale(category) { OFF_SALE } else { category };
         let mut seats = seats.into_iter();
-        for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS)).rev() {
+        // An odd number of parts has one in the middle.
+        let odd = usize::from(self.ranking != Ranking::File && seats.len() > 0);
+        for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS) | odd).rev() {
             let length = seats.len().div_ceil(parts);
             let seats = seats.by_ref().take(length).collect();
             self.runs.push(Run { row: row.to_owned(), category: category.to_owned(), seats, is_cut: parts > 1 });
@@ -235,6 +264,13 @@ impl Draft {
 
     pub(super) fn finish(mut self, focus: Option<Point>, stage: Option<&str>) -> Result<Venue, Fault> {
         let picture = self.signs.picture(&self.runs, focus, stage).and_then(|plan| Category::new("picture", plan).ok());
+        if self.ranking == Ranking::Middle && !self.signs.has_coaches {
+            // The positions fit a plan if the picture does.
+            self.runs = best::middle_first(self.runs, |runs| self.signs.place(if picture.is_some() { runs } else { &mut [] }));
+        }
+        let needs_stage = self.ranking == Ranking::Stage;
+        let guesses_stage = needs_stage && self.signs.written_stage().is_none();
+        let focus = if needs_stage { self.signs.written_stage().or_else(|| best::likely_stage(&self.runs)) } else { focus };
         self.leave_out_unsold()?;
         let without_position = self.runs.iter().flat_map(|run| &run.seats).find(|seat| seat.at.is_none());
         match (focus, without_position) {
@@ -260,7 +296,7 @@ impl Draft {
         if categories.is_empty() {
             Err(Fault::from("the file has no seats".to_owned()))
         } else {
-            Ok(Venue { categories, picture, notes: self.notes })
+            Ok(Venue { categories, picture, notes: self.notes, guesses_stage })
         }
     }
 }
@@ -331,7 +367,7 @@ impl Venue {
         new.labels = plan.labels;
         let category = Category::new(NO_CATEGORY, new).ok().filter(|category| category.id == plan.id)?;
         let picture = Category::new("picture", category.plan.clone()).ok();
-        Some(Self { categories: vec![category], picture, notes: Vec::new() })
+        Some(Self { categories: vec![category], picture, notes: Vec::new(), guesses_stage: false })
     }
 
     /// The `wanted` category, or the only one.

@@ -1,6 +1,7 @@
 //! `holdfast sale`: gives many SKUs one limit, one capacity and one opening.
 
 mod goods;
+mod report;
 mod show;
 
 use clap::{Args, Subcommand};
@@ -8,6 +9,7 @@ use holdfast_client::Client;
 use holdfast_client::api::{NewSku, SkuInfo, SkuKind, Time};
 
 use self::goods::GoodsArgs;
+use self::report::ReportArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
@@ -34,6 +36,8 @@ enum SaleCommand {
     TakeOut(GoodsArgs),
     /// Show a sale, everything in it and its presales, with the units that buyers can get.
     Show(ShowArgs),
+    /// Show how a sale went: units over time, holds and payments, presales, the line, and the orders that one node has refused.
+    Report(ReportArgs),
     /// List all sales.
     List(Endpoints),
     /// Change the capacity or the settings of a sale. Those that you leave out stay as they are.
@@ -102,6 +106,7 @@ impl SaleArgs {
             SaleCommand::Create(args) => &args.endpoints,
             SaleCommand::Add(args) | SaleCommand::TakeOut(args) => &args.endpoints,
             SaleCommand::Show(args) => &args.endpoints,
+            SaleCommand::Report(args) => &args.endpoints,
             SaleCommand::List(endpoints) => endpoints,
             SaleCommand::Retire(args) => &args.endpoints,
             SaleCommand::Set(args) => &args.endpoints,
@@ -117,6 +122,7 @@ pub(crate) async fn run(args: SaleArgs) -> Result<(), Failure> {
         SaleCommand::Add(args) => return args.add(&client).await,
         SaleCommand::TakeOut(args) => return args.take_out(&client).await,
         SaleCommand::Show(args) => return show::one(&client, &args.sale, &endpoints).await,
+        SaleCommand::Report(args) => return args.run(&client).await,
         SaleCommand::List(_) => return show::all(&client, json).await,
         SaleCommand::Retire(args) => {
             let sale = find(&client, &args.name).await.map_err(sku::maybe_retired)?;

@@ -58,6 +58,11 @@ impl Target {
         Self { out: Some(path.to_owned()), separator: None }
     }
 
+    /// Whether an option asks for a sheet.
+    pub(crate) fn is_given(&self) -> bool {
+        self.out.is_some() || self.separator.is_some()
+    }
+
     /// Begins an export. With `json` it has one JSON value on each line.
     pub(crate) fn begin(&self, headings: &[impl AsRef<str>], json: bool) -> Result<Export<'_>, Failure> {
         let out = self.out.as_deref();

@@ -9,6 +9,8 @@ mod lacks;
 pub(crate) mod lane;
 pub(crate) mod level;
 mod plan_bodies;
+mod refusals;
+pub(crate) mod reports;
 pub(crate) mod sku_names;
 pub(crate) mod subscriptions;
 
@@ -28,6 +30,8 @@ use self::feeds::Feeds;
 use self::lane::Lane;
 use self::level::FailedRaise;
 use self::plan_bodies::PlanBodies;
+use self::refusals::Refusals;
+use self::reports::Reports;
 use self::sku_names::SkuNames;
 use crate::limits::{
     LISTS_AT_ONCE, MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS,
@@ -93,6 +97,8 @@ pub(crate) struct App<P> {
     /// Lists of one buyer's orders for callers without a key.
     pub(crate) lists: Lane,
     pub(crate) feeds: Feeds,
+    pub(crate) reports: Reports,
+    pub(crate) refusals: Refusals,
     /// A permit for each backup that is being sent.
     pub(crate) backups: Arc<Semaphore>,
     /// Held while an upload is read.
@@ -168,6 +174,8 @@ impl<P: Port> App<P> {
             builds: Builds::new(Lane::new(workers.div_ceil(2), workers.div_ceil(2))),
             lists: Lane::new(LISTS_AT_ONCE * workers, workers),
             feeds: Feeds::new(&limits),
+            reports: Reports::default(),
+            refusals: Refusals::new(),
             backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
             uploads: Mutex::default(),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),

@@ -13,7 +13,7 @@
 //! |---|---|
 //! | `endpoints` | the rows of a folder, and its routes |
 //! | `admission`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
-//! | `caller`, `buyers` | who asks; what buyers may do with orders |
+//! | `caller`, `buyers`, `merchants` | who asks; what buyers and merchants may do with orders |
 //! | `introduction` | tells callers who they are |
 //! | `signed` | verifies signed requests |
 //! | `ordering` | limits and shedding: whether a new order goes to the Desk |
@@ -30,6 +30,7 @@ mod endpoints;
 mod introduction;
 mod known_policy;
 mod lasting;
+mod merchants;
 mod ordering;
 mod policy_change;
 mod refusal;

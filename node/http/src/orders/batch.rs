@@ -183,6 +183,7 @@ impl Page {
 
     fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer, seats: &[Seated]) {
         let Answer::Accepted { order, status, index, stamp } = *answer else {
+            app.refusals.count(&draft.lines, answer);
             let reply = self.deadline.explain(create::refused_purchase(app, &draft.purchase, answer));
             return self.problem(app, reply.within(&format!("/orders/{number}")));
         };

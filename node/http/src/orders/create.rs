@@ -9,7 +9,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{Answer, Ask, Lines, LogIndex, OrderRef, Refusal, Seats, Stamp, Status};
+use holdfast_inventory::{Answer, Ask, Level, Lines, LogIndex, OrderRef, Refusal, Seats, Stamp, Status};
 
 use super::order_json::OrderView;
 use super::purchase::Purchase;
@@ -147,15 +147,17 @@ pub(crate) async fn place<P: Port>(
     if terms.entitlement.is_from_body() {
         caller.may_name_presale()?;
     }
-    caller.reach(ask.request.level()).await?;
+    let at_box_office = caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())?;
+    caller.reach(if at_box_office { Level::CHAINS } else { ask.request.level() }).await?;
     let admitted = content.purchase.admit(caller, limited, content.deadline, &ask, &content.lines)?;
     let (Answered { answer, given }, pass) = match admitted {
         // Boxed, because every waiting order would have the memory for it.
-        Admitted::ToDesk(pass) if is_change => (Box::pin(replace::submit(caller, ask, terms)).await?, pass),
+        Admitted::ToDesk(pass) if is_change || at_box_office => (Box::pin(replace::submit(caller, ask, terms, at_box_office)).await?, pass),
         Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
         Admitted::Answered(answer) => ((*answer).into(), None),
     };
     let allowance = pass.and_then(|pass| pass.settle(&answer));
+    caller.refusals.count(&content.lines, &answer);
     let found = match answer {
         Answer::Accepted { order: at, status, index, stamp } => {
             let seats = given::seats(caller, at, given, &terms.options).await?;

@@ -4,30 +4,32 @@
 //! state, and no page of history that could change the answer may be missing on this node. The exception is an accepted gap:
 //! the page names it, and lists the orders whose status it may have changed apart from the others.
 
+mod answer;
+
 use std::sync::Arc;
 
 use axum::body::to_bytes;
 use axum::extract::Request;
 use axum::response::Response;
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::Bytes;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{HistoryGap, OrderInfo, OrderQuery, OrderStatus, ProblemType, check_key, paths};
-use holdfast_inventory::{LogIndex, Order, OrderOption, OrderOptions, OrderRef, SkuId, Stamp, Status, check_visible};
+use holdfast_api::{HistoryGap, OrderInfo, OrderSearch, OrderStatus, ProblemType, check_key};
+use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status, StatusAt, check_visible};
 use holdfast_storage::{BuyerChain, ListPage, Query};
-use http::header::LINK;
-use http::{HeaderValue, StatusCode};
+use http::HeaderValue;
 
+use self::answer::answer;
 use super::ask::ANONYMOUS;
 use super::listed_metadata::Listed;
-use super::order_json::OrderView;
+use super::search::{Needle, Searched};
 use super::terms::read_reference;
-use super::{find, reply};
+use super::{facts, find, reply};
 use crate::app::lane::Turn;
 use crate::app::{App, Lacks};
 use crate::gate::Caller;
 use crate::limits::{MAX_INLINE_ORDERS, MAX_LOG_READS};
 use crate::port::Port;
-use crate::reply::{Reply, json_bytes};
+use crate::reply::Reply;
 use crate::request::paging::{bad_cursor, page_limit};
 use crate::request::params::QueryOf;
 use crate::skus::known_sku;
@@ -36,22 +38,23 @@ const NEEDS_GAP: &str = "This list needs history that this node lacks. Repeat th
                          an operator must accept the gap.";
 
 /// Lists the orders of all buyers: for operators.
-pub(crate) async fn list_all<P: Port>(caller: Caller<P>, query: QueryOf<OrderQuery>, request: Request) -> Response {
+pub(crate) async fn list_all<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>, request: Request) -> Response {
     let listed = Listed::asked_by(request.headers());
     let outcome = async {
-        let query = query.get()?;
-        run(&caller, OrderQuery { buyer: caller.shown_buyer(query.buyer)?, ..query }, listed).await
+        let mut query = query.get()?;
+        query.buyer = caller.shown_buyer(query.buyer)?;
+        run(&caller, query, listed).await
     };
     let outcome = outcome.await;
     caller.respond(outcome)
 }
 
 /// Lists one buyer's orders.
-pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderQuery>, request: Request) -> Response {
+pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>, request: Request) -> Response {
     let listed = Listed::asked_by(request.headers());
     let outcome = async {
-        let query = query.get()?;
-        let query = OrderQuery { buyer: caller.shown_buyer(query.buyer)?, ..query };
+        let mut query = query.get()?;
+        query.buyer = caller.shown_buyer(query.buyer)?;
         if query.buyer.is_none() {
             return Err(Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL."));
         }
@@ -62,17 +65,18 @@ pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderQue
 }
 
 /// A page of all buyers' orders, as the JSON of an [`OrderPage`](holdfast_api::OrderPage).
-pub(crate) async fn json<P: Port>(caller: &Caller<P>, asked: OrderQuery) -> Result<Bytes, Reply> {
+pub(crate) async fn json<P: Port>(caller: &Caller<P>, asked: OrderSearch) -> Result<Bytes, Reply> {
     to_bytes(run(caller, asked, Listed::Readable).await?.into_body(), usize::MAX).await.map_err(|_| Reply::internal())
 }
 
-async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed) -> Result<Response, Reply> {
+async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderSearch, listed: Listed) -> Result<Response, Reply> {
     if let Some(reference) = &mut asked.reference {
         *reference = read_reference("query/reference", reference)?;
     }
     if let Some(key) = &asked.key {
         return by_key(caller, &asked, key, listed).await;
     }
+    let needle = asked.q.as_deref().map(Needle::new).transpose()?;
     caller.admit_list()?;
     caller.port.await_notice().await;
     let query = query(caller, &asked).await?;
@@ -80,12 +84,28 @@ async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderQuery, listed: Listed)
         Some(buyer) => caller.list_turn(buyer).await?,
         None => None,
     };
-    let (page, stamp) = current_page(caller, turn.as_ref(), query, asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
-    let mut response = if page.orders.len() + page.unknown.len() <= MAX_INLINE_ORDERS {
-        answer(caller, &asked, &page, listed)?
+    let (page, stamp) =
+        current_page(caller, turn.as_ref(), (query, needle), asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
+    respond(caller, turn.as_ref(), asked, (page, stamp), listed).await
+}
+
+async fn respond<P: Port>(
+    caller: &Caller<P>,
+    turn: Option<&Turn<'_>>,
+    asked: OrderSearch,
+    (page, stamp): (CurrentPage, Stamp),
+    listed: Listed,
+) -> Result<Response, Reply> {
+    let mut response = if page.orders.len() + page.unknown.len() <= MAX_INLINE_ORDERS && !asked.facts {
+        answer(caller, &asked, &page, &[], listed)?
     } else {
-        let app = Arc::clone(caller);
-        blocking(turn.as_ref(), move || Ok(answer(&app, &asked, &page, listed))).await??
+        let (app, seal) = (Arc::clone(caller), *caller.seal()?);
+        blocking(turn, move || {
+            let of = |row: &Row| facts::of(&app, seal.token(row.order.at), &row.order, (row.status, row.index), row.telling);
+            let facts = page.orders.iter().filter(|_| asked.facts).map(of).collect::<Result<Vec<_>, _>>()?;
+            Ok(answer(&app, &asked, &page, &facts, listed))
+        })
+        .await??
     };
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
     Ok(response)
@@ -101,7 +121,7 @@ pub(crate) async fn live_orders<P: Port>(
     let statuses = vec![OrderStatus::Held.word(), OrderStatus::Confirmed.word()];
     let turn = caller.list_turn(buyer).await?;
     let query = Query { skus: with_goods(caller, sku), statuses, limit, ..Query::default() };
-    let (page, _) = current_page(caller, turn.as_ref(), query, Some(buyer), None).await?;
+    let (page, _) = current_page(caller, turn.as_ref(), (query, None), Some(buyer), None).await?;
     let live = page.orders.iter().filter(|row| row.status.is_live());
     let retired = |row: &Row| reply::retired_skus(&caller.port.inventory(), &row.order.lines);
     let orders = live.map(|row| reply::to_api(caller, (&row.order, &retired(row)), &row.options, row.status, row.index));
@@ -120,7 +140,7 @@ fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
 async fn current_page<P: Port>(
     caller: &Caller<P>,
     turn: Option<&Turn<'_>>,
-    query: Query,
+    (query, needle): (Query, Option<Needle>),
     buyer: Option<&str>,
     wanted: Option<&'static str>,
 ) -> Result<(CurrentPage, Stamp), Reply> {
@@ -133,8 +153,13 @@ async fn current_page<P: Port>(
     let read = Arc::new(move |is_last| {
         let logged = find::logged(&reader);
         let lacks = Lacks::of(&reader);
-        let page = reader.port.orders().list(&Query { lost: lacks.lost(), ..query.clone() })?;
-        Ok(page.and_then(|page| with_current_status(&reader, page, (logged, &lacks), is_last)))
+        let query = Query { lost: lacks.lost(), ..query.clone() };
+        let page = match &needle {
+            Some(needle) => needle.list(&reader, &query)?.map(|(page, searched)| (page, Some(searched))),
+            None => reader.port.orders().list(&query)?.map(|page| (page, None)),
+        };
+        Ok(page
+            .and_then(|(page, searched)| Some(CurrentPage { searched, ..with_current_status(&reader, page, (logged, &lacks), is_last)? })))
     });
     for attempt in 1..=MAX_LOG_READS {
         let read = Arc::clone(&read);
@@ -172,13 +197,16 @@ async fn read_doubtful<P: Port>(caller: &Caller<P>, page: &mut CurrentPage) -> R
 }
 
 /// The order that a key owns, as a list of one. A key that owns none was not used, or is forgotten.
-async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, listed: Listed) -> Result<Response, Reply> {
+async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str, listed: Listed) -> Result<Response, Reply> {
     let Some(buyer) = &asked.buyer else {
         return Err(Reply::malformed_at("query/buyer", "The buyer is missing: each buyer has keys of its own. Add &buyer=… to the URL."));
     };
     check_key(key).map_err(|error| Reply::malformed_at("query/key", format!("The key {error}.")))?;
     if asked.cursor.is_some() {
         return Err(Reply::malformed_at("query/cursor", "A key has one order at most, so there is no next page. Leave out the cursor."));
+    }
+    if asked.q.is_some() {
+        return Err(Reply::malformed_at("query/q", "A key has one order at most, so there is nothing to search. Leave out q."));
     }
     let filter = query(caller, asked).await?;
     let hash = caller.seal()?.hashes.key(ANONYMOUS, buyer, key);
@@ -200,9 +228,8 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderQuery, key: &str, list
             page.orders.push(Row::of(&found));
         }
     }
-    let mut response = answer(caller, asked, &page, listed)?;
-    response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
-    Ok(response)
+    let turn = if asked.facts { caller.list_turn(buyer).await? } else { None };
+    respond(caller, turn.as_ref(), asked.clone(), (page, stamp), listed).await
 }
 
 /// An order as it was at `index`.
@@ -211,11 +238,19 @@ struct Row {
     options: OrderOptions,
     status: Status,
     index: LogIndex,
+    /// See [`facts::telling_status`].
+    telling: Option<StatusAt>,
 }
 
 impl Row {
     fn of(found: &find::Found) -> Self {
-        Self { order: Order::clone(&found.order), options: found.options().clone(), status: found.status, index: found.index }
+        Self {
+            order: Order::clone(&found.order),
+            options: found.options().clone(),
+            status: found.status,
+            index: found.index,
+            telling: None,
+        }
     }
 }
 
@@ -233,6 +268,7 @@ struct CurrentPage {
     index: LogIndex,
     /// Whether the order log was still behind a partial return or a payment that the state has applied.
     is_old: bool,
+    searched: Option<Searched>,
 }
 
 /// Replaces the statuses of the order log with those of the state, which is newer and knows of expired holds first. `None` if the status of
@@ -249,7 +285,13 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (
         }
         let is_old = inventory.is_current(&stored.order, stored.options.seats()) == Some(false);
         if !find::is_complete(&page.lost, stored.order.at, known.filter(|_| !(is_old && is_last))) {
-            current.unknown.push(Row { order: stored.order, options: stored.options, status: stored.status.status, index: current.index });
+            current.unknown.push(Row {
+                order: stored.order,
+                options: stored.options,
+                status: stored.status.status,
+                index: current.index,
+                telling: None,
+            });
             continue;
         }
         current.is_old |= is_old || find::awaits_options(&inventory, stored.order.at, &stored.options, lacks);
@@ -257,12 +299,13 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (
         if known.is_none() && inventory.last_cancel_in_slot(stored.order.at) > logged {
             current.doubtful.push(current.orders.len());
         }
-        current.orders.push(Row { order: stored.order, options: stored.options, status, index: current.index });
+        let telling = facts::telling_status(&stored, status);
+        current.orders.push(Row { order: stored.order, options: stored.options, status, index: current.index, telling });
     }
     Some(current)
 }
 
-async fn query<P: Port>(app: &App<P>, asked: &OrderQuery) -> Result<Query, Reply> {
+async fn query<P: Port>(app: &App<P>, asked: &OrderSearch) -> Result<Query, Reply> {
     if let Some(buyer) = &asked.buyer {
         check_visible(buyer).map_err(|error| Reply::malformed_at("query/buyer", format!("The buyer {error}.")))?;
     }
@@ -286,59 +329,4 @@ fn with_head<P: Port>(app: &App<P>, query: Query, buyer: Option<&str>) -> (Query
     let inventory = app.port.inventory();
     let chain = |name: &str| BuyerChain { hash: inventory.buyer_hash(name), name: name.to_owned(), head: inventory.buyer_latest(name) };
     (Query { buyer: buyer.map(chain), ..query }, inventory.last_index(), inventory.clock())
-}
-
-/// Writes an [`OrderPage`](holdfast_api::OrderPage) by hand, because metadata is written as it is stored.
-fn answer<P: Port>(app: &App<P>, asked: &OrderQuery, page: &CurrentPage, listed: Listed) -> Result<Response, Reply> {
-    let seal = app.seal()?;
-    let mut body = BytesMut::with_capacity(page.orders.len() * OrderView::USUAL_BYTES);
-    body.put_slice(b"{\"orders\":[");
-    let retired: Vec<Vec<SkuId>> = {
-        let inventory = app.port.inventory();
-        page.orders.iter().map(|row| reply::retired_skus(&inventory, &row.order.lines)).collect()
-    };
-    for (place, (Row { order, options, status, index }, retired)) in page.orders.iter().zip(&retired).enumerate() {
-        body.put_slice(if place == 0 { b"" } else { b"," });
-        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
-        let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
-        let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
-        OrderView {
-            options: shorter.as_ref().unwrap_or(options),
-            retired,
-            ..reply::view(app, &id, order, options.seats(), *status, *index)
-        }
-        .write(&mut body, &names);
-    }
-    for (place, Row { order, options, status, index }) in page.unknown.iter().enumerate() {
-        body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
-        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
-        OrderView { options, ..reply::view(app, &id, order, options.seats(), *status, *index) }.write_unknown(&mut body, &names);
-    }
-    body.put_u8(b']');
-    if !page.gaps.is_empty() {
-        body.put_slice(b",\"gaps\":");
-        body.put_slice(&serde_json::to_vec(&page.gaps).map_err(|_| Reply::internal())?);
-    }
-    let next = page.next.map(|before| seal.token(before));
-    body.put_slice(next.as_ref().map_or_else(|| "}".to_owned(), |cursor| format!(r#","next":"{cursor}"}}"#)).as_bytes());
-    let link = next.as_deref().map(|cursor| next_link(asked, cursor));
-    let mut response = json_bytes(StatusCode::OK, body);
-    if let Some(link) = link.and_then(|link| HeaderValue::try_from(link).ok()) {
-        response.headers_mut().insert(LINK, link);
-    }
-    Ok(response)
-}
-
-/// The `Link` header of the next page: the same query with the next cursor.
-fn next_link(asked: &OrderQuery, cursor: &str) -> String {
-    let named = [
-        ("sku", asked.sku.clone()),
-        ("buyer", asked.buyer.clone()),
-        ("reference", asked.reference.clone()),
-        ("status", asked.status.map(|status| status.word().to_owned())),
-        ("limit", asked.limit.map(|limit| limit.to_string())),
-        ("cursor", Some(cursor.to_owned())),
-    ];
-    let pairs = named.iter().filter_map(|(name, value)| Some(format!("{name}={}", paths::encode(value.as_deref()?))));
-    format!("<{}?{}>; rel=\"next\"", paths::ORDERS, pairs.collect::<Vec<_>>().join("&"))
 }

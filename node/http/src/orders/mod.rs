@@ -8,6 +8,7 @@ mod batch_pieces;
 mod chain;
 pub(crate) mod create;
 mod erase;
+mod facts;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
@@ -27,6 +28,7 @@ mod read;
 mod received;
 mod replace;
 pub(crate) mod reply;
+mod search;
 mod terms;
 pub(crate) mod transition;
 mod wishes;
@@ -35,7 +37,7 @@ pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_l
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchResults, CancelOrder, ConfirmOrder, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderQuery,
+    BatchResults, CancelOrder, ConfirmOrder, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderSearch,
     ProblemKind as K, ProblemType as P, ReleaseOrder,
 };
 
@@ -47,7 +49,7 @@ use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 endpoints! {
     /// Creates an order that holds units or buys them, at most once per key. It may replace another order.
     CREATE_ORDER = "createOrder" POST ORDERS => create::create {
-        listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
+        listener: Both, may: Permission::Place, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
         status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
@@ -65,9 +67,9 @@ endpoints! {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<NewOrders<'_>>(),
         answer: json::<BatchResults>(), sends: &[STAMP, DELIVERY, KEEP_ALIVE, RATE_LIMIT, RATE_POLICY],
     }
-    /// Lists orders, newest first.
+    /// Lists or searches orders, newest first.
     LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
-        listener: Both, may: Permission::ReadOrders, query: query::<OrderQuery>(), headers: &[Header::Metadata],
+        listener: Both, may: Permission::ReadOrders, query: query::<OrderSearch>(), headers: &[Header::Metadata],
         answer: json::<OrderPage>(), sends: &[STAMP, LINK], problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
     }
     /// Reads an order.

@@ -68,7 +68,11 @@ pub(crate) fn presale_without_opening(name: &str) -> Reply {
 }
 
 pub(crate) fn presale_with_line(name: &str) -> Reply {
-    broken("presale-with-line", name, format!("{name} has a line, which would refuse the orders of a presale. End the line first."))
+    broken(
+        "presale-with-line",
+        name,
+        format!("Buyers may have joined the line of {name}, so its presales cannot end later than now set. End the line first."),
+    )
 }
 
 /// The problem for refused settings of the SKU called `name`. `name_of` returns the name of another SKU.

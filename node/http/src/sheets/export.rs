@@ -3,10 +3,11 @@
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{
-    ExportPage, OrderExportQuery, OrderPage, OrderQuery, PlaceExportQuery, PlacesQuery, Separator, SkuQuery, StockExportQuery,
+    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PlaceExportQuery, PlacesQuery, ReportExportQuery, Separator, SkuQuery,
+    StockExportQuery,
 };
 use holdfast_node_export::orders::{Export, Zone};
-use holdfast_node_export::{Cell, csv, places, stock};
+use holdfast_node_export::{Cell, csv, places, report, stock};
 use http::StatusCode;
 
 use crate::gate::Caller;
@@ -31,18 +32,42 @@ pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<PlaceExpor
     caller.respond(async { of_places(&caller, query.get()?).await }.await)
 }
 
+/// Exports the report of a sale.
+pub(crate) async fn report<P: Port>(caller: Caller<P>, query: QueryOf<ReportExportQuery>) -> Response {
+    caller.respond(async { of_report(&caller, query.get()?).await }.await)
+}
+
+async fn of_report<P: Port>(caller: &Caller<P>, query: ReportExportQuery) -> Result<Response, Reply> {
+    let ReportExportQuery { sku, separator, cursor, .. } = query;
+    let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The sale is missing. Add ?sku=… to the URL."))?;
+    // The node keeps the progress. The cursor only shows it.
+    cursor.as_deref().map(str::parse::<u16>).transpose().map_err(|_| bad_cursor())?;
+    let progress = crate::report::advance(caller, &sku, "query/sku").await?;
+    written(move || {
+        let Some(done) = &progress.report else {
+            let mut page = ExportPage::default();
+            page.next = Some(progress.percent.to_string());
+            return Ok(page);
+        };
+        let mut page = page(Some(&report::HEADINGS), report::rows(done).into_iter(), separator);
+        page.gaps.clone_from(&done.gaps);
+        Ok(page)
+    })
+    .await
+}
+
 async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Result<Response, Reply> {
     let OrderExportQuery { sku, status, since, until, time_zone, separator, cursor, .. } = query;
     if since.zip(until).is_some_and(|(since, until)| since >= until) {
         return Err(Reply::malformed_at("query/until", "The period must end after it begins. Correct one of the two times."));
     }
-    let is_first = cursor.is_none();
-    let listed = orders::list::json(caller, OrderQuery { sku, status, cursor, limit: Some(MAX_PAGE), ..OrderQuery::default() }).await?;
+    let (is_first, export, mut query) = (cursor.is_none(), Export { since, until, zone: None, status }, OrderSearch::default());
+    (query.sku, query.status, query.cursor, query.limit, query.facts) = (sku, export.listed_status(), cursor, Some(MAX_PAGE), true);
+    let listed = orders::list::json(caller, query).await?;
     written(move || {
         let zone = time_zone.as_deref().map(Zone::named).transpose();
         let zone = zone.map_err(|way_out| Reply::malformed_at("query/time_zone", format!("This time zone is unknown: {way_out}.")))?;
-        let (export, listed) =
-            (Export { since, until, zone }, serde_json::from_slice::<OrderPage>(&listed).map_err(|_| Reply::internal())?);
+        let (export, listed) = (Export { zone, ..export }, serde_json::from_slice::<OrderPage>(&listed).map_err(|_| Reply::internal())?);
         let mut page = page(is_first.then_some(&export.headings()), export.records(&listed).flat_map(|(_, rows)| rows), separator);
         page.next = listed.next.clone().filter(|_| !export.ends_with(&listed));
         page.gaps = listed.gaps;

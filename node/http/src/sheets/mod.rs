@@ -3,7 +3,10 @@
 mod export;
 mod preview;
 
-use holdfast_api::{ExportPage, ItemsPreview, OrderExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, StockExportQuery, Upload};
+use holdfast_api::{
+    ExportPage, ItemsPreview, OrderExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, ReportExportQuery, StockExportQuery,
+    Upload,
+};
 
 use crate::gate::endpoints;
 use crate::spec::Permission::{Manage, ReadSales};
@@ -22,6 +25,11 @@ endpoints! {
     /// Exports the stock of goods as CSV, a page at a time.
     EXPORT_STOCK = "exportStock" GET STOCK_EXPORT => export::stock {
         may: ReadSales, query: query::<StockExportQuery>(), answer: json::<ExportPage>(), problems: &[P::UnknownSku],
+    }
+    /// Exports the report of a sale as CSV. The pages are empty until it is ready.
+    EXPORT_REPORT = "exportReport" GET REPORT_EXPORT => export::report {
+        may: ReadSales, query: query::<ReportExportQuery>(), answer: json::<ExportPage>(),
+        problems: &[P::UnknownSku, P::Stale, P::Overloaded, P::Draining],
     }
     /// Exports the places of a line as CSV, a page at a time.
     EXPORT_PLACES = "exportPlaces" GET PLACES_EXPORT => export::places {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{NewSku, ProblemType, SkuPatch, Time};
-use holdfast_inventory::{self as core, Level, Presale, SkuId, SkuOption};
+use holdfast_inventory::{self as core, Level, Presale, SkuId, SkuOption, Stamp};
 
 use super::{command, is_unlimited, presales};
 use crate::app::App;
@@ -54,25 +54,30 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
         None => None,
     };
     sale.map_or(Ok(()), |sale| caller.may_move(sku, sale))?;
-    let (level, settings, has_line) = {
+    let (level, settings, joined) = {
         let inventory = caller.port.inventory();
         let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
         if sale == Some(None) && !found.is_sale() && !found.has_plan() && is_unlimited(&found.view(None), &inventory) {
             return Err(sale_problems::no_limit(name).at(inventory.last_index(), inventory.clock()));
         }
-        (inventory.level(), Arc::clone(&found.settings), inventory.board(sku).is_some_and(|board| !board.ended))
+        (inventory.level(), Arc::clone(&found.settings), inventory.board(sku).filter(|board| !board.ended).map(|board| board.joined))
     };
     let wanted = presales.as_deref().unwrap_or_default();
-    if level < Level::SALES {
-        if wanted.is_empty() {
-            return Ok(Vec::new());
-        }
-        check_opening(name, wanted, body.opens_at.unwrap_or(settings.opens_at.map(|stamp| Time(stamp.0))))?;
-        if has_line {
+    let opens_at = body.opens_at.unwrap_or(settings.opens_at.map(|stamp| Time(stamp.0)));
+    let is_beside_line = joined == Some(0) && presales::any_to_end(caller, wanted, opens_at.map(|time| Stamp(time.0)));
+    if level < Level::SALES && wanted.is_empty() {
+        return Ok(Vec::new());
+    }
+    if level < Level::SALES || is_beside_line {
+        check_opening(name, wanted, opens_at)?;
+        if joined.is_some() && !is_beside_line {
             return Err(sale_problems::presale_with_line(name));
         }
     }
     presales::check_mode(caller, wanted, settings.options.presales(), body.any_name)?;
+    if is_beside_line {
+        caller.reach(Level::CHAINS).await?;
+    }
     Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
 }
 

@@ -8,7 +8,7 @@ mod create;
 pub(crate) mod if_match;
 mod in_sale;
 mod patch;
-mod presales;
+pub(crate) mod presales;
 pub(crate) mod read;
 mod remove;
 pub(crate) mod reply;
@@ -19,7 +19,7 @@ mod set_stock;
 mod settings;
 
 pub(crate) use command::{known as known_sku, run_adding};
-pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word};
+pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word, upwards};
 
 use holdfast_api::{
     AuditInfo, AuditPage, NewAdjustment, NewSku, PageQuery, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage,

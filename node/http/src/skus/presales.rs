@@ -57,6 +57,19 @@ pub(super) fn check_mode<P: Port>(
     Err(Reply::malformed_at("/any_name", detail))
 }
 
+/// Whether one of these presales of a SKU that opens at `opening` is still to end.
+pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale], opening: Option<Stamp>) -> bool {
+    let clock = caller.port.inventory().clock();
+    presales.iter().any(|presale| clock < presale.ends_at(opening))
+}
+
+/// The presales of a top SKU in whose hours `stamp` lies. History does not name an order's presale, but no other order is accepted then.
+pub(crate) fn running_at(settings: &core::Settings, stamp: Stamp) -> Option<String> {
+    let runs = |presale: &&core::Presale| (presale.opens_at..presale.ends_at(settings.opens_at)).contains(&stamp);
+    let names: Vec<&str> = settings.options.presales().iter().filter(runs).map(|presale| &*presale.name).collect();
+    (!names.is_empty()).then(|| names.join(" or "))
+}
+
 /// The contract's struct.
 pub(super) fn to_api(presale: &core::Presale) -> PresaleInfo {
     let mut shown = Presale::new(&*presale.name, Time(presale.opens_at.0));

@@ -139,3 +139,8 @@ pub(crate) fn state_word(state: core::SaleState) -> SaleState {
         core::SaleState::Closed => SaleState::Closed,
     }
 }
+
+/// A SKU and the sales above it, retired or not.
+pub(crate) fn upwards(inventory: &Inventory, sku: SkuId) -> impl Iterator<Item = &core::Sku> {
+    std::iter::successors(inventory.sku_or_removed(sku), |sku| inventory.sku_or_removed(sku.sale()?))
+}

@@ -15,6 +15,8 @@ pub(crate) enum Permission {
     ReadOrders,
     /// Shops, and buyers for their own orders.
     Order,
+    /// Shops, buyers for their own orders, and merchants for orders that are confirmed at once.
+    Place,
     /// Shops, merchants, and buyers for their own orders.
     Release,
     /// Shops. That something is paid is the shop's word, never the buyer's.
@@ -38,11 +40,11 @@ impl Permission {
             || match identity {
                 Identity::Buyer { .. } => self.allows_buyers(),
                 Identity::Key { role: Role::Shop, .. } => {
-                    matches!(self, Self::ReadOrders | Self::Order | Self::Release | Self::Sell | Self::Cancel)
+                    matches!(self, Self::ReadOrders | Self::Order | Self::Place | Self::Release | Self::Sell | Self::Cancel)
                 }
                 Identity::Key { role: Role::Viewer, .. } => matches!(self, Self::Read | Self::ReadSales | Self::ReadOrders),
                 Identity::Key { role: Role::Merchant, .. } => {
-                    matches!(self, Self::ReadSales | Self::ReadOrders | Self::Release | Self::Cancel | Self::Manage)
+                    matches!(self, Self::ReadSales | Self::ReadOrders | Self::Place | Self::Release | Self::Cancel | Self::Manage)
                 }
                 Identity::Key { role: Role::Backup, .. } => self == Self::Backup,
                 Identity::Key { role: Role::Operator, .. } => self != Self::Buyer,
@@ -52,7 +54,7 @@ impl Permission {
 
     /// Whether a token opens the call.
     pub(crate) fn allows_buyers(self) -> bool {
-        matches!(self, Self::ReadOrders | Self::Order | Self::Release | Self::Buyer)
+        matches!(self, Self::ReadOrders | Self::Order | Self::Place | Self::Release | Self::Buyer)
     }
 
     /// Who may make the call, for people.
@@ -63,6 +65,7 @@ impl Permission {
             Self::ReadSales => "viewers, merchants and operators",
             Self::ReadOrders => "shops, viewers, merchants and operators, and buyers for their own orders",
             Self::Order => "shops and operators, and buyers for their own orders",
+            Self::Place => "shops and operators, buyers for their own orders, and merchants with confirm",
             Self::Release => "shops, merchants and operators, and buyers for their own orders",
             Self::Sell => "shops and operators",
             Self::Cancel => "shops, merchants and operators",

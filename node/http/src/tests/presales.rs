@@ -145,10 +145,33 @@ async fn each_wrong_presale_is_named() {
     ] {
         assert_eq!(named(&door.admin("", patch("tour", &body)).await), expected, "{body}");
     }
-    let line = door.admin("", json("PUT", "/v1/skus/tour/line", &[], r#"{"order":"arrival"}"#)).await;
-    assert_eq!((named(&line).as_str(), &line.body["opens_at"]), ("sale-rule presale-before-line tour", &value!(PUBLIC)));
     assert_eq!(door.admin("", patch("tour", &value!({ "presales": [fans()] }))).await.status, 200, "it is not new");
     assert_eq!(door.admin("", patch("tour", &value!({ "presales": null }))).await.body.get("presales"), None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_presale_and_a_later_draw_are_set_in_either_order_and_need_the_level_of_chains() {
+    let draw = value!({ "order": "draw", "draw_at": Time(START + 50_000), "any_name": true }).to_string();
+    let presales =
+        |end: u64| value!({ "presales": [{ "name": "fans", "opens_at": Time(START), "closes_at": Time(START + end) }], "any_name": true });
+    for first in 0..2 {
+        let shop = Shop::selling(1);
+        shop.admin(create(&value!({ "sku": "seat", "stock": 2, "opens_at": PUBLIC }))).await;
+        let set =
+            |step| shop.admin(if step == first { json("PUT", "/v1/skus/seat/line", &[], &draw) } else { patch("seat", &presales(30_000)) });
+        assert_eq!((set(0).await.status.as_u16(), shop.node.inventory().level() < Level::CHAINS), (200, true));
+        shop.node.has_older_member.store(true, Ordering::Relaxed);
+        assert_eq!(set(1).await.problem(), "older-member");
+        shop.node.has_older_member.store(false, Ordering::Relaxed);
+        tokio::time::advance(std::time::Duration::from_millis(1)).await;
+        assert_eq!((set(1).await.status.as_u16(), shop.node.inventory().level()), (200, Level::CHAINS));
+
+        assert!(shop.api(json("POST", "/v1/skus/seat/line", &[], r#"{"buyer":"bob"}"#)).await.status.is_success());
+        assert_eq!(shop.buy("k", &seats("ann", 1, Some("fans"))).await.status, 201);
+        assert_eq!(named(&shop.admin(patch("seat", &presales(40_000))).await), "sale-rule presale-with-line seat");
+        shop.node.pass(60_000);
+        assert_eq!(shop.get("/v1/skus/seat/line").await.body["served"], 1);
+    }
 }
 
 #[tokio::test]

@@ -818,7 +818,7 @@ class HistoryEvent(Model):
     lines: list[Line]
     """The units that `order-reduced` returned. Otherwise those that the order had."""
     by: str | None = None
-    """The key of the operator or merchant who returned the units, as in the audit log. History does not name shops and buyers."""
+    """The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers."""
     by_line: bool | None = None
     """Whether a line made the order, when the buyer's turn came."""
     payment: str | None = None
@@ -837,6 +837,34 @@ class OrderHistory(Model):
     """Oldest first. Extending a hold is no event."""
     complete: bool
     """False if events may be lacking, as after a loss of history."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class PartialReturn(Model):
+    """Units that were returned from an order that went on."""
+
+    at: datetime
+    """Cluster time of the return."""
+    status: OrderStatus
+    """`cancelled` if they were paid, otherwise `released`."""
+    lines: list[Line]
+    """The units, with their seats."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class OrderFacts(Model):
+    """What history adds to an order."""
+
+    id: str
+    """The order's id."""
+    ended_at: datetime | None = None
+    """When it was cancelled or released, or expired."""
+    paid_at: datetime | None = None
+    """When it was confirmed."""
+    presale: str | None = None
+    """The presale in whose hours it was placed, as they are set now. Several that ran at once are joined by ` or `."""
+    returns: list[PartialReturn] = field(default_factory=list)
+    """Its partial returns, oldest first."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -871,10 +899,16 @@ class OrderList(Model):
 
     orders: list[Order]
     """The orders of this page. A page may be empty although a next one exists."""
+    facts: list[OrderFacts] = field(default_factory=list)
+    """With `facts`: one for each of `orders`, in the same order."""
     gaps: list[HistoryGap] = field(default_factory=list)
     """The accepted gaps in history that may have taken orders of this page, or changes of them."""
     next: str | None = None
     """Cursor of the next page. Absent on the last page."""
+    searched: int | None = None
+    """With `q`: the number of orders that this page has looked at."""
+    searched_back_to: datetime | None = None
+    """With `q`: when the oldest of them was placed."""
     unknown: list[UnknownOrder] = field(default_factory=list)
     """The orders of this page whose status is unknown because of these gaps. The parameter `status` does not filter them."""
 

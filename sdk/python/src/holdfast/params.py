@@ -265,6 +265,11 @@ class ListOrdersQuery(TypedDict):
     """Start of the page: `next` of the previous page. Opaque."""
     limit: NotRequired[int]
     """Maximum number of orders on the page: 1–1,000. Default: 100."""
+    q: NotRequired[str]
+    """Only orders whose buyer, reference or payment contains this text, or that have a seat whose name ends with its words. Case does
+    not matter. One page looks at up to 20,000 orders. Not with `key`."""
+    facts: NotRequired[bool]
+    """Adds the `facts` of the orders to the page."""
 
 
 PlaceStatus: TypeAlias = Literal["waiting", "served", "left", "over_limit"]

@@ -7,7 +7,7 @@ use crate::plan::file::PlanFile;
 use crate::plan::venue::Venue;
 
 fn with(options: &str, file: &str) -> Result<Venue, String> {
-    let words = ["plan", "-"].into_iter().chain(options.split_whitespace());
+    let words = ["plan", "-", "--file-order"].into_iter().chain(options.split_whitespace());
     let matches = PlanFile::augment_args(clap::Command::new("plan")).try_get_matches_from(words).unwrap();
     PlanFile::from_arg_matches(&matches).unwrap().parse(file.as_bytes())
 }
@@ -113,7 +113,8 @@ fn a_pair_between_single_seats_has_two_aisles_and_a_piece_continues_its_row_unle
     };
     let pieces = [piece(40, 0.0, ["1", "2", "3"]), piece(40, 75.0, ["4", "5", "6"]), piece(40, 200.0, ["7", "8", "9"])];
     let file = pretix(&[&[wide][..], &pieces].concat());
-    let (reader, bytes) = (PlanFile::default(), file.as_bytes());
+    let (mut reader, bytes) = (PlanFile::default(), file.as_bytes());
+    reader.file_order = true;
     let venue = reader.parse(bytes).unwrap();
     assert_eq!(runs(&venue), ["a/Z-1:A", "a/Z-1:D G", "a/Z-1:K", "a/Z-2:1 2 3 4 5 6", "a/Z-2:7 8 9"]);
 

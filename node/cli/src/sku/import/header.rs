@@ -50,7 +50,21 @@ pub(super) struct Mismatch {
     pub(super) reason: String,
 }
 
+/// Headings of settings contain one of these, [`folded`].
+const SETTINGS: [&str; 8] = ["opensat", "closesat", "opening", "closing", "limit", "holdtime", "holdttl", "presale"];
+
 impl Header {
+    /// The headings of the columns that mean nothing here. A shop's export has dozens, so of those only the ones that look like settings.
+    pub(super) fn unread(&self) -> Vec<String> {
+        let single = [Some(self.sku), Some(self.stock), self.title, self.date, self.event, self.location, self.product, self.backorders];
+        let of_rules = self.rules.iter().flat_map(|rule| [Some(rule.column), rule.unless]);
+        let used: Vec<usize> =
+            single.into_iter().chain(of_rules).flatten().chain(self.options.iter().chain(&self.variants).copied()).collect();
+        let is_worth_saying = |heading: &str| !self.source.is_shop() || SETTINGS.iter().any(|word| folded(heading).contains(word));
+        let unread = self.headings.iter().enumerate().filter(|(column, heading)| !used.contains(column) && !heading.is_empty());
+        unread.map(|(_, heading)| heading.clone()).filter(|heading| is_worth_saying(heading)).collect()
+    }
+
     /// Sheets that were joined repeat the header.
     pub(super) fn is_repeated_in(&self, row: &Row<'_>) -> bool {
         (0..self.width).all(|column| row.cell(column).eq_ignore_ascii_case(&self.headings[column]))

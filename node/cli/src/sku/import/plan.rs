@@ -25,6 +25,8 @@ pub(super) struct Plan {
     pub(super) sheet: Option<String>,
     pub(super) sku_column: String,
     pub(super) stock_column: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) unread_columns: Vec<String>,
     pub(super) entries: Vec<Entry>,
 }
 
@@ -232,6 +234,13 @@ impl Plan {
             (
                 closed > 0,
                 format!("{} closed, because orders have more than the file says. {}", counted(closed, "SKU"), way_to_reopen("SKU")),
+            ),
+            (
+                !self.unread_columns.is_empty(),
+                format!(
+                    "Columns that were not read: {}. Hours and limits come from options, or from `holdfast sku set`.",
+                    super::cells::shown_list(&self.unread_columns, "; ")
+                ),
             ),
             (hidden > 0, format!("The sheet has {}. Such rows count like the others.", counted(hidden, "hidden or filtered row"))),
             (self.is_encoding_guessed, format!("{} is a guess: if names or titles look wrong, add --encoding.", self.encoding)),

@@ -141,7 +141,16 @@ fn plan<'a>(
         return Err(format!("there is no SKU below the header in line {}", header.line));
     }
     let [sku_column, stock_column] = [header.sku, header.stock].map(|column| header.headings[column].clone());
-    Ok(Plan { source: header.source, encoding: "UTF-8", is_encoding_guessed: false, sheet: None, sku_column, stock_column, entries })
+    Ok(Plan {
+        source: header.source,
+        encoding: "UTF-8",
+        is_encoding_guessed: false,
+        sheet: None,
+        sku_column,
+        stock_column,
+        unread_columns: header.unread(),
+        entries,
+    })
 }
 
 fn is_same(one: &str, other: &str) -> bool {

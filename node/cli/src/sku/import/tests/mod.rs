@@ -36,6 +36,14 @@ fn at(location: &str) -> Hints {
 }
 
 #[test]
+fn columns_that_are_not_read_are_named() {
+    let unread = |text: &str| sheet::read(text.as_bytes(), &Hints::default()).unwrap().unread_columns;
+    assert_eq!(unread("SKU,Closes at,,Title,Stock,Price\nslot,noon,,Slot,4,9"), ["Closes at", "Price"]);
+    let (headings, rows) = include_str!("../fixtures/woocommerce.csv").split_once('\n').unwrap();
+    assert_eq!(unread(&format!("{},Limit per buyer\n{rows}", headings.trim_end())), ["Limit per buyer"]);
+}
+
+#[test]
 fn encoding_separator_line_ends_and_a_title_above_the_header_change_nothing() {
     for (separator, end) in [",", ";", "\t"].into_iter().flat_map(|separator| ["\n", "\r\n", "\r"].map(|end| (separator, end))) {
         let text = format!("Stock, autumn; final\n\n{}", OWN.replace(',', separator)).replace('\n', end);

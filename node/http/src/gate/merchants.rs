@@ -1,0 +1,23 @@
+//! Which orders a merchant's key may place: only those that are confirmed at once, outside presales. The audit log records each.
+//!
+//! Apply never lets such an order replace a hold. So a merchant cannot declare a shop's order paid.
+
+use holdfast_node_access::{Identity, Role};
+
+use super::Caller;
+use super::refusal::Refusal;
+use crate::port::Port;
+use crate::reply::Reply;
+
+impl<P: Port> Caller<P> {
+    /// Checks an order if the caller is a merchant. Returns whether it is one of the box office, which the audit log must record.
+    pub(crate) fn at_box_office(&self, is_confirmed: bool, names_presale: bool) -> Result<bool, Reply> {
+        if !matches!(self.identity_or_nobody(), Identity::Key { role: Role::Merchant, .. }) {
+            return Ok(false);
+        }
+        if !is_confirmed {
+            return self.breach(Refusal::ShopsOnly("An order without \"confirm\":true")).map(|()| false);
+        }
+        if names_presale { self.breach(Refusal::ShopsOnly("An order in a presale")).map(|()| false) } else { Ok(true) }
+    }
+}

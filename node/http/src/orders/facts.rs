@@ -1,0 +1,68 @@
+//! `facts` of a list: when each order was paid and ended, what it returned, and its presale.
+//!
+//! The stored status of most orders tells all. Only one that was cancelled or has returned a part needs its events.
+
+use std::io;
+
+use holdfast_api::{OrderFacts, PartialReturn, Time};
+use holdfast_inventory::{LogIndex, Order, Status, StatusAt};
+use holdfast_storage::{OrderChange, StoredOrder};
+
+use super::order_json::lines_to_api;
+use crate::app::App;
+use crate::port::Port;
+use crate::reply::status_word;
+use crate::skus::{presales, upwards};
+
+/// The stored status of an order, if that tells all its facts. `now` is its status in the state.
+pub(super) fn telling_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
+    let is_plain = stored.status.status == now && now != Status::Cancelled && stored.order.lines == stored.accepted_lines;
+    is_plain.then_some(stored.status)
+}
+
+/// The facts of an order that has `status` at `index`.
+pub(super) fn of<P: Port>(
+    app: &App<P>,
+    id: String,
+    order: &Order,
+    (status, index): (Status, LogIndex),
+    telling: Option<StatusAt>,
+) -> io::Result<OrderFacts> {
+    let mut facts = OrderFacts::default();
+    facts.id = id;
+    facts.presale = {
+        let inventory = app.port.inventory();
+        order.lines.iter().find_map(|line| presales::running_at(&upwards(&inventory, line.sku).last()?.settings, order.created))
+    };
+    if let Some(StatusAt { status, since }) = telling {
+        note(&mut facts, status, Time(since.0));
+        return Ok(facts);
+    }
+    let events = app.port.orders().biography(order.at)?.map(|biography| biography.events).unwrap_or_default();
+    let mut last = status;
+    for event in events.iter().filter(|event| event.place.0 <= index) {
+        match event.change {
+            OrderChange::Status(status) => {
+                note(&mut facts, status, Time(event.stamp.0));
+                last = status;
+            }
+            OrderChange::Reduced => {
+                let lines =
+                    lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
+                let how = if matches!(last, Status::Held { .. }) { Status::Released } else { Status::Cancelled };
+                facts.returns.push(PartialReturn::new(Time(event.stamp.0), status_word(how), lines));
+            }
+            OrderChange::Amended => {}
+        }
+    }
+    Ok(facts)
+}
+
+fn note(facts: &mut OrderFacts, status: Status, at: Time) {
+    match status {
+        Status::Held { .. } => {}
+        // It may have expired before.
+        Status::Confirmed => (facts.paid_at, facts.ended_at) = (Some(at), None),
+        Status::Released | Status::Expired | Status::Cancelled => facts.ended_at = Some(at),
+    }
+}

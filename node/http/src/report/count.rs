@@ -1,0 +1,155 @@
+//! Reads history in order, and tells a tally what each event means for its sale.
+
+use std::io;
+
+use holdfast_api::{StockChange, Time};
+use holdfast_inventory::{BY_THE_LINE, EventKind, Line, LogIndex, Order, OrderOptions, SkuId, Stamp, Status};
+use holdfast_node_export::report::{Channel, Ending};
+use holdfast_storage::Place;
+
+use crate::app::App;
+use crate::app::reports::{Job, Subject};
+use crate::limits::REPORT_READ_BYTES;
+use crate::port::Port;
+use crate::skus::presales;
+
+/// Counts the next events. Afterwards `job.next` is the first one that is not counted, also after an error.
+pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
+    let log = app.port.orders();
+    // Before the events: a range that a snapshot has just skipped must not look like the end of history.
+    let missing = log.missing();
+    let events = log.events(job.next, REPORT_READ_BYTES)?;
+    let end = (LogIndex(job.goal.0.0 + 1), 0);
+    let (count, mut events) = (events.len(), events.into_iter().peekable());
+    while let Some((index, stamp, event)) = events.next() {
+        job.next = (index, event.position).min(end);
+        // The annotation of the last event may be on the next page.
+        if job.next == end || events.peek().is_none() && count > 1 {
+            return Ok(());
+        }
+        let annotation = || events.peek().map(|(_, _, next)| next.kind.annotation()).unwrap_or_default();
+        job.count(app, stamp, event.kind, annotation)?;
+    }
+    job.next = match missing.iter().find(|range| range.through >= job.next.0) {
+        Some(range) if job.subject.lost.contains(range) => range.end(),
+        // The next request finds it, and answers `stale`.
+        Some(range) => range.from.max(job.next),
+        None => end,
+    }
+    .min(end);
+    Ok(())
+}
+
+/// For each item, whether it or a sale above it is among `out`.
+pub(super) fn items_out(subject: &Subject, out: &[SkuId]) -> Vec<bool> {
+    subject.paths.iter().map(|path| path.iter().any(|sku| out.contains(sku))).collect()
+}
+
+impl Job {
+    /// Counts the event at `self.next`.
+    fn count<P: Port>(
+        &mut self,
+        app: &App<P>,
+        stamp: Stamp,
+        event: EventKind,
+        annotation: impl FnOnce() -> OrderOptions,
+    ) -> io::Result<()> {
+        let (at, place): (_, Place) = (Time(stamp.0), self.next);
+        let is_ours = |sku: SkuId| self.subject.skus.binary_search(&sku).is_ok();
+        match event {
+            EventKind::Accepted { order, status } => self.accept(at, &order, status, annotation),
+            EventKind::Changed { status: Status::Held { .. }, .. } => {}
+            EventKind::Changed { content: Some(order), status, .. } => self.change(stamp, &order, status, false, annotation),
+            // The state has the content only of holds. So this is a cancel, or a late confirm.
+            EventKind::Changed { order, status, content: None } => {
+                if let Some(stored) = app.port.orders().order_at(order, place)? {
+                    self.change(stamp, &stored.order, status, true, annotation);
+                }
+            }
+            EventKind::Reduced { returned, status: Status::Confirmed, .. } => self.tally.cancel(at, &self.units(&returned), false),
+            EventKind::Reduced { returned, left, content, .. } => {
+                let returned = self.units(&returned);
+                self.tally.unhold(&returned);
+                if !returned.is_empty() && self.units(&left).is_empty() {
+                    self.tally.end_hold(Ending::Released, content.is_some_and(|order| order.node == BY_THE_LINE));
+                }
+            }
+            EventKind::Drawn { sku, count, .. } if self.is_on_a_path(sku) => self.tally.draw(at, count),
+            EventKind::SoldOut { sku } => self.set_out(at, sku, true),
+            EventKind::BackInStock { sku } | EventKind::Restocked { sku, .. } => self.set_out(at, sku, false),
+            EventKind::Adjusted { sku, delta, stock, reason, reference } if is_ours(sku) => {
+                let mut change = StockChange::default();
+                (change.at, change.sku, change.delta, change.stock) = (at, app.names.of(sku, || app.port.inventory()), delta, stock);
+                (change.reason, change.reference) = (reason.into(), reference.map(Into::into));
+                self.tally.adjust(change);
+            }
+            _ => {}
+        }
+        self.next = place.1.checked_add(1).map_or((LogIndex(place.0.0 + 1), 0), |position| (place.0, position));
+        Ok(())
+    }
+
+    fn accept(&mut self, at: Time, order: &Order, status: Status, annotation: impl FnOnce() -> OrderOptions) {
+        let units = self.units(&order.lines);
+        if units.is_empty() {
+            return;
+        }
+        if order.node == BY_THE_LINE {
+            self.tally.serve();
+        }
+        if status == Status::Confirmed {
+            self.tally.sell(at, &units, annotation().replaces().is_none().then(|| self.channel(order)));
+        } else {
+            self.tally.hold(&units);
+        }
+    }
+
+    fn change(&mut self, stamp: Stamp, order: &Order, status: Status, was_not_held: bool, annotation: impl FnOnce() -> OrderOptions) {
+        let (at, units, is_offer) = (Time(stamp.0), self.units(&order.lines), order.node == BY_THE_LINE);
+        if units.is_empty() {
+            return;
+        }
+        if !was_not_held {
+            self.tally.unhold(&units);
+        }
+        match status {
+            Status::Confirmed => {
+                self.tally.pay_hold(stamp.0.saturating_sub(order.created.0), was_not_held, is_offer);
+                self.tally.sell(at, &units, Some(self.channel(order)));
+            }
+            Status::Cancelled => self.tally.cancel(at, &units, annotation().replaced_by().is_some()),
+            Status::Released if annotation().replaced_by().is_some() => self.tally.end_hold(Ending::Replaced, is_offer),
+            Status::Released => self.tally.end_hold(Ending::Released, is_offer),
+            Status::Expired => self.tally.end_hold(Ending::Expired, is_offer),
+            Status::Held { .. } => {}
+        }
+    }
+
+    fn set_out(&mut self, at: Time, sku: SkuId, is_out: bool) {
+        if self.is_on_a_path(sku) {
+            // It had units until now, whatever its stock is today.
+            self.out.retain(|other| *other != sku);
+            self.tally.sell_out(at, items_out(&self.subject, &self.out));
+            self.out.extend(is_out.then_some(sku));
+            self.tally.sell_out(at, items_out(&self.subject, &self.out));
+        }
+    }
+
+    fn is_on_a_path(&self, sku: SkuId) -> bool {
+        self.subject.paths.iter().any(|path| path.contains(&sku))
+    }
+
+    /// The lines that are of this sale.
+    fn units(&self, lines: &[Line]) -> Vec<(usize, u32)> {
+        let item = |line: &Line| self.subject.paths.binary_search_by_key(&line.sku, |path| path[0]).ok().map(|item| (item, line.units));
+        lines.iter().filter_map(item).collect()
+    }
+
+    fn channel(&self, order: &Order) -> Channel {
+        if order.node == BY_THE_LINE {
+            return Channel::Line;
+        }
+        let presale = self.subject.presales.as_ref().and_then(|settings| presales::running_at(settings, order.created));
+        presale.map_or(Channel::Public, Channel::Presale)
+    }
+}

@@ -1,0 +1,127 @@
+//! `GET /v1/skus/{sku}/report`: counts the history of a sale.
+//!
+//! No task works in the background. Each request reads on for a moment and answers how far it got, so the work ends when nobody waits for it.
+//! One request reads at a time, on a blocking thread and without a lock of the state, and it pauses while orders come in.
+//!
+//! History has no index of a SKU's adjustments or of its orders' later events. So the first report of a sale reads all of it.
+
+mod count;
+mod show;
+
+use std::sync::Arc;
+
+use axum::response::Response;
+use holdfast_api::{ProblemType as P, ReportProgress};
+use holdfast_inventory::{Inventory, LogIndex, SkuId, Stamp};
+use holdfast_node_export::report::Tally;
+use holdfast_storage::Missing;
+use http::StatusCode;
+use tokio::sync::OwnedMutexGuard;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::app::Lacks;
+use crate::app::reports::{Job, Subject};
+use crate::gate::{Caller, endpoints};
+use crate::limits::{MAX_REPORTS, REPORT_ABANDONED, REPORT_PAUSE_FACTOR, REPORT_WAIT, REPORT_WORK};
+use crate::orders::{behind, blocking};
+use crate::port::Port;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::PathParam;
+use crate::request::text::normalized;
+use crate::skus::{known_sku, upwards};
+use crate::spec::{Permission, json};
+
+endpoints! {
+    /// Counts the history of a sale, or of single goods. Repeat the call at the same node until its answer has the report.
+    READ_REPORT = "readReport" GET REPORT => read {
+        may: Permission::ReadSales, answer: json::<ReportProgress>(), problems: &[P::UnknownSku, P::Stale, P::Overloaded, P::Draining],
+    }
+}
+
+async fn read<T: Port>(caller: Caller<T>, name: PathParam) -> Response {
+    let progress = async { advance(&caller, name.text()?, "path").await }.await;
+    caller.respond(progress.map(|progress| json_answer(StatusCode::OK, &progress)))
+}
+
+/// Works on the report of the SKU called `name` for a moment. `pointer` is the name's place in the request.
+pub(crate) async fn advance<T: Port>(caller: &Caller<T>, name: &str, pointer: &str) -> Result<ReportProgress, Reply> {
+    caller.admit_list()?;
+    caller.prove_fresh().await?;
+    let sku = match known_sku(caller, name, pointer).await {
+        Err(reply) if reply.kind == P::UnknownSku => caller.port.inventory().retired_sku_id(&normalized(name)).ok_or(reply)?,
+        known => known?,
+    };
+    let busy = |_| Reply::new(P::Overloaded, "This node is busy with other reports. Repeat the request.");
+    let mut jobs = timeout(REPORT_WAIT, Arc::clone(&caller.reports).lock_owned()).await.map_err(busy)?;
+    let lacks = Lacks::of(caller);
+    let (subject, now) = {
+        let inventory = caller.port.inventory();
+        (subject(&inventory, sku, lacks.lost()), (inventory.last_index(), inventory.clock()))
+    };
+    if !lacks.awaited().is_empty() || !caller.port.await_applied(now.0).await {
+        return Err(behind());
+    }
+    take_up(&mut jobs, subject, now);
+    let jobs = work(caller, jobs).await?;
+    let (job, mut progress) = (jobs.last().ok_or_else(Reply::internal)?, ReportProgress::default());
+    progress.report = job.is_done().then(|| show::report(caller, job, &lacks));
+    progress.percent = u32::try_from(job.next.0.0.saturating_mul(100) / (job.goal.0.0 + 1)).unwrap_or(100).min(100);
+    Ok(progress)
+}
+
+fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>) -> Subject {
+    let mut skus = [inventory.skus_under(sku), inventory.retired_under(sku), vec![sku]].concat();
+    skus.sort_unstable();
+    let goods = skus.iter().filter(|sku| inventory.sku_or_removed(**sku).is_some_and(|sku| !sku.is_sale()));
+    let paths: Vec<Vec<SkuId>> = goods.map(|goods| upwards(inventory, *goods).map(|sku| sku.id).collect()).collect();
+    let empty = paths.iter().flatten().copied().filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.stock == 0)).collect();
+    let top = upwards(inventory, sku).last().filter(|top| !top.settings.options.presales().is_empty());
+    Subject { sku, skus, paths, empty, presales: top.map(|top| Arc::clone(&top.settings)), lost }
+}
+
+/// Makes the job of this subject the last one.
+fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
+    let earlier = jobs.iter().position(|job| job.subject.sku == subject.sku).map(|at| jobs.remove(at));
+    let mut job = earlier.filter(|job| job.subject == subject).unwrap_or_else(|| {
+        let (out, asked) = (subject.empty.clone(), Instant::now());
+        Job { tally: Tally::new(count::items_out(&subject, &out)), subject, out, next: (LogIndex(0), 0), goal: now, asked }
+    });
+    if job.is_done() || job.asked.elapsed() > REPORT_ABANDONED {
+        job.goal = now;
+    }
+    job.asked = Instant::now();
+    if jobs.len() == MAX_REPORTS {
+        jobs.remove(0);
+    }
+    jobs.push(job);
+}
+
+/// Goes on with the last job. The lock travels with each read, so a request that is dropped leaves its job whole.
+async fn work<T: Port>(caller: &Caller<T>, mut jobs: OwnedMutexGuard<Vec<Job>>) -> Result<OwnedMutexGuard<Vec<Job>>, Reply> {
+    let (began, mut seen) = (Instant::now(), jobs.last().map_or(LogIndex(0), |job| job.goal.0));
+    loop {
+        let (app, read_began) = (Arc::clone(caller), Instant::now());
+        let has_news;
+        (jobs, has_news, seen) = blocking(move || {
+            jobs.last_mut().map_or(Ok(()), |job| count::read_on(&app, job))?;
+            let newest = app.port.orders().appended_index().unwrap_or(seen);
+            Ok((jobs, !app.port.orders().events((LogIndex(seen.0 + 1), 0), 1)?.is_empty(), newest))
+        })
+        .await?;
+        if jobs.last().is_none_or(Job::is_done) {
+            return Ok(jobs);
+        }
+        if has_news {
+            sleep((read_began.elapsed() * REPORT_PAUSE_FACTOR).min(REPORT_WORK)).await;
+        }
+        if began.elapsed() >= REPORT_WORK {
+            return Ok(jobs);
+        }
+    }
+}
+
+impl Job {
+    fn is_done(&self) -> bool {
+        self.next.0 > self.goal.0
+    }
+}
