@@ -49,6 +49,14 @@ async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart
         for sku in prices["skus"].as_object().context("no prices")?.keys() {
             read(&paths::fill(paths::AVAILABILITY, sku)).await?;
         }
+        let report =
+            async || http::call(dev.admin(2), &Call::get("/v1/skus/festival/report")).await.ok()?.expect(200).ok()?.get("report").cloned();
+        let report = wait::until("the report of the finished sale", limits::READY_WITHIN, report).await?;
+        ensure!(
+            report["total"]["sold"] == http::call(dev.admin(2), &Call::get("/v1/skus/festival")).await?.expect(200)?["confirmed"],
+            "{report}"
+        );
+        ensure!(report["adjustments"].as_array().is_some_and(|changes| changes.len() == 1), "it is played once: {report}");
         let at_node = http::call(dev.api(2), &Call::get("/demo/pay")).await?;
         ensure!(at_node.status == 404, "a node has the stand-in payment");
         send(Signal::KILL, dev.pid(1)?)?;

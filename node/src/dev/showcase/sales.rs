@@ -38,7 +38,7 @@ pub(super) struct Sales {
     api: Vec<String>,
     admin: Vec<String>,
     key: Option<Credential>,
-    holdfast: Holdfast,
+    pub(super) holdfast: Holdfast,
     /// The number of the latest draw, and until when a visitor still has time to join it.
     draw: Mutex<(u32, Instant)>,
 }
@@ -105,7 +105,7 @@ impl Sales {
     }
 
     /// Runs `holdfast` with these words and further arguments. False if it would create a SKU that exists.
-    async fn run(&self, words: &str, more: &[&str], input: &str) -> Result<bool, Failure> {
+    pub(super) async fn run(&self, words: &str, more: &[&str], input: &str) -> Result<bool, Failure> {
         let mut command = Command::new(own_program()?);
         command.args(words.split(' ')).args(more).arg("--json").env_clear();
         command.env("HOLDFAST_API", self.api.join(",")).env("HOLDFAST_ADMIN", self.admin.join(","));
