@@ -132,7 +132,7 @@ fn below_the_level_of_chains_a_presale_and_a_line_never_run_together() {
 #[test]
 fn a_presale_sells_past_a_draw_that_serves_the_rest_at_the_opening() {
     let mut world = World::for_sales(Params::default());
-    world.raise(Level::CHAINS);
+    world.apply(Command::RaiseLevel { to: Level::CHAINS });
     let tour = world.add(2, opening(9_000), [SkuOption::IsSale]).unwrap();
     let tee = world.add_goods(9, tour).unwrap();
     let until = |end| Some(SkuOption::Presales(vec![Presale { closes_at: Some(Stamp(end)), ..fans(2_000) }]));
