@@ -61,7 +61,7 @@ def a_parent_on_a_phone_holds_two_adults_and_a_child_side_by_side(stage: Stage) 
     choose(ann, "Hold for me")
     says(ann, "3 are yours, for now")
     says(ann, "Stalls, row A, seats 1, 2, 3")
-    never_says(ann, "€59")
+    expect(ann.locator("#price")).to_have_text("2 × €59 + 1 × €29")
     stage.look(ann, "basket-held")
     [order] = orders(stage, "gala")
     assert order["lines"] == [
@@ -268,28 +268,28 @@ def a_sale_whose_items_are_closed_is_not_sold_out(stage: Stage) -> None:
     stage.run("sku", "close", "halted-Front")
     says(ann, "On sale now")
     stage.run("sku", "close", "halted-Back")
-    says(ann, "The sale is paused")
+    says(ann, "The sale is closed for now")
     office = merchant(stage, "sales/halted")
-    says(office, "The sale is paused")
+    says(office, "all items with units left are closed")
     never_says(office, "sold out")
     stage.look(office, "basket-halted")
-    says(merchant(stage, "sales"), "paused: items are stopped")
+    says(merchant(stage, "sales"), "its items are closed")
 
     # One category is sold out, and the other could still sell.
     stage.run("sku", "open", "halted-Back")
     says(ann, "On sale now")
     stage.run("sku", "set", "halted-Back-Adult", "--hold-ttl-ms", "0")
     stage.run("buy", "halted-Back-Adult", "--seats", ",".join(f"B-{seat}" for seat in range(1, 7)), "--buyer", "bob")
-    says(ann, "The sale is paused")
+    says(ann, "The sale is closed for now")
     stage.run("line", "set", "halted")
-    says(ann, "The sale is paused, but you can join.")
+    says(ann, "The sale is closed for now, but you can join.")
     pick(ann, "Front: Adult")
     choose(ann, "Join the line")
     says(ann, "You keep your place in case it goes on.")
 
     for category in ("Front", "Back"):
         patch(stage, f"halted-{category}", closes_at=after(-1))
-    says(ann, "The sale is closed")
+    expect(ann.locator("#head")).to_have_text("The sale is closed")
     expect(office.locator(".heading")).to_contain_text("over")
 
 

@@ -4,6 +4,7 @@
 import re
 from base64 import b64decode
 from typing import Any
+from urllib.parse import urlencode
 
 from harness import call, until
 from office import act, agrees_with_command, console, enter, exported, field, follow, heads, lose_the_answer, says, tick, visit
@@ -171,7 +172,7 @@ def named_seats_are_cancelled_and_exported(stage: Stage) -> None:
     first, second, third = (f"{MARKUP}-{number}" for number in (1, 2, 3))
     order = seat(stage, "di", "g1-adult", first, second, third, **{"from": "B & b"})
     page = merchant(stage, "orders")
-    says(page, "2 × g1-adult (A-1, A-2 from Aa to B & b)")
+    says(page, "2 × G1: Adult (A-1, A-2 from Aa to B & b)")
     follow(page, order)
     says(page, f"Seats {first}, {second}, {third} from B & b to Cc")
     act(page, "Cancel the order")
@@ -186,7 +187,7 @@ def named_seats_are_cancelled_and_exported(stage: Stage) -> None:
     page.reload()
     act(page, "Find out", "Send it again")
     says(page, f"Cancelled: 1 unit ({first}).")
-    expect(page.locator("#history li").last).to_contain_text(re.compile(f"in part: 1 × g1-adult .{re.escape(first)} from"))
+    expect(page.locator("#history li").last).to_contain_text(re.compile(f"in part: 1 × G1: Adult .{re.escape(first)} from"))
     assert lines_of(stage, order) == [{"sku": "g1-adult", "quantity": 2, "seats": [second, third], "from": "B & b", "to": "Cc"}]
 
     visit(page, "export")
@@ -213,7 +214,7 @@ def repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed
     says(page, "“ball-child” has no seats and no stock")
     says(page, "before any is sold")
     seat(stage, "hal", "ball-new", "C-1")
-    says(page, "replace the order in your shop")
+    says(page, "open the order and change it")
     expect(page.locator("#hazards")).not_to_contain_text("create one")
     stage.look(page, "seats-hazards")
     stage.run("sku", "adjust", "ball-child", "--delta", -1, "--reason", "slip")
@@ -248,7 +249,7 @@ def who_has_a_seat_is_found_from_the_plan_and_by_its_name(stage: Stage) -> None:
     page.keyboard.press("Enter")
     stage.look(page, "seats-taken")
     follow(page, "Who has A-2?")
-    expect(page.locator("#orders tbody tr")).to_have_text([re.compile("ann.*gala-adult")])
+    expect(page.locator("#orders tbody tr")).to_have_text([re.compile("ann.*Gala: Adult")])
     stage.look(page, "seats-holder")
 
     # The next page of the list has the order, and its seat is shared with another ticket kind.
@@ -257,24 +258,15 @@ def who_has_a_seat_is_found_from_the_plan_and_by_its_name(stage: Stage) -> None:
     seat(stage, "flo", "gala-child", name)
     seat(stage, "gus", "gala-adult", "C-5")
     page.route("**/v1/orders?*", lambda route: route.continue_(url=route.request.url.replace("limit=1000", "limit=1")))
-    for sku, wanted, status, found in [
-        ("gala-adult", name, "Any", ["flo"]),
-        ("gala", name, "cancelled", ["eve"]),
-        ("g1", "A-1", "Any", ["cy"]),
-    ]:
-        enter(page, {"SKU of a sale or item": sku, "Seat": wanted, "Status": status})
-        act(page, "Find")
+    for sku, wanted, status, found in [("gala", name, "", ["flo"]), ("gala", name, "cancelled", ["eve"]), ("g1", "A-1", "", ["cy"])]:
+        page.goto(f"{page.url.split('#')[0]}#/orders?{urlencode({'sku': sku, 'seat': wanted, 'status': status})}")
         expect(page.locator("#orders td:nth-child(3)")).to_have_text(found)
     says(page, "Orders with the seat “A-1”")
-    for sku, wanted, answer in [
-        ("gala", "C-4", "No held or sold order has the seat “C-4”"),
-        ("gala", "c4", "has no seat “c4”. Write its full name, such as A-1"),
-        ("demo", "A-1", "has no seats"),
-        ("", "A-1", "enter the SKU of its sale"),
-    ]:
-        enter(page, {"SKU of a sale or item": sku, "Seat": wanted})
-        act(page, "Find")
-        says(page, answer)
+    page.goto(f"{page.url.split('#')[0]}#/orders?sku=gala&seat=C-4")
+    says(page, "No held or sold order has the seat “C-4”")
+    enter(page, {"Buyer, reference, payment, seat or id": "c 5"})
+    act(page, "Find")
+    expect(page.locator("#orders td:nth-child(3)")).to_have_text(["gus"])
 
 
 def a_seated_sale_is_copied_for_another_date_also_if_that_breaks_off(stage: Stage) -> None:

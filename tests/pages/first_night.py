@@ -107,9 +107,9 @@ def it_is_copied_and_the_buyer_of_a_seat_is_found(stage: Stage) -> None:
         order = {"buyer": buyer, "lines": [{"sku": f"{sale}-Circle-Child", "quantity": 1, "seats": ["Circle-B-7"]}]}
         call(f"{stage.url(1)}/v1/orders", order, credential=key_of(stage, "shop"))
     follow(page, "Orders")
-    enter(page, {"Seat": "Circle-B-7"})
+    enter(page, {"Buyer, reference, payment, seat or id": "circle-b-7"})
     act(page, "Find")
-    says(page, "Orders with the seat")
+    says(page, "Orders with “circle-b-7”")
     expect(page.locator("#orders tbody tr")).to_have_count(1)
     expect(page.locator("#orders tbody tr")).to_contain_text("bob")
     stage.look(page, "night-holder")

@@ -281,9 +281,9 @@ def a_sale_is_watched_as_one_thing(stage: Stage) -> None:
     expect(page.locator(".figures b")).to_have_text(["160", "1", "339", "32 %"])
     expect(page.locator("#sales .chip")).to_have_text(["on sale", "on sale", "sold out", "on sale"])
     stage.look(page, "merchant-sale")
-    act(page, "Stop: tour", "Stop the sale")
-    expect(page.locator("#sales .chip")).to_have_text(["its sale is stopped"] * 4)
-    act(page, "Resume: tour", "Resume the sale")
+    act(page, "Close sale: tour", "Close the sale")
+    expect(page.locator("#sales .chip")).to_have_text(["its sale is closed"] * 4)
+    act(page, "Reopen sale: tour", "Reopen the sale")
     expect(page.locator(".heading .chip")).to_have_text("on sale")
     follow(page, "Cluster")
     says(page, "Node 3")
@@ -300,10 +300,10 @@ def an_order_is_found_and_cancelled_in_part_and_whole(stage: Stage) -> None:
     for text, found in [
         ("nobody", "No order is found"),
         (order, "with this id"),
-        ("<i>zoe</i>", "of the buyer"),
-        (MARKUP, "the reference"),
+        ("<i>zoe</i>", "Orders with “<i>zoe"),
+        (MARKUP, "Orders with"),
     ]:
-        enter(page, {"Order id, buyer or reference": text})
+        enter(page, {"Buyer, reference, payment, seat or id": text})
         act(page, "Find")
         expect(page.locator("#orders h2")).to_have_text([re.compile(found)])
     follow(page, order)
@@ -329,7 +329,7 @@ def an_order_is_found_and_cancelled_in_part_and_whole(stage: Stage) -> None:
     assert [line["quantity"] for line in stage.call("GET", f"/v1/orders/{order}")["lines"]] == [2, 2]
     act(page, "Cancel the order", "Cancel these units")
     expect(page.locator("#history b")).to_have_text(["Ordered and held", "Sold", "Cancelled in part", "Cancelled"])
-    expect(page.locator("#history li")).to_contain_text(["3 × tour-adult", "payment pi_1", "by anna", "by anna"])
+    expect(page.locator("#history li")).to_contain_text([f"3 × Tour {MARKUP}: Adult", "payment pi_1", "by anna", "by anna"])
     expect(page.locator("h1")).to_be_focused()
     stage.look(page, "merchant-order")
     assert stage.call("GET", "/v1/skus/tour")["confirmed"] == 160

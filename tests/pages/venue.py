@@ -76,7 +76,7 @@ def a_parent_on_a_phone_holds_three_seats_side_by_side_in_a_hall_of_a_thousand(s
     ann = phone(stage, sell_opera(stage), "ann")
     expect(plan_with(ann, "1,000 of 1,000 seats are free")).to_be_in_viewport(ratio=0.9)
     expect(legend(ann)).to_contain_text([f"{name} {count} free" for name, count in CATEGORIES.items()])
-    expect(legend(ann).first).to_contain_text("€90 / €45")
+    expect(legend(ann).first).to_contain_text("Adult €90, Child €45")
     assert {"Stage", "Stalls", "Circle", "Gallery"} <= written(ann)
     stage.look(ann, "venue-first")
     show_as(ann, 390, False)
@@ -197,7 +197,7 @@ def the_console_shows_the_same_hall_and_blocks_across_categories(stage: Stage) -
     page.get_by_role("button", name="2 held").focus()
     page.keyboard.press("Enter")
     follow(page, "Who has Circle-A-2?")
-    expect(page.locator("#orders tbody tr")).to_have_text([re.compile("di.*ball-Circle")])
+    expect(page.locator("#orders tbody tr")).to_have_text([re.compile("di.*Circle-A-2")])
 
     # The page of one category has it in the same colour, and one that the picture lacks is drawn alone.
     eve = device(stage, f"{url}-Gallery", "eve")

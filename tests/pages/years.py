@@ -17,11 +17,13 @@ def a_year_passes(stage: Stage) -> None:
     # The key of root ends after an hour.
     stage.operator_key = stage.run("key", "create", "ops", "--role", "operator")
     key_of(stage, "merchant")
-    for sku in ("gig", "mug"):
+    for sku in ("gig", "mug", "cap"):
         stage.run("sku", "create", sku, "--stock", 9, "--hold-ttl-ms", 0)
     ORDERS["ann"] = sell(stage, "ann", {"mug": 2}, reference="WEB-1")
     ORDERS["bob"] = sell(stage, "bob", {"mug": 3})
     ORDERS["cy"] = sell(stage, "cy", {"gig": 1})
+    ORDERS["eve"] = sell(stage, "eve", {"cap": 1})
+    sell(stage, "gus", {"cap": 2})
     for node in NODES:
         stage.kill(node)
         run("flock", stage.data / f"node-{node}/lock", "true")
@@ -53,6 +55,18 @@ def an_old_order_is_cancelled_in_part_once_and_then_whole(stage: Stage) -> None:
     steps = ("Sold", "in part: 1 × mug.*anna", "Cancelled: 2 × mug")
     expect(page.locator("#history li")).to_have_text([re.compile(step) for step in steps])
     assert sold(stage, "mug") == 2
+
+
+def an_old_order_is_passed_on_and_its_item_is_called_off(stage: Stage) -> None:
+    page = merchant(stage, f"orders/{ORDERS['eve']}/change")
+    enter(page, {"Buyer": "flo"})
+    act(page, "Review the change", "Change the order")
+    heads(page, "Order of flo")
+    visit(page, "sales", "cap", "call-off")
+    act(page, "Call it off", "Cancel all its orders")
+    says(page, "The sale is called off")
+    assert sorted(page.locator("#refunds td:nth-child(2)").all_inner_texts()) == ["flo", "gus"]
+    assert sold(stage, "cap") == 0
 
 
 def an_erased_buyer_has_no_name_and_the_order_is_cancelled_whole(stage: Stage) -> None:
@@ -96,6 +110,7 @@ if __name__ == "__main__":
         a_year_passes(running)
         running.play(
             an_old_order_is_cancelled_in_part_once_and_then_whole,
+            an_old_order_is_passed_on_and_its_item_is_called_off,
             an_erased_buyer_has_no_name_and_the_order_is_cancelled_whole,
             a_retired_item_is_not_taken_for_the_new_one_of_its_name,
         )

@@ -3,7 +3,7 @@
 export const POLL_MS = 1000;
 /** How often it asks what the caller may do: the cluster may change its mode. */
 export const CALLER_EVERY_MS = 10_000;
-/** How often it asks why a sale has nothing left. A table may have many such sales. */
+/** How often it asks whether a sale has closed items. A table may have many sales. */
 export const CLOSED_ITEMS_EVERY_MS = 10_000;
 export const READ_WITHIN_MS = 10_000;
 export const OVERVIEW_WITHIN_MS = 4000;
@@ -22,10 +22,14 @@ export const PREVIEW_ROWS = 20;
 export const NAMED_SEATS = 20;
 /** Items that one warning names. */
 export const WARNED_SKUS = 5;
-/** Replaced orders whose payments the page of their successor reads. */
-export const EARLIER_ORDERS = 20;
+/** Replaced orders whose payments are read for their successor: a whole chain. */
+export const EARLIER_ORDERS = 100;
+/** A call-off has all orders of its sale in the browser's memory. */
+export const MAX_CALLED_OFF_ORDERS = 200_000;
+/** How often a call-off tries the orders that change while it runs. */
+export const CALL_OFF_ROUNDS = 3;
 /** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
-export const PAGES_AT_ONCE = 20;
+export const PAGES_AT_ONCE = 5;
 export const LARGEST_PAGE = 1000;
 /** An export is put together in the browser's memory. */
 export const MAX_EXPORT_ROWS = 1_000_000;
@@ -40,6 +44,10 @@ export const TYPING_MS = 300;
 
 /** From this level of the cluster on, an adjustment can set the stock to a number. */
 export const SETS_STOCK_LEVEL = 11;
+/** From this level on, a merchant's key can place and replace paid orders. */
+export const MERCHANT_SELLS_LEVEL = 12;
+export const MAX_ORDER_LINES = 16;
+export const MAX_LINE_UNITS = 1000;
 export const MAX_SKU_BYTES = 128;
 export const MAX_TITLE_CHARS = 500;
 export const MAX_STOCK = 1e12;

@@ -6,6 +6,7 @@ import { clusterView } from "./cluster/page.js";
 import { drawLost, drawState, drawTitle } from "./cluster/summary.js";
 import { live, record } from "./cluster/watch.js";
 import { CALLER_EVERY_MS, OVERVIEW_WITHIN_MS, POLL_MS } from "./limits.js";
+import { changeView } from "./office/views.js";
 import { exportView } from "./orders/export.js";
 import { ordersView } from "./orders/find.js";
 import { orderView } from "./orders/order.js";
@@ -28,7 +29,7 @@ import { messageView } from "./ui/parts.js";
 const ROUTES = [
   { part: "sales", menu: "Sales", needs: "readSkuTable", open: (sku, tab) => (sku ? saleView(sku, tab) : listView()) },
   { part: "new", menu: "Sales", needs: "createSku", open: (job) => (job ? progressView(job) : createView()) },
-  { part: "orders", menu: "Orders", needs: "listOrders", open: (id) => (id ? orderView(id) : ordersView()) },
+  { part: "orders", menu: "Orders", needs: "listOrders", open: (id, to) => (!id ? ordersView() : to ? changeView(id) : orderView(id)) },
   { part: "export", menu: "Export", needs: "listOrders", open: exportView },
   { part: "cluster", menu: "Cluster", needs: "readOverview", open: clusterView },
 ];

@@ -4,8 +4,10 @@
 //! |---|---|
 //! | this one | the frame, the addresses of the views, the calls, signing in |
 //! | `sales` | the list of sales, the page of one with its tabs, and creating or copying them |
-//! | `seats` | the map of a sale or item with a plan, blocking its seats, who has them, warnings about them, and the plan of a new sale |
+//! | `seats` | the map of a sale or item with a plan, blocking its seats, warnings about them, and the plan of a new sale |
 //! | `orders` | finding, showing, cancelling and exporting orders |
+//! | `office` | changing an order, selling at the box office, and calling a sale off |
+//! | `report` | the report of a sale |
 //! | `sheet` | uploads, which the node reads, and the list of items with its preview |
 //! | `cluster` | the page of the cluster, and the rates that other views show too |
 //! | `ui` | elements, forms, the dialog, times in a zone, styles |
@@ -36,12 +38,26 @@ const FILES: &[(&str, &str)] = files![
     "cluster/rates.js",
     "cluster/summary.js",
     "cluster/watch.js",
+    "office/call-off.js",
+    "office/cart.js",
+    "office/counter.js",
+    "office/plan.js",
+    "office/refunds.js",
+    "office/returns.js",
+    "office/tickets.js",
+    "office/views.js",
     "orders/cancel.js",
     "orders/export.js",
     "orders/find.js",
     "orders/links.js",
     "orders/order.js",
+    "orders/unanswered.js",
+    "report/cards.js",
+    "report/chart.js",
+    "report/tab.js",
+    "sales/catalog.js",
     "sales/changes.js",
+    "sales/closed.js",
     "sales/copy.js",
     "sales/create.js",
     "sales/draw.js",
@@ -59,10 +75,10 @@ const FILES: &[(&str, &str)] = files![
     "seats/block.js",
     "seats/hall.js",
     "seats/hazards.js",
-    "seats/holders.js",
     "seats/map.js",
     "seats/new.js",
     "seats/picker.js",
+    "seats/row.js",
     "seats/tab.js",
     "seats/upload.js",
     "seats/venue.js",

@@ -83,6 +83,8 @@ export interface Row {
   seating?: Seating;
   /** Added by `withClosedItems`: why a sale has nothing left although it is not sold out. */
   closedItems?: "stopped" | "over";
+  /** Added by `withClosedItems`: the free units of closed items. `total` then has them, and `left` does not. */
+  closedUnits?: number;
 }
 
 /** Only the SKU that has the plan itself has this. */
@@ -143,6 +145,7 @@ export interface Sku extends Settings {
   sale?: string;
   stock: number;
   unlimited?: boolean;
+  stopped?: boolean;
   max_hold_ttl_ms?: number;
   late_confirm?: string;
   held: number;
@@ -190,6 +193,7 @@ export interface ItemsPreview extends Reading {
   sku_column?: string;
   title_column?: string;
   stock_column?: string;
+  unread_columns?: string[];
   entries: Entry[];
 }
 
@@ -259,6 +263,15 @@ export interface OrderList {
   unknown?: Order[];
   gaps?: { accepted_at?: string | null }[];
   next?: string | null;
+  /** Of a search: the orders that this call has looked at, and the time of the oldest. */
+  searched?: number;
+  searched_back_to?: string;
+  facts?: (OrderFacts & { id: string })[];
+}
+
+export interface OrderFacts {
+  ended_at?: string;
+  returns?: { at: string; status: "cancelled" | "released"; lines: Lines }[];
 }
 
 export interface History {
@@ -324,4 +337,48 @@ export interface Act {
   fields?: HTMLElement[];
   /** Gives the sentence that reports success. `key` is the same for every attempt in one dialog. */
   run: (key: string) => Promise<string>;
+}
+
+/** What buyers can get of a SKU. A sale lists all SKUs under it. */
+export interface Offer {
+  sku: string;
+  title?: string;
+  kind?: "sale";
+  sale?: string;
+  top_sale?: string;
+  available: number;
+  unlimited?: boolean;
+  waiting?: number;
+  /** `sku` has the plan. */
+  seating?: { sku: string };
+  skus?: Offer[];
+}
+
+export interface ReportItem {
+  sku: string;
+  title?: string;
+  retired?: boolean;
+  sold: number;
+  held: number;
+  returned: number;
+  sold_out_at?: string;
+  last_sold_out_at?: string;
+  /** Running totals, only of the steps with a change. */
+  timeline: { at: string; sold: number }[];
+}
+
+export interface Report {
+  sku: string;
+  as_of: string;
+  total: ReportItem;
+  items: ReportItem[];
+  step_ms: number;
+  holds: Record<"placed" | "paid" | "paid_late" | "expired" | "released" | "replaced" | "open", number>;
+  payment?: { median_ms: number; p90_ms: number; longest_ms: number; spread: { up_to_ms?: number; orders: number }[] };
+  channels: { channel: "presale" | "line" | "public"; presale?: string; orders: number; units: number }[];
+  line?: Record<"joined" | "waiting" | "served" | "paid" | "expired" | "released", number> & { drawn?: number; drawn_at?: string };
+  adjustments: { at: string; sku: string; delta: number; reason: string; reference?: string }[];
+  adjustments_left_out: number;
+  turned_away: { node: number; since: string; counts: { sku: string; reason: string; requests: number }[] };
+  notes: string[];
 }

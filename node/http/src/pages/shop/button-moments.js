@@ -7,6 +7,7 @@ import { buy } from "./purchase.js";
 import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
 import { awaitsSeats, journeyLeft, withSeats } from "./seating.js";
 import { session } from "./session.js";
+import { shop } from "./settings.js";
 import { page } from "./state.js";
 
 /** @import { Availability, Moment, Offer } from "./types.js" */
@@ -56,7 +57,7 @@ export function byButton(sale) {
   const isAlike = new Set(allGoods().map((goods) => goods.hold_ttl_ms)).size === 1;
   const [ttl] = (isAlike ? allGoods() : chosen).flatMap((goods) => goods.hold_ttl_ms || []).sort((a, b) => a - b);
   const ends = presale && t("presaleUntil", { time: whenText(msOf(presale.closes_at)) });
-  const text = sentences(ends, ttl && t("timeToPay", { span: spanText(ttl) }));
+  const text = sentences(ends, ttl && t(shop.checkout() ? "timeToPay" : "timeHeld", { span: spanText(ttl) }));
   // So would a figure.
   const hasFigure = allGoods().length === 1 || (journey && !(hasBasket() && hasCategories()));
   const open = { head: t(presale ? "presaleNow" : "onSale"), text, figure: hasFigure ? left : "", choice };

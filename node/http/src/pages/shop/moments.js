@@ -35,8 +35,10 @@ export function moment() {
   if (isOver(sale)) return { head: t("saleClosed") };
   if (msOf(sale.opens_at) > NO_DATE && !usablePresale()) return { head: t("nothingYet"), text: t("keepsLooking") };
   const limit = limitNow();
-  const terms = limit < Infinity ? t("limit", { count: limit }) : "";
-  return { terms, ...forThisBuyer(board ? outsideLine(sale, board) : byButton(sale)) };
+  const early = msOf(hasLine() ? usablePresale()?.opens_at : undefined);
+  const presale = early > now() && t("presaleFrom", { time: whenText(early) });
+  const terms = sentences(limit < Infinity && t("limit", { count: limit }), presale, presale && t("presaleYours"));
+  return { terms, ...forThisBuyer(board && hasLine() ? outsideLine(sale, board) : byButton(sale)) };
 }
 
 /** What an order has, unless the page's title says it all. @param {Order} order */
@@ -54,7 +56,7 @@ function holdMoment(order) {
   if (until <= now()) return { head: t("timeUp"), text: t("checkingOrder") };
   const wasDrawn = (myPlace()?.ticket ?? Infinity) < (page.board?.draw?.drawn ?? 0);
   const button = shop.checkout() ? { go: t("payNow"), action: () => pay(order) } : { go: t("heldForYou") };
-  const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), t("payInTime"));
+  const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), t(shop.checkout() ? "payInTime" : "heldInTime"));
   return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: goodsOf(order), until, order, ...button };
 }
 
@@ -100,7 +102,8 @@ function dropOldNote() {
 export function remark() {
   dropOldNote();
   const [newest] = myOrders();
-  const ended = newest && newest.status !== "held" && newest.status !== "confirmed" && !newest.seen && !waitingPlace() && t(newest.status);
+  const end = newest && newest.status !== "held" && newest.status !== "confirmed" && (newest.replaced_by ? "replaced" : newest.status);
+  const ended = end && !newest.seen && !waitingPlace() && t(end);
   const failing = session.state === "failing" && t("signInFailing");
   return page.note || page.trouble || failing || (page.isReady && !urgentHold() && (ended || placeNote(Boolean(newest)))) || "";
 }

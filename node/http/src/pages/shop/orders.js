@@ -57,8 +57,13 @@ function takeOrder(id, { status, kind, body }) {
   if (kind === "unknown-order" || kind === "malformed") myOrders(myOrders().filter((order) => order.id !== id));
 }
 
-/** @param {string} id @param {AbortSignal} [signal] */
-export const readOrder = async (id, signal) => takeOrder(id, await call("GET", `orders/${id}`, signal && { signal }));
+/** Also reads the order that has replaced it: a guest has no other way to it. @param {string} id @param {AbortSignal} [signal] */
+export async function readOrder(id, signal) {
+  const answer = await call("GET", `orders/${id}`, signal && { signal });
+  takeOrder(id, answer);
+  const { replaced_by, buyer } = answer.body;
+  if (replaced_by && buyer === session.buyer) await readOrder(replaced_by, signal);
+}
 
 /** Reads the holds and the newest order. Even an expired one may still be paid late. */
 export async function readOrders() {
@@ -67,7 +72,8 @@ export async function readOrders() {
     keepOrder(older);
     myPurchase(purchase);
   }
-  const mayChange = (/** @type {KeptOrder} */ order) => order.status === "confirmed" || (order.status === "expired" && !order.seen);
+  const mayChange = (/** @type {KeptOrder} */ { status, replaced_by, seen }) =>
+    status === "confirmed" || ((status === "expired" || replaced_by) && !seen);
   await Promise.all(myOrders().map((order, at) => (order.status === "held" || (at === 0 && mayChange(order))) && readOrder(order.id)));
 }
 

@@ -3,6 +3,7 @@
 import { basketLines, hasBasket, isGone } from "./basket.js";
 import { read, skuPath } from "./calls.js";
 import { msOf, now } from "./clock.js";
+import { myUnits } from "./holdings.js";
 import { t } from "./language.js";
 import { journeyLeft } from "./seating.js";
 import { session } from "./session.js";
@@ -28,7 +29,7 @@ export async function readSale() {
   return true;
 }
 
-/** The cluster counts no units of closed goods in their sale, so it calls a sale sold out that is only paused, or over. */
+/** The cluster counts no units of closed goods in their sale, so it calls a sale sold out that is only closed for now, or over. */
 function stateOfGoods() {
   const [all, running] = [allGoods(), allGoods().filter((goods) => !isOver(goods))];
   if (!running.length) return all.length ? { state: "closed", stopped: false } : {};
@@ -52,7 +53,9 @@ function bySize(all) {
   return sorted;
 }
 
-export const hasLine = () => page.sale?.waiting !== undefined;
+/** Whether this buyer goes by a line. She passes it while her presale runs and has room for her. @returns {boolean} */
+export const hasLine = () =>
+  page.sale?.waiting !== undefined && !(msOf(usablePresale()?.opens_at) <= now() && myUnits() < limitWith(usablePresale()));
 
 /** Everything that can be ordered here. @returns {Offer[]} */
 export const allGoods = () => (page.sale?.kind === "sale" ? (page.sale.skus ?? []) : page.sale ? [page.sale] : []).filter(isGoods);
@@ -97,7 +100,8 @@ export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state 
 
 /** The presales that have not ended, earliest first. */
 export function comingPresales() {
-  const { presales = [] } = journeyLeft() ?? page.sale ?? {};
+  // Trains have no line, and `journeyLeft` asks `hasLine`, which asks this.
+  const { presales = [] } = (page.sale?.waiting === undefined ? journeyLeft() : undefined) ?? page.sale ?? {};
   const coming = presales.filter((presale) => msOf(presale.closes_at) > Math.max(now(), msOf(presale.opens_at)));
   return coming.sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
 }
@@ -137,5 +141,8 @@ export function openingOf(offer) {
 /** The presale in which the buyer would order next. */
 export const usablePresale = () => (myPresale()?.available ? myPresale() : undefined);
 
-/** Most units that the buyer may have of the page's SKU now. */
-export const limitNow = () => Math.min(page.sale?.per_buyer_limit ?? Infinity, usablePresale()?.per_buyer_limit ?? Infinity);
+const limitWith = (/** @type {{per_buyer_limit?: number}} */ presale = {}) =>
+  Math.min(page.sale?.per_buyer_limit ?? Infinity, presale.per_buyer_limit ?? Infinity);
+
+/** Most units that the buyer may have of the page's SKU now. The limit of a presale does not hold in a line. */
+export const limitNow = () => limitWith(hasLine() ? {} : usablePresale());

@@ -136,12 +136,14 @@ export function seatsText(lines) {
 /** @param {Offer[]} kinds @param {Line[]} lines of the buyer's orders @returns {SeatCategory} */
 function categoryWith(kinds, lines) {
   const [goods] = kinds;
+  const hasPrices = new Set(kinds.map(priceOf)).size > 1;
   return {
     seating: /** @type {Seating} */ (goods.seating),
     picture: goods.picture,
     name: goodsName(categoryOf(goods)),
     ownName: ownName(goods === page.sale ? goods.sku : categoryOf(goods)),
-    price: [...new Set(kinds.map(priceOf))].filter(Boolean).join(" / "),
+    price: hasPrices ? kinds.filter(priceOf).map((kind) => `${ownName(kind.sku)} ${priceOf(kind)}`).join(", ") : priceOf(goods),
+    hasPrices,
     available: Math.max(...kinds.map((kind) => (isGone(kind) ? 0 : kind.available))),
     isGone: kinds.every(isGone),
     mine: linesBeside(lines, goods).flatMap((line) => line.seats ?? []),

@@ -77,6 +77,7 @@ export interface Order {
   lines: Line[];
   created_at: string;
   expires_at?: string;
+  replaced_by?: string;
   /** 0 for the offer of a line. */
   node: number;
   index: number;
@@ -251,6 +252,8 @@ export interface SeatCategory {
   name: string;
   ownName: string;
   price: string;
+  /** Its ticket kinds differ in price, so `price` is not that of one seat. */
+  hasPrices?: boolean;
   available: number;
   /** Closed or sold out, even if its map has free seats. */
   isGone?: boolean;

@@ -11,14 +11,14 @@ import { contentOf, moment, remark } from "./moments.js";
 import { isLive, unitsIn } from "./orders.js";
 import { drawPicker } from "./picker.js";
 import { verifyCommand } from "./proof.js";
-import { chosenGoods } from "./sale.js";
+import { chosenGoods, goodsOf } from "./sale.js";
 import { drawSeating, seatsText } from "./seating.js";
 import { session } from "./session.js";
 import { lookOf, shop } from "./settings.js";
 import { canHash } from "./shuffle.js";
 import { myOrders, myPlace, myPurchase, page } from "./state.js";
 
-/** @import { Look, Moment } from "./types.js" */
+/** @import { Line, Look, Moment } from "./types.js" */
 /** @import { TextName } from "./texts/table.js" */
 
 const [main] = Array.from(document.getElementsByTagName("main"));
@@ -84,19 +84,28 @@ function holdButtonStill(isChoosing) {
   above.style.minHeight = `${height}px`;
 }
 
+/** Prices are texts, so they cannot be added up. Undefined without lines. @param {Line[]} lines @param {(sku: string) => string} priceOf */
+function amountText(lines, priceOf) {
+  if (!lines.length) return undefined;
+  const units = new Map();
+  for (const { sku, quantity } of lines) units.set(priceOf(sku), quantity + (units.get(priceOf(sku)) ?? 0));
+  return units.has("") ? "" : [...units].map(([price, count]) => (count > 1 || units.size > 1 ? `${count} × ${price}` : price)).join(" + ");
+}
+
 /** @param {Moment} shown */
 function drawLook({ order, choice }) {
   const around = [page.sku, page.sale?.sale ?? "", page.sale?.top_sale ?? ""];
   const goods = choice ? chosenGoods() : ((order ?? myOrders().find(isLive))?.lines ?? []);
-  // The price of one kind is not that of a mixed order. A basket has the prices in its rows.
-  const hasOnePrice = choice ? !hasBasket() : goods.length === 1;
-  const look = (/** @type {keyof Look} */ part) => lookOf(part, [((hasOnePrice || part !== "price") && goods[0]?.sku) || "", ...around]);
+  const look = (/** @type {keyof Look} */ part, sku = "") => lookOf(part, [sku, goodsOf(sku)?.sale ?? "", ...around]);
+  const lines = choice ? [] : (order ? [order] : myOrders().filter(isLive)).flatMap((one) => one.lines).filter(({ sku }) => goodsOf(sku));
+  // A basket has the prices in its rows.
+  const price = amountText(lines, (sku) => look("price", sku)) ?? look("price", choice && !hasBasket() ? goods[0]?.sku : "");
   const colour = lookOf("colour", around);
   if (colour !== colourInUse) useColour(colour);
   colourInUse = colour;
-  write(element("price"), page.sale ? look("price") : "");
+  write(element("price"), page.sale ? price : "");
   const picture = /** @type {HTMLImageElement} */ (element("picture"));
-  const source = page.sale === null ? "" : look("picture");
+  const source = page.sale === null ? "" : look("picture", goods[0]?.sku);
   if (source && picture.getAttribute("src") !== source) picture.src = source;
   const isShown = source !== "" && !(picture.complete && picture.naturalWidth === 0);
   show("picture", isShown);

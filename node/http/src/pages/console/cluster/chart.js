@@ -29,10 +29,7 @@ function drawChart(chart, samples, now, series, format) {
   const span = Math.max(SHORTEST_MS, now - (samples[0]?.at ?? now));
   const peak = (/** @type {Series} */ name) => Math.max(0, ...samples.map((sample) => sample[name] ?? 0));
   const top = roundUp(Math.max(4, ...series.map(peak)));
-  const svg = document.createElementNS(SVG, "svg");
-  svg.setAttribute("viewBox", "0 0 100 100");
-  svg.setAttribute("preserveAspectRatio", "none");
-  svg.append(path("grid", "M0 0H100M0 50H100M0 100H100"));
+  const svg = drawing();
   for (const name of series.filter((name) => name === series.at(-1) || peak(name) > 0)) {
     for (const run of runs(samples, name)) {
       const points = run.map((sample) => [100 - (100 * (now - sample.at)) / span, 100 - (100 * (sample[name] ?? 0)) / top]);
@@ -58,14 +55,23 @@ function runs(samples, name) {
   return found;
 }
 
+/** An empty grid. */
+export function drawing() {
+  const svg = document.createElementNS(SVG, "svg");
+  svg.setAttribute("viewBox", "0 0 100 100");
+  svg.setAttribute("preserveAspectRatio", "none");
+  svg.append(path("grid", "M0 0H100M0 50H100M0 100H100"));
+  return svg;
+}
+
 /** The next round number whose half is round too. @param {number} value */
-function roundUp(value) {
+export function roundUp(value) {
   const power = 10 ** Math.floor(Math.log10(value));
   return power * ([1, 2, 3, 4, 6, 8].find((step) => step * power >= value) ?? 10);
 }
 
 /** @param {string} classes @param {string} shape */
-function path(classes, shape) {
+export function path(classes, shape) {
   const element = document.createElementNS(SVG, "path");
   element.setAttribute("class", classes);
   element.setAttribute("d", shape);
@@ -73,7 +79,7 @@ function path(classes, shape) {
 }
 
 /** @param {string} className @param {string} textContent @param {Record<string, string>} place */
-function label(className, textContent, place) {
+export function label(className, textContent, place) {
   const element = Object.assign(document.createElement("span"), { className, textContent });
   Object.assign(element.style, place);
   return element;

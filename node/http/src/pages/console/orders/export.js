@@ -1,4 +1,5 @@
-// Exports orders, stock or the buyers in a line as CSV. The node writes the pages of the file, which appears only when it is complete.
+// Exports orders, stock, a report or the buyers in a line as CSV. The node writes the pages of the file, which appears only when it is
+// complete.
 
 import { parameters, saleAddress } from "../address.js";
 import { call, insist, isFailure, may, withQuery } from "../api.js";
@@ -15,12 +16,38 @@ import { skuField, statusField } from "./find.js";
 
 /** @import { ExportPage, View } from "../types.js" */
 
+/**
+ * Ends if `progress` leaves the page.
+ * @param {string} kind @param {Record<string, string | null | undefined>} query @param {HTMLElement} progress
+ */
+export async function saveExport(kind, query, progress) {
+  const name = `${[kind, slug(query.sku ?? ""), wallTime(now()).slice(0, 10)].filter(Boolean).join("-")}.csv`;
+  const texts = [];
+  let [rows, warning] = [0, ""];
+  for (let cursor = /** @type {string | undefined} */ (""); cursor !== undefined; ) {
+    const path = withQuery(`/v1/exports/${kind}`, { ...query, cursor });
+    /** @type {ExportPage} */
+    const page = await insist(() => call(path));
+    if (!progress.isConnected) return;
+    if (page.gaps?.some((gap) => !gap.accepted_at))
+      throw new Wrong("This node lacks a part of the history. Try again later, or at another node.");
+    if (page.gaps?.length) warning = " A part of the history is lost, so orders may be missing.";
+    texts.push(page.csv);
+    [rows, cursor] = [rows + page.rows, page.next];
+    if (rows > MAX_EXPORT_ROWS) throw new Wrong(`This is more than ${number(MAX_EXPORT_ROWS)} rows. Export a shorter time, or one sale.`);
+    say(progress, rows > 0 ? `${counted(rows, "row")} so far…` : "Reading…");
+  }
+  download(name, texts, "text/csv");
+  say(progress, `${name} has ${counted(rows, "row")}.${warning}`);
+}
+
 /** @returns {View} */
 export function exportView() {
   const given = parameters();
   const kinds = [
-    { value: "orders", label: "Orders", hint: "A row for each item of an order, newest first.", needs: "exportOrders" },
+    { value: "orders", label: "Orders", hint: "A row for each item of an order, and for each return.", needs: "exportOrders" },
     { value: "stock", label: "Stock", hint: "A row for each item, with what is sold and held.", needs: "exportStock" },
+    { value: "report", label: "Report", hint: "How one sale went, in numbers.", needs: "exportReport" },
     { value: "places", label: "Buyers in a line", hint: "Who joined a line or draw, and what they got.", needs: "exportPlaces" },
   ].filter(({ needs }) => may(needs));
   const chosen = (/** @type {string | undefined} */ wanted) => kinds.find(({ value }) => value === wanted) ?? kinds[0];
@@ -45,7 +72,7 @@ export function exportView() {
   const progress = h("p", { id: "exported", role: "status" });
   what.watch((value) => {
     ofOrders.hidden = value !== "orders";
-    say(sku.note, value === "places" ? "The one that has the line." : "Empty: all of them.");
+    say(sku.note, value === "places" ? "The one that has the line." : value === "report" ? "" : "Empty: all of them.");
   });
 
   async function write() {
@@ -53,25 +80,8 @@ export function exportView() {
     const only = value === "orders" ? { since: since.read(), until: until.read(), status: status.text(), time_zone: zone() } : undefined;
     if (only?.since && only.until && only.until <= only.since) throw until.wrong("This must be later than “Placed from”.");
     if (value === "places" && !sku.text()) throw sku.wrong("Name the sale that has the line.");
-    const query = { sku: sku.text(), separator: separator.text(), ...only };
-    const name = `${[value, slug(sku.text()), wallTime(now()).slice(0, 10)].filter(Boolean).join("-")}.csv`;
-    const texts = [];
-    let [rows, warning] = [0, ""];
-    for (let cursor = /** @type {string | undefined} */ (""); cursor !== undefined; ) {
-      const path = withQuery(`/v1/exports/${value}`, { ...query, cursor });
-      /** @type {ExportPage} */
-      const page = await insist(() => call(path));
-      if (!exporting.element.isConnected) return;
-      if (page.gaps?.some((gap) => !gap.accepted_at))
-        throw new Wrong("This node lacks a part of the history. Try again later, or at another node.");
-      if (page.gaps?.length) warning = " A part of the history is lost, so orders may be missing.";
-      texts.push(page.csv);
-      [rows, cursor] = [rows + page.rows, page.next];
-      if (rows > MAX_EXPORT_ROWS) throw new Wrong(`This is more than ${number(MAX_EXPORT_ROWS)} rows. Export a shorter time, or one sale.`);
-      say(progress, `${counted(rows, "row")} so far…`);
-    }
-    download(name, texts, "text/csv");
-    say(progress, `${name} has ${counted(rows, "row")}.${warning}`);
+    if (value === "report" && !sku.text()) throw sku.wrong("Name the sale.");
+    await saveExport(value, { sku: sku.text(), separator: separator.text(), ...only }, progress);
   }
 
   const exporting = form("Download the CSV file", [card("A file for your spreadsheet", what.element, pair(sku, separator), ofOrders)], () =>

@@ -1,13 +1,13 @@
-// Finds orders by id, buyer, reference or seat, or lists the newest.
+// Finds orders by id or seat, or by a part of the buyer, reference or payment, or lists the newest.
 
 import { address, go, parameters, saleAddress } from "../address.js";
 import { call, unless, withQuery } from "../api.js";
 import { LARGEST_PAGE, PAGES_AT_ONCE, ROWS_ON_A_PAGE, SUGGESTIONS } from "../limits.js";
+import { catalog } from "../sales/catalog.js";
 import { readTable } from "../sales/table.js";
-import { seatSearch } from "../seats/holders.js";
 import { announce } from "../ui/acts.js";
 import { h, newId, patch } from "../ui/dom.js";
-import { Wrong, explained, form, selectField, textField } from "../ui/forms.js";
+import { explained, form, selectField, textField } from "../ui/forms.js";
 import { button, card, heading, notice, table } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
@@ -23,9 +23,9 @@ export const statusField = (chosen) =>
   selectField("Status", [["", "Any"], ...[...STATUSES].map(([value, [text]]) => /** @type {[string, string]} */ ([value, text]))], chosen);
 
 /** It suggests sales by their titles too. @param {string | undefined} value */
-export function skuField(value) {
+export function skuField(value, label = "SKU of a sale or item", hint = "") {
   const suggestions = h("datalist", { id: newId() });
-  const made = textField("SKU of a sale or item", { value, list: suggestions.id, maxlength: 200 });
+  const made = textField(label, { value, hint, list: suggestions.id, maxlength: 200 });
   async function suggest() {
     const q = made.text();
     const found = await readTable({ q, limit: SUGGESTIONS }).catch(unless());
@@ -46,86 +46,91 @@ const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort((a, b)
 /** @returns {Promise<View>} */
 export async function ordersView() {
   const { q = "", sku, status, seat } = parameters();
-  const text = textField("Order id, buyer or reference", { type: "search", value: q, maxlength: 255 });
-  const [ofSku, ofSeat, ofStatus] = [skuField(sku), textField("Seat", { value: seat, maxlength: 200 }), statusField(status)];
-  const search = () => go(address(["orders"], { q: text.text(), sku: ofSku.text(), seat: ofSeat.text(), status: ofStatus.text() }));
-  const finding = form("Find", [text.element, ofSku.element, ofSeat.element, ofStatus.element], search);
+  const text = textField("Buyer, reference, payment, seat or id", { type: "search", value: q || seat, maxlength: 255 });
+  const [ofSku, ofStatus] = [skuField(sku), statusField(status)];
+  const search = () => go(address(["orders"], { q: text.text(), sku: ofSku.text(), status: ofStatus.text() }));
+  const finding = form("Find", [text.element, ofSku.element, ofStatus.element], search);
   finding.element.className = "card finder";
   finding.element.role = "search";
 
-  const searching = seat ? bySeat(seat, q, { sku, status }) : find(q, { sku, status });
-  const results = await searching.catch((error) => [notice("bad", h("p", { tabindex: -1 }, explained(error)))]);
-  for (const one of results) one.querySelector("h2")?.setAttribute("tabindex", "-1");
-  if (q || seat || status) results[0].querySelector("h2, p")?.setAttribute("data-focus", "");
+  const searching = seat && !q ? bySeat(seat, { sku, status }) : find(q, { sku, status });
+  const result = await searching.catch((error) => notice("bad", h("p", { tabindex: -1 }, explained(error))));
+  result.querySelector("h2")?.setAttribute("tabindex", "-1");
+  if (q || seat || status) result.querySelector("h2, p")?.setAttribute("data-focus", "");
   const top = heading("Orders", {
     back: sku ? [saleAddress(sku), sku] : undefined,
     below: `Times are in ${zoneName()}.`,
     actions: button(address(["export"], { sku, status }), "Export"),
   });
-  return { title: "Orders", element: h("div", "stack", top, finding.element, h("div", { id: "orders", class: "stack" }, results)) };
+  return { title: "Orders", element: h("div", "stack", top, finding.element, h("div", { id: "orders", class: "stack" }, result)) };
 }
 
-/** One text is tried as each thing that it can be. @param {string} q @param {{sku?: string, status?: string}} filters */
+/** @param {string} q @param {{sku?: string, status?: string}} filters */
 async function find(q, filters) {
-  const found = await Promise.all([
-    !q && list("Newest orders", filters),
-    /^[0-9a-z]{26}$/i.test(q) && byId(q.toLowerCase()),
-    /^[!-~]{1,255}$/.test(q) && list(`Orders of the buyer ${quoted(q)}`, { ...filters, buyer: q }),
-    /^\P{Cc}{1,200}$/u.test(q) && list(`Orders with the reference ${quoted(q)}`, { ...filters, reference: q }),
-  ]);
-  const why = q
-    ? `Nothing has the id, buyer or reference ${quoted(q)}. It must be whole, and capital letters count.`
-    : "Orders appear here when buyers place them.";
-  const filtered = filters.sku || filters.status ? " Only the chosen SKU and status were searched." : "";
-  const cards = found.flatMap((one) => one || []);
-  return cards.length > 0 ? cards : [card("No order is found", h("p", "soft", why + filtered))];
+  if (!q) return list("Newest orders", "Orders appear here when buyers place them.", filters);
+  const order = /^[0-9a-z]{26}$/i.test(q) && (await readOrder(q.toLowerCase()).catch(unless("unknown-order", "malformed")));
+  if (!order) return list(`Orders with ${quoted(q)}`, `No buyer, reference, payment or seat has ${quoted(q)}.`, { ...filters, q });
+  const items = catalog();
+  await items.learn(order.lines);
+  return card("The order with this id", orderTable([order], items));
 }
 
-/** Without a status, its present holders. @param {string} seat @param {string} q @param {{sku?: string, status?: string}} filters */
-async function bySeat(seat, q, { sku: name, status }) {
-  if (q) throw new Wrong("Search by a seat, or by an id, buyer or reference. Leave the other field empty.");
-  const { sku, has } = await seatSearch(name, seat);
-  const isWanted = (/** @type {Order} */ order) => has(order) && (Boolean(status) || !ENDED.includes(order.status ?? ""));
-  const found = await list(`Orders with the seat ${quoted(seat)}`, { sku, status }, isWanted);
+/** The holders of exactly this seat, or those of a status. @param {string} seat @param {{sku?: string, status?: string}} filters */
+function bySeat(seat, { sku, status }) {
+  /** @param {Order} order */
+  const isWanted = ({ lines, retired, status: present }) =>
+    lines.some((line) => line.seats?.includes(seat) && !retired?.includes(line.sku)) && (Boolean(status) || !ENDED.includes(present ?? ""));
   const none = `No ${status ? "order of this status" : "held or sold order"} has the seat ${quoted(seat)}.`;
-  return [found ?? card("No order is found", h("p", "soft", none))];
+  return list(`Orders with the seat ${quoted(seat)}`, none, { sku, status, q: seat }, isWanted);
 }
 
-/** @param {string} id */
-async function byId(id) {
-  const order = await readOrder(id).catch(unless("unknown-order", "malformed"));
-  return order && card("The order with this id", orderTable([order]));
+/** A whole buyer or reference is found further back than a search reads. @param {Record<string, string | undefined>} query */
+async function exactly({ q, ...filters }) {
+  const read = (/** @type {string} */ name) =>
+    /** @type {Promise<OrderList>} */ (call(withQuery("/v1/orders", { ...filters, [name]: q, limit: ROWS_ON_A_PAGE }))).catch(unless());
+  const pages = await Promise.all(q ? ["buyer", "reference"].map(read) : []);
+  const orders = pages.flatMap((page) => (page ? ordersOf(page) : []));
+  return [...new Map(orders.map((order) => [order.id, order])).values()];
 }
 
 /**
- * A card, if anything is found.
- * @param {string} title @param {Record<string, string | undefined>} query @param {(order: Order) => boolean} [isWanted] a further filter
+ * @param {string} title @param {string} none is said without a result
+ * @param {Record<string, string | undefined>} query @param {(order: Order) => boolean} [isWanted] a further filter
  */
-async function list(title, query, isWanted) {
-  const [body, orders] = [h("div", "stack"), /** @type {Order[]} */ ([])];
+async function list(title, none, query, isWanted) {
+  const [element, orders, items] = [h("section", "card stack"), /** @type {Order[]} */ ([]), catalog()];
   let cursor = /** @type {string | null | undefined} */ ("");
-  let hasGaps = false;
-  let isReading = false;
+  let [searched, backTo, hasGaps, isReading] = [0, "", false, false];
+
+  const add = (/** @type {Order[]} */ found) => orders.push(...found.filter(({ id }) => !orders.some((order) => order.id === id)));
+
+  function extent() {
+    const filtered = query.sku || query.status ? " Only the chosen SKU and status were searched." : "";
+    const found = `${counted(orders.length, "order")}${cursor ? " so far" : ""}.`;
+    const back = backTo && `, back to ${moment(backTo)}`;
+    const part = ` Looked at the newest ${counted(searched, "order")}${back}. Older ones are not searched yet.`;
+    const scope = cursor ? part : " All orders were searched.";
+    return `${orders.length > 0 || cursor ? found : none}${query.q && (cursor || !filtered) ? scope : ""}${filtered}`;
+  }
 
   async function readMore() {
-    const wanted = orders.length + ROWS_ON_A_PAGE;
+    const [wanted, isFirst] = [orders.length + ROWS_ON_A_PAGE, cursor === ""];
     for (let pages = 0; pages < PAGES_AT_ONCE && typeof cursor === "string" && orders.length < wanted; pages++) {
       /** @type {OrderList} */
       const page = await call(withQuery("/v1/orders", { ...query, cursor, limit: isWanted ? LARGEST_PAGE : wanted - orders.length }));
-      orders.push(...ordersOf(page).filter(isWanted ?? Boolean));
+      add(ordersOf(page).filter(isWanted ?? Boolean));
       hasGaps ||= Boolean(page.gaps?.length);
-      cursor = page.next;
+      [cursor, searched, backTo] = [page.next, searched + (page.searched ?? 0), page.searched_back_to ?? backTo];
     }
+    if (isFirst && cursor && !isWanted) add(await exactly(query));
+    await items.learn(orders.flatMap(({ lines }) => lines));
+    const more = cursor && h("button", { type: "button", onclick }, query.q ? "Search older orders" : "Show more");
     patch(
-      body,
+      element,
+      h("h2", { tabindex: -1 }, orders.length > 0 || cursor ? title : "No order is found"),
       hasGaps && notice("warn", h("p", {}, "This node lacks a part of the history, so orders may be missing.")),
-      orderTable(orders),
-      h(
-        "div",
-        "top",
-        h("p", { class: "soft", role: "status" }, `${counted(orders.length, "order")}${cursor ? " so far" : ""}`),
-        cursor && h("button", { type: "button", onclick }, "Show more"),
-      ),
+      orderTable(orders, items),
+      h("div", { class: "top", "data-key": "extent" }, h("p", { class: "soft", role: "status" }, extent()), more),
     );
   }
   async function onclick() {
@@ -136,20 +141,21 @@ async function list(title, query, isWanted) {
   }
 
   await readMore();
-  return orders.length > 0 || cursor || hasGaps ? card(title, body) : undefined;
+  return element;
 }
 
-/** @param {Order[]} orders */
-function orderTable(orders) {
+/** @param {Order[]} orders @param {import("../sales/catalog.js").Catalog} items */
+function orderTable(orders, items) {
   const rows = orders.map((order) => {
     const name = h(
       "th",
       { scope: "row" },
       orderLink(order.id),
       h("p", "soft", h("bdi", {}, order.reference)),
+      order.payment && h("p", "soft", "Payment ", h("bdi", {}, order.payment)),
       linkLines(order),
     );
-    const cells = [statusChip(order), buyerText(order), linesText(order.lines, order.retired), moment(order.created_at, true)];
+    const cells = [statusChip(order), buyerText(order), linesText(order.lines, order.retired, items), moment(order.created_at, true)];
     return h(
       "tr",
       { "data-key": order.id },

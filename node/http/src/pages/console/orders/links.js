@@ -1,6 +1,8 @@
 // Shows which order has replaced which. A payment stays with its order, so a refund has to follow these links back.
 
 import { address } from "../address.js";
+import { unless } from "../api.js";
+import { EARLIER_ORDERS } from "../limits.js";
 import { h } from "../ui/dom.js";
 import { button, link, notice } from "../ui/parts.js";
 
@@ -14,6 +16,24 @@ export const linkLines = ({ replaces, replaced_by }) => [
   replaces && h("p", "soft", "Replaces ", orderLink(replaces)),
   replaced_by && h("p", "soft", "Replaced by ", orderLink(replaced_by)),
 ];
+
+/**
+ * The paid orders that this one has replaced, newest first, and the id of the first that was not read.
+ * @param {Order} order @param {(id: string) => Promise<Order>} read
+ */
+export async function earlierOrders({ replaces }, read) {
+  const earlier = /** @type {Order[]} */ ([]);
+  let id = replaces;
+  while (id && earlier.length < EARLIER_ORDERS) {
+    const old = await read(id).catch(unless());
+    if (!old) break;
+    // A hold, as were all orders before it.
+    if (old.status === "released") return { earlier };
+    earlier.push(old);
+    id = old.replaces;
+  }
+  return { earlier, unread: id };
+}
 
 /** @param {Order} order */
 export function replacedNotice({ status, replaced_by }) {

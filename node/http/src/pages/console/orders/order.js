@@ -1,15 +1,18 @@
 // The page of one order: what it has now, and its history.
 
 import { address, saleAddress } from "../address.js";
-import { call, may, skuPath, unless } from "../api.js";
-import { EARLIER_ORDERS } from "../limits.js";
+import { call, may, unless } from "../api.js";
+import { unansweredNotice } from "../office/counter.js";
+import { canChange } from "../office/views.js";
+import { catalog } from "../sales/catalog.js";
 import { h, patch } from "../ui/dom.js";
-import { amount, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
+import { amount, button, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
 import { journeyText, number, seatsText } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
-import { linkLines, orderLink, replacedNotice } from "./links.js";
+import { earlierOrders, linkLines, orderLink, replacedNotice } from "./links.js";
 
+/** @import { Catalog } from "../sales/catalog.js" */
 /** @import { History, Line, Lines, Order, View } from "../types.js" */
 
 /** The history is read from disk, so it is read again only this often while the order stays the same. */
@@ -42,13 +45,14 @@ export const statusChip = ({ status, replaced_by }) =>
 /** Empty without seats. @param {Line} line */
 const placesText = (line) => seatsText(line.seats ?? []) + journeyText(line);
 
-/** @param {Lines} lines @param {string[]} [retired] */
-export function linesText(lines, retired = []) {
+/** @param {Lines} lines @param {string[] | undefined} retired @param {Catalog} items */
+export function linesText(lines, retired, items) {
   const texts = lines.map((line) => {
-    const notes = [placesText(line), retired.includes(line.sku) && "retired"].filter(Boolean).join("; ");
-    return `${number(line.quantity)} × ${line.sku}${notes && ` (${notes})`}`;
+    const isRetired = retired?.includes(line.sku);
+    const notes = [placesText(line), isRetired && "retired"].filter(Boolean).join("; ");
+    return `${number(line.quantity)} × ${isRetired ? line.sku : items.fullName(line.sku)}${notes && ` (${notes})`}`;
   });
-  return texts.join(", ");
+  return texts.join("\n");
 }
 
 /** No name has a space, so none reads like an erased one. @param {Order} order */
@@ -61,7 +65,7 @@ export const readOrder = (id) => call(`/v1/orders/${encodeURIComponent(id)}`);
 export async function orderView(id) {
   const element = h("div", "stack live");
   const first = await readOrder(id);
-  const titles = await titlesOf(first.lines.filter(({ sku }) => !first.retired?.includes(sku)));
+  const items = catalog();
   let past = { history: /** @type {History | undefined} */ (undefined), of: "", at: 0 };
   /** @type {HTMLElement[]} */
   let earlier = [];
@@ -73,18 +77,19 @@ export async function orderView(id) {
       const reading = may("readOrderHistory") ? /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)) : undefined;
       const history = await reading?.catch(unless());
       earlier = await earlierPayments(order);
+      await items.learn([order, ...(history?.events ?? [])].flatMap(({ lines }) => lines));
       past = { history, of: history || !reading ? state : "", at: performance.now() };
     }
     const lines = order.lines.map((line) => {
       const { sku, quantity } = line;
       const seats = line.seats && h("p", {}, line.seats.length > 1 ? "Seats " : "Seat ", h("bdi", {}, placesText(line)));
       const isRetired = order.retired?.includes(sku);
-      if (isRetired) titles.delete(sku);
-      const name = titles.has(sku) ? link(saleAddress(sku), h("bdi", {}, titles.get(sku) || sku)) : sku;
+      const title = isRetired ? sku : items.fullName(sku);
+      const name = items.get(sku) && !isRetired ? link(saleAddress(sku), h("bdi", {}, title)) : sku;
       return h(
         "tr",
         { "data-key": sku },
-        h("th", { scope: "row" }, name, titles.get(sku) && h("p", "soft", sku), isRetired && h("p", "soft", "retired"), seats),
+        h("th", { scope: "row" }, name, title !== sku && h("p", "soft", sku), isRetired && h("p", "soft", "retired"), seats),
         amount("units", quantity),
       );
     });
@@ -101,20 +106,22 @@ export async function orderView(id) {
       ["Shop’s notes", order.metadata && h("code", {}, JSON.stringify(order.metadata))],
     );
     const title = `Order of ${buyerText(order)}`;
+    const unanswered = pendingNotice(order) ?? unansweredNotice(order.id);
+    const change = canChange(order) && button(address(["orders", order.id, "change"]), "Change the order");
     patch(
       element,
       heading(title, {
         back: [address(["orders"]), "Orders"],
         beside: statusChip(order),
         below: `Times are in ${zoneName()}.`,
-        actions: cancelButton(order, titles),
+        actions: !unanswered && [change, cancelButton(order, items)],
       }),
-      h("div", { "data-key": "pending", class: "unless-empty" }, pendingNotice(order), replacedNotice(order)),
+      h("div", { "data-key": "pending", class: "unless-empty" }, unanswered, replacedNotice(order)),
       h(
         "div",
         "columns",
         h("div", "stack", card("Items", table("Items", ["Item", "Units#"], lines)), card("Details", details)),
-        card("History", timeline(past.history)),
+        card("History", timeline(past.history, order, items)),
       ),
     );
   }
@@ -122,30 +129,16 @@ export async function orderView(id) {
 }
 
 /** The payments of the orders that this one has replaced, newest first. @param {Order} order */
-async function earlierPayments({ replaces }) {
-  const lines = [];
-  let id = replaces;
-  for (let read = 0; id && read < EARLIER_ORDERS; read++) {
-    const old = await readOrder(id).catch(unless());
-    if (!old) break;
-    const payment = old.erased ? "An erased payment" : old.payment;
-    if (payment && old.status !== "released") lines.push(h("p", {}, h("bdi", {}, payment), " in ", orderLink(id)));
-    id = old.replaces;
-  }
-  return id ? [...lines, h("p", {}, "For earlier payments, see ", orderLink(id))] : lines;
+async function earlierPayments(order) {
+  const { earlier, unread } = await earlierOrders(order, readOrder);
+  const lines = earlier.flatMap(({ id, erased, payment }) =>
+    erased || payment ? h("p", {}, h("bdi", {}, erased ? "An erased payment" : payment), " in ", orderLink(id)) : [],
+  );
+  return unread ? [...lines, h("p", {}, "For earlier payments, see ", orderLink(unread))] : lines;
 }
 
-/** By SKU. One that was removed is absent. @param {Lines} lines */
-async function titlesOf(lines) {
-  const titles = /** @type {Map<string, string>} */ (new Map());
-  const read = async (/** @type {{sku: string}} */ { sku }) =>
-    titles.set(sku, /** @type {{title?: string}} */ (await call(skuPath(sku))).title ?? "");
-  await Promise.all(lines.map((line) => read(line).catch(unless())));
-  return titles;
-}
-
-/** @param {History} [history] */
-function timeline(history) {
+/** @param {History | undefined} history @param {Order} order @param {Catalog} items */
+function timeline(history, { retired }, items) {
   if (!history) return [h("p", "soft", "The history cannot be read now.")];
   const steps = history.events.map(({ type, at, lines, payment, by, by_line, replaces, replaced_by }) => {
     const [text, tone] = replaced_by ? ["Replaced", "quiet"] : (EVENTS[type] ?? [type, "quiet"]);
@@ -158,7 +151,7 @@ function timeline(history) {
     return h(
       "li",
       { "data-tone": tone },
-      h("p", {}, h("b", {}, text), lines.length > 0 && `: ${linesText(lines)}`),
+      h("p", {}, h("b", {}, text), lines.length > 0 && `: ${linesText(lines, retired, items)}`),
       h("p", "soft", more.filter(Boolean).join(" · ")),
       linkLines({ replaces, replaced_by }),
     );

@@ -1,4 +1,4 @@
-// Changes of one sale or item: stop, resume, stock, settings and deletion.
+// Changes of one sale or item: closing and reopening, stock, settings and deletion.
 
 import { address, go, saleAddress } from "../address.js";
 import { call, exchange, insist, isFailure, may, skuPath, unless, withQuery } from "../api.js";
@@ -8,9 +8,10 @@ import { announce, ask, offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, explained, numberField, textField } from "../ui/forms.js";
 import { counted, number, quoted } from "../ui/words.js";
+import { lineNote } from "./catalog.js";
 import { isDraft, isLimitless, isOver, leftText, nameOf } from "./state.js";
 
-/** @import { Act, Row, Settings, Sku } from "../types.js" */
+/** @import { Act, Board, Offer, Row, Settings, Sku } from "../types.js" */
 
 /** @param {string} name @returns {Promise<Sku>} */
 export const readSku = (name) => call(skuPath(name));
@@ -60,8 +61,8 @@ export async function saveSettings(seen, wanted, more) {
 export function rowButtons(row) {
   const text = row.is_sale ? "Change capacity" : "Change stock";
   const onclick = () =>
-    readSku(row.sku).then(
-      (sku) => ask(adjust(sku)),
+    Promise.all([readSku(row.sku), readLineNote(row.sku)]).then(
+      ([sku, line]) => ask(adjust(sku, line)),
       (error) => announce(explained(error)),
     );
   const switches = row.stopped || !(isOver(row) || isDraft(row));
@@ -72,40 +73,50 @@ export function rowButtons(row) {
       h("button", { type: "button", "data-key": "adjust", "aria-label": `${text}: ${row.sku}`, onclick }, text),
     may("closeSku", "openSku") &&
       switches &&
-      offer(row.stopped ? "Resume" : "Stop", row.sku, () => (row.stopped ? resume(row) : stop(row))),
+      offer(row.stopped ? "Reopen sale" : "Close sale", row.sku, () => (row.stopped ? reopen(row) : close(row))),
   ];
 }
 
 /** @param {Row} row @returns {Act} */
-const stop = (row) => ({
-  question: `Stop the sale of ${quoted(nameOf(row))}?`,
-  effect: "New orders are refused at once, until you resume it. Units that are held can still be paid.",
-  confirm: "Stop the sale",
+const close = (row) => ({
+  question: `Close the sale of ${quoted(nameOf(row))}?`,
+  effect: "New orders are refused at once, until you reopen it. Units that are held can still be paid.",
+  confirm: "Close the sale",
   isGrave: true,
-  run: () => call(skuPath(row.sku, "/close"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is stopped.`),
+  run: () => call(skuPath(row.sku, "/close"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is closed.`),
 });
 
 /** @param {Row} row @returns {Act} */
-const resume = (row) => ({
-  question: `Resume the sale of ${quoted(nameOf(row))}?`,
+const reopen = (row) => ({
+  question: `Reopen the sale of ${quoted(nameOf(row))}?`,
   effect: `Buyers can order again at once, within the hours of the sale. Units left: ${leftText(row)}.`,
-  confirm: "Resume the sale",
-  run: () => call(skuPath(row.sku, "/open"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is resumed.`),
+  confirm: "Reopen the sale",
+  run: () => call(skuPath(row.sku, "/open"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is reopened.`),
 });
 
-/** @param {Sku} sku @returns {Act} */
-function adjust(sku) {
+/** The line belongs to the top sale. @param {string} name */
+async function readLineNote(name) {
+  /** @type {Offer} */
+  const { top_sale, waiting } = await call(skuPath(name, "/availability"));
+  if (waiting === undefined) return "";
+  const board = await /** @type {Promise<Board>} */ (call(skuPath(top_sale ?? name, "/line"))).catch(unless("no-line"));
+  return lineNote(board?.choices?.find(({ sku }) => sku === name)?.waiting ?? board?.waiting, board?.offer_ttl_ms);
+}
+
+/** @param {Sku} sku @param {string} line says where new units go while buyers wait @returns {Act} */
+function adjust(sku, line) {
   const [what, taken] = [sku.kind === "sale" ? "capacity" : "stock", sku.held + sku.confirmed];
   const units = isLimitless(sku)
     ? numberField("Units in all, with those that are sold", taken, sku.stock - 1)
     : numberField("Units to add; with a minus, to remove", -MAX_STOCK, MAX_STOCK);
-  const reason = textField("Reason", { maxlength: 200, hint: "For the record, such as “Second delivery”." });
+  const reason = textField("Reason", { maxlength: 200, hint: "Such as “Second delivery”. The report shows it." });
   // Decided once: a repeat must be the same request. Below the level, the difference is too large for any limit that came meanwhile.
   const setsStock = isLimitless(sku) && (live.overview?.cluster.level ?? 0) >= SETS_STOCK_LEVEL;
-  const has = `It has ${counted(sku.stock, "unit")}, with ${number(sku.stock - taken)} left. New units join the sale at once.`;
+  const joins = line ? "" : " New units join the sale at once.";
+  const has = `It has ${counted(sku.stock, "unit")}, with ${number(sku.stock - taken)} left.${joins}`;
   return {
     question: `Change the ${what} of ${quoted(nameOf(sku))}`,
-    effect: `${isLimitless(sku) ? "It has no limit of its own so far." : has} Held and sold units are never removed.`,
+    effect: `${isLimitless(sku) ? "It has no limit of its own so far." : has} Held and sold units are never removed.${line}`,
     confirm: `Change the ${what}`,
     fields: [units.element, reason.element],
     run: async (key) => {
@@ -132,11 +143,11 @@ export const remove = (row) => ({
     const readUnder = async () => (row.is_sale && (await listSkus(row.sku).catch(unless("unknown-sku")))) || [];
     if ((await readUnder()).filter(({ kind }) => !kind).length > row.goods)
       throw new Wrong("Somebody else has added items meanwhile. Reload the page to see them.");
-    // Stopped first, so that it is never on sale with half of its items. Inner sales go last.
+    // Closed first, so that it is never on sale with half of its items. Inner sales go last.
     if (row.is_sale) await call(skuPath(row.sku, "/close"), { method: "POST" }).catch(unless("unknown-sku"));
     const under = await readUnder();
     if (under.some((sku) => sku.held + sku.confirmed > 0))
-      throw new Wrong("An order has come meanwhile. The sale is stopped, and not deleted.");
+      throw new Wrong("An order has come meanwhile. The sale is closed, and not deleted.");
     const names = [...under.filter((sku) => !sku.kind), ...under.filter((sku) => sku.kind), row].map(({ sku }) => sku);
     for (const name of names) await insist(() => call(skuPath(name), { method: "DELETE" }).catch(unless("unknown-sku")));
     go(row.sale ? saleAddress(row.sale) : address(["sales"]));

@@ -19,7 +19,7 @@ import { DRAFT } from "./state.js";
 
 const ABOUT =
   "The copy has the same items, seats, stock, limits and times to pay. It has no orders, presales or line, and none of its items is " +
-  "stopped or has hours of its own. A minimum standing of buyers is not copied: set it again before the copy opens.";
+  "closed or has hours of its own. A minimum standing of buyers is not copied: set it again before the copy opens.";
 const OTHER_DATE = "A copy sells every seat anew. It is for another date, never for more tickets of this one.";
 
 /** @param {Sku} sku */

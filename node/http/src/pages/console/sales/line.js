@@ -2,7 +2,6 @@
 
 import { address, go } from "../address.js";
 import { call, may, skuPath, unless } from "../api.js";
-import { now } from "../cluster/watch.js";
 import { DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_LINE_SKUS, MAX_PER_SECOND, MAX_PLACES, MAX_PLACE_UNITS } from "../limits.js";
 import { announce, ask, offer } from "../ui/acts.js";
 import { fill, find, h, patch, say } from "../ui/dom.js";
@@ -14,7 +13,7 @@ import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { CHANGED_MEANWHILE, ownChanges } from "./changes.js";
 import { FORMATS, numberCard, spellingOf } from "./draw.js";
-import { anyNameOption } from "./presales.js";
+import { BESIDE_LINE, anyNameOption } from "./presales.js";
 import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
 
 /** @import { Board, LineTerms, Row, Sku, Tab } from "../types.js" */
@@ -28,21 +27,11 @@ export async function lineTab(row, sku) {
   const only = (/** @type {string} */ text) => ({ element: h("div", "narrow", card("Line or draw", h("p", {}, text))) });
   if (first?.ended) return only("The line of this sale was ended. A sale has at most one line in its life.");
   if (!first) {
-    const ends = sku.presales
-      ?.map((presale) => [presale.closes_at, sku.opens_at].flatMap((time) => time ?? []).sort()[0])
-      .sort()
-      .at(-1);
     if (isTrain(row)) return only("A train cannot have a line. Its seats go to the first who order.");
     if (!may("setLine")) return only("This sale has no line. Its units go to the first who order.");
     if (isIncomplete(row)) return only("A line can be set up when the sale has all its items.");
     if (isDraft(row)) return only("Schedule the sale first, in its settings. The shop page lets nobody join the line of a draft.");
     if (row.goods > MAX_LINE_SKUS) return only(`A sale with a line can have at most ${MAX_LINE_SKUS} items. This one has ${row.goods}.`);
-    if (ends && Date.parse(ends) > now())
-      return only(
-        ends === sku.opens_at
-          ? "A presale lasts until the opening, so there is no time to set up a line or draw. Give it an earlier end, or remove it."
-          : `A line can be set up when the presales are over: ${fullMoment(ends)}. Or remove them.`,
-      );
     return { element: h("div", "narrow", settingsForm(row, sku)) };
   }
 
@@ -212,8 +201,9 @@ function settingsForm(row, sku, board) {
       "warn",
       h("p", {}, "This sale has no limit for one buyer, so a winner could join again later. You can set one in its settings."),
     );
+  const presales = Boolean(sku.presales?.length) && notice("info", h("p", {}, BESIDE_LINE));
   const cards = [
-    !isFixed && card(board ? "Change its terms" : "Set up a line or draw", order.element, draw.element, unlimited),
+    !isFixed && card(board ? "Change its terms" : "Set up a line or draw", order.element, draw.element, presales, unlimited),
     card("Offers", pair(waits, units), pair(pace, places)),
   ];
 

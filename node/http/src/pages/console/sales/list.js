@@ -24,10 +24,12 @@ export function listView() {
   const rates = chartCard("Orders a second", { refused: "refused", accepted: "accepted" }, number);
 
   async function refresh() {
-    const { totals, skus } = await sales.refresh();
+    const { totals, skus, matching } = await sales.refresh();
     // A train, or an item without a limit, has no number to add.
     const least = skus.reduce((sum, { left }) => sum + (left ?? 0), 0);
-    const left = totals.left === null ? [least > 0 ? `${number(least)}+` : "–", "left, not all counted"] : [number(totals.left), "left"];
+    const closed = skus.reduce((sum, { closedUnits = 0 }) => sum + closedUnits, 0);
+    const all = closed > 0 ? `left, and ${matching > skus.length ? "at least " : ""}${number(closed)} in closed items` : "left";
+    const left = totals.left === null ? [least > 0 ? `${number(least)}+` : "–", "left, not all counted"] : [number(totals.left), all];
     const { q } = parameters();
     const scope = `${counted(totals.goods, "item")}${q ? ` found by ${quoted(q)}` : " in all"}. Times are in ${zoneName()}.`;
     await Promise.all(unfinishedJobs().map(({ id }) => settleJob(id)));

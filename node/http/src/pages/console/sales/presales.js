@@ -18,6 +18,10 @@ import { isDraft } from "./state.js";
 
 const ABOUT = "A presale lets chosen buyers order before the opening, from the same stock. Your shop names the presale when they sign in.";
 
+export const BESIDE_LINE =
+  "Buyers can join the line or draw during a presale, and get the rest from the opening on. Orders in a presale pass the line. " +
+  "Once somebody has joined, the presales cannot be made to end later.";
+
 /** Outside mode `keys` nobody checks who a buyer is. @param {string} consequence */
 export function anyNameOption(consequence) {
   const made = option("Go on without sign-in", `This Holdfast does not check who buyers are, so ${consequence}.`, {});
@@ -64,10 +68,10 @@ export function presalesTab(_, sku) {
       element,
       card(
         "Presales",
-        h("p", "soft", ABOUT),
+        h("p", "soft", ABOUT, row.line && ` ${BESIDE_LINE}`),
         list,
         may("patchSku") &&
-          (obstacle(row, sku) ??
+          (obstacle(sku) ??
             h(
               "div",
               {},
@@ -80,10 +84,9 @@ export function presalesTab(_, sku) {
   return { element, refresh };
 }
 
-/** Why no presale can be added. @param {Row} row @param {Sku} sku */
-function obstacle(row, sku) {
+/** Why no presale can be added. @param {Sku} sku */
+function obstacle(sku) {
   const because = (/** @type {string} */ text) => notice("info", h("p", {}, text));
-  if (row.line) return because("A sale with a line or draw can have no new presale.");
   if ((sku.presales?.length ?? 0) >= MAX_PRESALES) return because(`A sale can have at most ${MAX_PRESALES} presales.`);
   if (sku.opens_at && !isDraft(sku) && Date.parse(sku.opens_at) > now()) return undefined;
   return notice(

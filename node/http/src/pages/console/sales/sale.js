@@ -2,6 +2,9 @@
 
 import { address, saleAddress } from "../address.js";
 import { caller, may } from "../api.js";
+import { callOffTab } from "../office/call-off.js";
+import { boxOfficeTab } from "../office/views.js";
+import { reportTab } from "../report/tab.js";
 import { hazardsOf } from "../seats/hazards.js";
 import { seatsTab } from "../seats/tab.js";
 import { h, patch } from "../ui/dom.js";
@@ -9,6 +12,7 @@ import { button, card, facts, figures, heading, link, messageView, notice } from
 import { counted, duration, number } from "../ui/words.js";
 import { fullMoment, zoneName } from "../ui/zones.js";
 import { readSku, rowButtons } from "./changes.js";
+import { withClosedItems } from "./closed.js";
 import { copyTab } from "./copy.js";
 import { addTab } from "./create.js";
 import { jobAddress } from "./handover.js";
@@ -17,7 +21,7 @@ import { lineTab } from "./line.js";
 import { presalesTab } from "./presales.js";
 import { settingsTab } from "./settings.js";
 import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip } from "./state.js";
-import { readTable, skuTable, withClosedItems } from "./table.js";
+import { readTable, skuTable } from "./table.js";
 
 /** @import { Row, Sku, Tab, View } from "../types.js" */
 
@@ -25,11 +29,14 @@ import { readTable, skuTable, withClosedItems } from "./table.js";
 const TABS = [
   { part: "", name: "Overview", has: () => true, open: overviewTab },
   { part: "seats", name: "Seats", has: (row, sku) => Boolean(row.seating ?? sku.picture) && may("readMap", "readPlan"), open: seatsTab },
+  { part: "sell", name: "Box office", has: (row) => !isDraft(row) && may("createOrder"), open: boxOfficeTab },
+  { part: "report", name: "Report", has: () => may("readReport"), open: reportTab },
   { part: "add", name: "Add items", has: (row) => row.is_sale && may("createSku"), open: addTab },
   { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
   { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
   { part: "line", name: "Line or draw", has: (row) => !row.sale, open: lineTab },
   { part: "copy", name: "Copy", has: (row) => row.is_sale && !row.sale && !isIncomplete(row) && may("createSku"), open: copyTab },
+  { part: "call-off", name: "Call off", has: (row) => !isDraft(row) && may("closeSku", "patchSku", "cancelOrder"), open: callOffTab },
 ];
 
 /** @param {Row} row */
@@ -80,7 +87,7 @@ function nextStep(row, job) {
   /** @type {(tone: string, text: string, needs: string, href: string, action: string) => HTMLElement} */
   const step = (tone, text, needs, href, action) => notice(tone, h("p", {}, text), may(needs) && button(href, action, true));
   if (row.closedItems === "stopped" && row.state !== "closed" && !isDraft(row))
-    return notice("warn", h("p", {}, "The sale is paused: all items with units left are stopped. Resume them under “Items”."));
+    return notice("warn", h("p", {}, "Nobody can order: all items with units left are closed. Reopen them under “Items”."));
   if (row.sale) return undefined;
   if (isIncomplete(row)) {
     const text = "Creating this sale is not finished, so nobody can order.";
@@ -122,7 +129,7 @@ function overviewTab(first) {
       figures(
         [number(row.confirmed), "units sold", "sold"],
         [number(row.held), "held, not yet paid", "held"],
-        [leftText(row), "left", "left"],
+        [leftText(row), row.closedUnits ? `left, and ${number(row.closedUnits)} in closed items` : "left", "left"],
         last,
       ),
       bar(row, "bar tall"),

@@ -46,7 +46,7 @@ export function settingsTab(row, sku) {
 
   const obstacle = row.held + row.confirmed > 0 ? "Orders have units of it" : row.waiting !== undefined && "It has a line";
   const deletion = obstacle
-    ? h("p", "soft", `${obstacle}, so it cannot be deleted. You can stop it.`)
+    ? h("p", "soft", `${obstacle}, so it cannot be deleted. You can close it.`)
     : h(
         "div",
         "top",

@@ -32,7 +32,7 @@ export const isLimitless = (sku) => !sku.seating && (sku.unlimited === true || s
 
 /** @param {Row} row */
 export const leftText = (row) =>
-  row.closedItems ? "–" : isTrain(row) ? "by journey" : row.left === null ? "no limit" : number(row.left);
+  row.closedItems && row.total === null ? "–" : isTrain(row) ? "by journey" : row.left === null ? "no limit" : number(row.left);
 
 /** @param {{closes_at?: string}} row */
 export const isOver = (row) => row.closes_at !== undefined && Date.parse(row.closes_at) <= now();
@@ -43,9 +43,9 @@ export const stateChip = (row) => chip(...state(row));
 /** @param {Row} row @returns {[text: string, tone: string]} */
 function state(row) {
   if (isDraft(row)) return isIncomplete(row) ? ["incomplete", "warn"] : ["draft", "quiet"];
-  if (row.stopped) return ["stopped", "bad"];
-  if (row.state === "closed") return isOver(row) || !row.sale ? ["over", "quiet"] : ["its sale is stopped", "bad"];
-  if (row.closedItems) return row.closedItems === "over" ? ["over", "quiet"] : ["paused: items are stopped", "bad"];
+  if (row.stopped) return ["closed", "bad"];
+  if (row.state === "closed") return isOver(row) || !row.sale ? ["over", "quiet"] : ["its sale is closed", "bad"];
+  if (row.closedItems) return row.closedItems === "over" ? ["over", "quiet"] : ["its items are closed", "bad"];
   if (row.awaits_number) return ["the draw needs its number", "warn"];
   if (row.presale) return [`presale ${row.presale}`, "good"];
   if (row.state === "not_open") return [opening(Date.parse(row.opens_at ?? "")), "info"];

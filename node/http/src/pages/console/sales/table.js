@@ -1,15 +1,16 @@
 // The table of sales, or of the items of one. The node sorts, searches and pages it, and the address keeps these choices.
 
 import { adjust, changed, parameters, saleAddress } from "../address.js";
-import { call, may, skuPath, unless, withQuery } from "../api.js";
-import { CLOSED_ITEMS_EVERY_MS, ROWS_ON_A_PAGE } from "../limits.js";
+import { call, may, withQuery } from "../api.js";
+import { ROWS_ON_A_PAGE } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, link, pager, table, unseenHeading } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { rowButtons } from "./changes.js";
-import { bar, isOver, isTrain, leftText, nameOf, stateChip } from "./state.js";
+import { withClosedItems } from "./closed.js";
+import { bar, leftText, nameOf, stateChip } from "./state.js";
 
-/** @import { Row, Seating, Table } from "../types.js" */
+/** @import { Row, Table } from "../types.js" */
 
 /** The orders of the table, as the address names them. A minus turns one round. */
 const SORTS = new Map([
@@ -30,34 +31,6 @@ const SORTS = new Map([
 
 /** @param {Record<string, string | number | undefined>} query @returns {Promise<Table>} */
 export const readTable = (query) => call(withQuery("/v1/overview/skus", query));
-
-/** The recent answers, by sale. @type {Map<string, Promise<Row["closedItems"]>>} */
-const closedItemsOf = new Map();
-
-/** @param {string} sale @returns {Promise<Row["closedItems"]>} */
-async function readClosedItems(sale) {
-  /** @type {{skus?: {kind?: string, stopped?: boolean, final: boolean, closes_at?: string, seating?: Seating}[]} | undefined} */
-  const read = await call(skuPath(sale, "/availability")).catch(unless());
-  const items = read?.skus?.filter(({ kind }) => kind !== "sale") ?? [];
-  if (items.length > 0 && items.every(isOver)) return "over";
-  const left = items.filter((item) => !isOver(item) && (!item.final || isTrain(item)));
-  return left.length > 0 && left.every(({ stopped }) => stopped) ? "stopped" : undefined;
-}
-
-/** The node counts no units of closed items in their sale. Its row then looks sold out, and its total is too small. @param {Row} row */
-export async function withClosedItems(row) {
-  const { sku } = row;
-  if (!row.is_sale || row.left !== 0 || row.goods === 0 || isOver(row)) {
-    closedItemsOf.delete(sku);
-    return row;
-  }
-  if (!closedItemsOf.has(sku)) {
-    closedItemsOf.set(sku, readClosedItems(sku));
-    setTimeout(() => closedItemsOf.delete(sku), CLOSED_ITEMS_EVERY_MS);
-  }
-  const closedItems = await closedItemsOf.get(sku);
-  return closedItems ? { ...row, closedItems, total: null } : row;
-}
 
 /** A field for the parameter `q`. @param {string} label */
 export function searchBox(label) {
@@ -146,6 +119,7 @@ function tableRow(row, sale, mayAct, isInner) {
     row.title && row.sku,
     row.is_sale && counted(row.goods, "item"),
     row.sale !== sale && !isInner && `in ${row.sale}`,
+    row.closedUnits && `${counted(row.closedUnits, "unit")} in closed items`,
     row.waiting !== undefined && !row.sale && `${counted(row.waiting, "buyer")} in line`,
   ];
   const name = h(

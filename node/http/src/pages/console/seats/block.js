@@ -1,6 +1,7 @@
 // Blocks seats, or puts them on sale again.
 
 import { call, skuPath } from "../api.js";
+import { lineNote } from "../sales/catalog.js";
 import { textField } from "../ui/forms.js";
 import { counted, seatsText } from "../ui/words.js";
 
@@ -8,18 +9,19 @@ import { counted, seatsText } from "../ui/words.js";
 
 /**
  * @param {{ sku: string, names: string[], done: () => void }[]} parts one for each category
- * @param {"block" | "unblock"} step @param {boolean} isTrain @returns {Act}
+ * @param {"block" | "unblock"} step @param {boolean} isTrain @param {number} [waiting] buyers in line @returns {Act}
  */
-export function blocking(parts, step, isTrain) {
+export function blocking(parts, step, isTrain, waiting) {
   const names = parts.flatMap((part) => part.names);
   const [verb, seats] = [step === "block" ? "Block" : "Unblock", counted(names.length, "seat")];
-  const hint = `For the record, such as “${step === "block" ? "Camera" : "Camera is gone"}”.`;
+  const hint = `Such as “${step === "block" ? "Camera" : "Camera is gone"}”. The report shows it.`;
   const reason = textField("Reason", { maxlength: 200, hint });
   const route = isTrain ? ", on the whole route" : "";
   const effect = step === "block" ? `Off sale until you unblock them${route}` : `On sale again at once${route}`;
+  const line = step === "unblock" ? lineNote(waiting) : "";
   return {
     question: `${verb} ${seats}?`,
-    effect: `${effect}: ${seatsText(names)}.${parts.length > 1 ? " The categories change one after the other." : ""}`,
+    effect: `${effect}: ${seatsText(names)}.${parts.length > 1 ? " The categories change one after the other." : ""}${line}`,
     confirm: `${verb} ${seats}`,
     fields: [reason.element],
     run: async (key) => {

@@ -19,7 +19,7 @@ export function aboutPrices(all) {
     return "For another price of the same seats, open their category and add a ticket kind there.";
   return hasSoldSeats(all)
     ? "Orders have seats already, and a new sale or item with the same plan would sell them again. " +
-      "To change a buyer’s seat, replace the order in your shop. New rows are a new category."
+      "To change a buyer’s seat, open the order and change it. New rows are a new category."
     : "To sell the same seats at several prices, delete this sale before any is sold, and create one with their seating plan.";
 }
 
@@ -100,7 +100,7 @@ async function repeatedSeats(seated, own) {
   }
   const advice = [
     "Unless they are for other dates, halls or trains, a chair can be sold twice. Block these seats in one of the two.",
-    "If both have sold a chair, replace one of the orders in your shop, with another seat.",
+    "If both have sold a chair, change one of the orders to another seat.",
     "A plan never grows: to add seats, import only the new ones, as a new category, with “holdfast plan import”.",
   ];
   return found.length > 0 ? [...found.slice(0, WARNED_SKUS), ...advice].join(" ") : "";

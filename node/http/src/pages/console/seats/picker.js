@@ -1,48 +1,40 @@
-// Shows one row of a plan as buttons, and keeps the seats that are chosen there or on the picture. It is the way for keyboards and screen
-// readers.
+// Keeps the seats that are chosen on the picture or in a row, to block or unblock them.
 
 import { address } from "../address.js";
 import { may } from "../api.js";
 import { MAX_BLOCK_SEATS } from "../limits.js";
 import { ask } from "../ui/acts.js";
 import { h, patch, say } from "../ui/dom.js";
-import { selectField } from "../ui/forms.js";
 import { card, link } from "../ui/parts.js";
 import { TONES } from "../ui/seat-tones.js";
 import { counted, number, seatsText } from "../ui/words.js";
 import { blocking } from "./block.js";
 import { BLOCKED, FREE, HELD, PARTLY, STATE_WORDS, TAKEN, UNSOLD } from "./map.js";
+import { seatRow, stateTone } from "./row.js";
 
 /** @import { Hall } from "./hall.js" */
 
 /** @param {Hall} hall @param {{repaint: () => void, showSeat: (seat: number) => void}} picture */
-export function seatPicker({ venue, stops }, picture) {
+export function seatPicker(hall, picture) {
+  const { venue, stops } = hall;
   const { layout, categoryAt } = venue;
   const mayChoose = may("adjustStock");
   /** With the state that each had when it was chosen. @type {Map<number, number>} */
   const chosen = new Map();
   /** @type {Uint8Array} */
   let states = new Uint8Array(layout.count);
-  const rows = selectField(
-    "Row",
-    layout.rows.map(({ name, seats }, at) => [`${at}`, `${name}: ${seats[0]}${seats.length > 1 ? ` to ${seats.at(-1)}` : ""}`]),
-  );
-  const [list, tools] = [h("div", { class: "seats live", role: "group", "aria-label": "Seats of this row" }), h("div", "buttons start")];
+  /** @type {number | undefined} */
+  let waiting;
+  const row = seatRow(hall, lookOf, toggle, (middle) => {
+    draw();
+    picture.showSeat(middle);
+  });
+  const tools = h("div", "buttons start");
   const [summary, note] = [h("p", { id: "chosen", role: "status" }), h("p", { class: "error", role: "alert" })];
   const [actions, holder] = [h("div", "buttons start"), h("p", { role: "status" })];
 
-  const shownRow = () => layout.rows[Number(rows.text())];
-  const seatsOfRow = () => shownRow().seats.map((_, offset) => shownRow().first + offset);
   const namesOf = (/** @type {number[]} */ seats) => [...seats].sort((a, b) => a - b).map((seat) => layout.nameOf(seat));
   const canChoose = (/** @type {number} */ seat) => mayChoose && [FREE, BLOCKED].includes(states[seat]);
-
-  /** @param {number} seat */
-  function stateTone(seat) {
-    const [category, state] = [categoryAt[seat], states[seat]];
-    if (!category) return TONES.unsold;
-    if (state === FREE || state === PARTLY) return state === FREE ? category.tone : category.partlyTone;
-    return state === BLOCKED ? TONES.blocked : state === HELD ? TONES.held : TONES.taken;
-  }
 
   /** @param {number[]} seats */
   function choose(seats) {
@@ -62,7 +54,7 @@ export function seatPicker({ venue, stops }, picture) {
 
   /** @param {number} seat */
   function toggle(seat) {
-    rows.control.value = `${layout.rowAt[seat]}`;
+    row.turnTo(seat);
     const [name, isTaken] = [layout.nameOf(seat), [PARTLY, TAKEN, HELD].includes(states[seat])];
     const sku = categoryAt[seat]?.sku;
     patch(holder, isTaken && may("listOrders") && link(address(["orders"], { sku, seat: name }), `Who has ${name}?`));
@@ -72,12 +64,10 @@ export function seatPicker({ venue, stops }, picture) {
     if (mayChoose && !canChoose(seat)) say(note, `${name} cannot be blocked: ${why}.`);
   }
 
-  /** @param {number} seat @param {number} offset in its row */
-  function seatButton(seat, offset) {
-    const [word, { fill }] = [STATE_WORDS[states[seat]], stateTone(seat)];
-    const marks = { "aria-pressed": mayChoose && `${chosen.has(seat)}`, "aria-disabled": !canChoose(seat) && "true" };
-    const attributes = { type: "button", style: `--tone: var(${fill})`, onclick: () => toggle(seat), ...marks };
-    return h("button", attributes, h("bdi", {}, shownRow().seats[offset]), " ", h("span", {}, word));
+  /** @param {number} seat */
+  function lookOf(seat) {
+    const { fill } = stateTone(categoryAt[seat], states[seat]);
+    return { word: STATE_WORDS[states[seat]], fill, isChosen: mayChoose ? chosen.has(seat) : undefined, isBarred: !canChoose(seat) };
   }
 
   /** It stays when it is idle, to keep the focus. @param {string} text @param {number[]} seats @param {() => void} run */
@@ -92,12 +82,12 @@ export function seatPicker({ venue, stops }, picture) {
         const own = seats.filter((seat) => categoryAt[seat] === category);
         return own.length > 0 ? [{ sku: category.sku, names: namesOf(own), done: () => drop(own) }] : [];
       });
-    return action(text, seats, () => ask(blocking(parts(), step, stops !== undefined)));
+    return action(text, seats, () => ask(blocking(parts(), step, stops !== undefined, waiting)));
   }
 
   function draw() {
-    const [all, ofRow] = [[...chosen.keys()], seatsOfRow()];
-    patch(list, ofRow.map(seatButton));
+    const [all, ofRow] = [[...chosen.keys()], row.seats()];
+    row.draw();
     patch(tools, action("Choose the whole row", ofRow.filter(canChoose), () => choose(ofRow)));
     say(summary, all.length > 0 ? `${counted(all.length, "seat")} chosen: ${seatsText(namesOf(all))}` : "No seat is chosen.");
     const none = action("Choose none", all, () => drop(all));
@@ -105,21 +95,17 @@ export function seatPicker({ venue, stops }, picture) {
     picture.repaint();
   }
 
-  /** @param {Uint8Array} present the states of all seats */
-  function follow(present) {
-    states = present;
+  /** @param {Uint8Array} present the states of all seats @param {number} [inLine] buyers who wait */
+  function follow(present, inLine) {
+    [states, waiting] = [present, inLine];
     const changed = [...chosen.keys()].filter((seat) => chosen.get(seat) !== states[seat]);
     for (const seat of changed) chosen.delete(seat);
     if (changed.length > 0) say(note, `Changed meanwhile, and no longer chosen: ${seatsText(namesOf(changed))}.`);
     draw();
   }
 
-  rows.control.onchange = () => {
-    draw();
-    picture.showSeat(shownRow().first + (shownRow().seats.length >> 1));
-  };
   const choosing = mayChoose && [tools, summary, actions, note];
-  const element = card(mayChoose ? "Block or unblock" : "Row by row", rows.element, list, choosing, holder);
-  const toneOf = (/** @type {number} */ seat) => (chosen.has(seat) ? TONES.chosen : stateTone(seat));
+  const element = card(mayChoose ? "Block or unblock" : "Row by row", row.elements, choosing, holder);
+  const toneOf = (/** @type {number} */ seat) => (chosen.has(seat) ? TONES.chosen : stateTone(categoryAt[seat], states[seat]));
   return { element, follow, toggle, toneOf };
 }

@@ -22,7 +22,7 @@ export async function seatsTab(first) {
     return { element, refresh: async (row) => void ((await isOutdated(row)) && go()) };
   }
   const top = h("div", "live");
-  const journey = hall.stops && journeyFields(hall.stops);
+  const journey = hall.stops && journeyFields(hall.stops, undefined, redraw);
   const about = "The seating plan. The field Row lists its seats.";
   const { view, canvas, tools, legend, explain } = venueFigure(hall.venue, about, Boolean(journey), (seat) => picker.toggle(seat));
   const picker = seatPicker(hall, { repaint: () => view.paint(picker.toneOf), showSeat: (seat) => view.showSeat(seat) });
@@ -41,7 +41,7 @@ export async function seatsTab(first) {
       ),
     );
     explain(...legendOf(hall, map.states, count(HELD)));
-    picker.follow(map.states);
+    picker.follow(map.states, row.waiting);
   };
 
   const links = hall.apart.map(({ sku, name }) => [" ", link(saleAddress(sku, "seats"), name)]);
@@ -68,19 +68,23 @@ function legendOf({ venue, stops }, states, held) {
   return [categories, others.flatMap((key) => key || [])];
 }
 
-/** Two stops that always make a journey: one that passes the other pushes it along. @param {string[]} stops */
-function journeyFields(stops) {
+/**
+ * Two stops that always make a journey: one that passes the other pushes it along.
+ * @param {string[]} stops @param {Journey | undefined} given @param {() => void} changed
+ */
+export function journeyFields(stops, given, changed) {
   const choices = stops.map((stop, at) => /** @type {[string, string]} */ ([`${at}`, stop]));
   const last = stops.length - 1;
-  const [from, to] = [selectField("From", choices.slice(0, -1)), selectField("To", choices.slice(1), `${last}`)];
+  const from = selectField("From", choices.slice(0, -1), `${stops.indexOf(given?.from ?? stops[0])}`);
+  const to = selectField("To", choices.slice(1), `${stops.indexOf(given?.to ?? stops[last])}`);
   const ends = () => [Number(from.text()), Number(to.text())];
   from.control.onchange = () => {
     to.control.value = `${Math.max(ends()[1], ends()[0] + 1)}`;
-    redraw();
+    changed();
   };
   to.control.onchange = () => {
     from.control.value = `${Math.min(ends()[0], ends()[1] - 1)}`;
-    redraw();
+    changed();
   };
   /** @returns {Journey} */
   function read() {

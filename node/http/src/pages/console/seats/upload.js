@@ -49,10 +49,10 @@ const OPTIONS = {
     label: "Sell from the stage outwards",
     // A negative number after a space would be taken for an option.
     hintFor: (value) =>
-      "Otherwise the first rows of the file count as the best. " +
+      "Otherwise the best seats are those near the file’s own stage, or in the middle of its first row. " +
       `If you tick it, a later “holdfast plan import” of this file needs --focus${value.replace(/^=(?!-)/, " ")}.`,
     ticked: (read) => `=${stageOf(read)?.at}`,
-    fits: (read) => hasPositions(read) && stageOf(read),
+    fits: (read) => !isSheet(read) && hasPositions(read) && stageOf(read),
     isNeeded: () => true,
   },
 };

@@ -51,14 +51,14 @@ function sum(entries) {
 
 /** @param {ItemsPreview} read */
 function method(read) {
-  const { sku_column, title_column, stock_column = "", guessed_encoding, shop } = read;
+  const { sku_column, stock_column = "", guessed_encoding } = read;
   const name = (/** @type {string} */ heading) => quoted(columnName(read, heading));
-  const unread = read.outline.headings.filter((heading) => heading && ![sku_column, title_column, stock_column].includes(heading));
+  const unread = read.unread_columns ?? [];
   const more = unread.length > MOST_UNREAD_NAMED ? ` and ${unread.length - MOST_UNREAD_NAMED} more` : "";
   return [
     lacksHeadings(read) ? "The list has no headings." : `The units are from ${name(stock_column)}.`,
     !sku_column && " The SKUs are made from the titles.",
-    !shop && unread.length > 0 && ` Not read: ${unread.slice(0, MOST_UNREAD_NAMED).map(name).join(", ")}${more}.`,
+    unread.length > 0 && ` Not read: ${unread.slice(0, MOST_UNREAD_NAMED).map(name).join(", ")}${more}.`,
     guessed_encoding && " The encoding is a guess: if a name looks wrong, choose another.",
   ];
 }

@@ -127,8 +127,8 @@ function drawPicked() {
     const [name] = seatLabels([chosen[at].name]);
     write(button, name);
     button.ariaLabel = say("removeSeat", { name });
-    const { ownName, price } = entries.find(({ seating }) => seating.sku === chosen[at].sku) ?? {};
-    button.setAttribute("data-category", [ownName, price].filter(Boolean).join(" · "));
+    const { ownName, price, hasPrices } = entries.find(({ seating }) => seating.sku === chosen[at].sku) ?? {};
+    button.setAttribute("data-category", [ownName, !hasPrices && price].filter(Boolean).join(" · "));
   }
   const added = buttons.find((button) => !before.includes(button.textContent));
   if (added) element("picked").scrollBy(added.getBoundingClientRect().right - element("picked").getBoundingClientRect().right + 4, 0);

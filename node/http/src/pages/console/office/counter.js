@@ -1,0 +1,167 @@
+// The form that sells at the box office, or changes a paid order. Both place one confirmed order, which may replace another.
+
+import { address, go } from "../address.js";
+import { call, caller, isFailure, newKey } from "../api.js";
+import { live, now } from "../cluster/watch.js";
+import { MERCHANT_SELLS_LEVEL } from "../limits.js";
+import { linesText } from "../orders/order.js";
+import { notedRequest } from "../orders/unanswered.js";
+import { lineNote } from "../sales/catalog.js";
+import { ask, offer } from "../ui/acts.js";
+import { h, patch } from "../ui/dom.js";
+import { Wrong, form, option, textField } from "../ui/forms.js";
+import { guarded } from "../ui/leaving.js";
+import { card, facts, notice } from "../ui/parts.js";
+import { cartFields } from "./cart.js";
+import { chairOf, linesOf, without } from "./tickets.js";
+
+/** @import { Catalog } from "../sales/catalog.js" */
+/** @import { Order } from "../types.js" */
+/** @import { Ticket } from "./tickets.js" */
+/** @typedef {import("../orders/unanswered.js").Noted & {body: {buyer: string, replaces?: string}}} Request */
+
+const RAISE = "An operator must upgrade every node, and then run “holdfast level raise” while all are up.";
+const MEANWHILE = "so your change was not made. Go back to see how it is now.";
+/** The node's own sentences are for programmers. @type {Record<string, string>} */
+const REFUSALS = {
+  "order-stale": `A part of this order was cancelled meanwhile, ${MEANWHILE}`,
+  "order-replaced": `Somebody else has changed this order meanwhile, ${MEANWHILE}`,
+  "order-state": `This order was cancelled meanwhile, ${MEANWHILE}`,
+  "seat-taken": "One of these seats is no longer available, so nothing was done. Go back, and choose another.",
+  "idempotency-key-reused": "An earlier attempt of this form has gone through. Find it under Orders.",
+  "older-member": `The cluster cannot do this yet. ${RAISE}`,
+};
+
+/** @param {Order} order */
+export const unitsOf = ({ lines }) => lines.reduce((sum, { quantity }) => sum + quantity, 0);
+
+/** The change of an order, or a sale at the box office, that may lack an answer. @param {string} subject an order's id or a SKU */
+function placing(subject) {
+  /** @param {Request} request @returns {Promise<Order>} */
+  const attempt = ({ body, key, anyAge }) =>
+    call("/v1/orders", { method: "POST", body: { ...body, any_age: anyAge }, headers: { "Idempotency-Key": key } });
+  const noted = notedRequest(`order ${subject}`, attempt);
+
+  /** @param {Request} request */
+  async function send(request) {
+    const order = await noted.send(request).catch((error) => {
+      throw isFailure(error, ...Object.keys(REFUSALS)) && !error.isUnknown ? new Wrong(REFUSALS[error.type]) : error;
+    });
+    go(address(["orders", order.id]));
+    return request.body.replaces ? "The order is changed." : "The order is sold.";
+  }
+  return { ...noted, send };
+}
+
+/** @param {string} subject an order's id or a SKU */
+export function unansweredNotice(subject) {
+  const { unanswered, send } = placing(subject);
+  const request = unanswered();
+  if (!request) return undefined;
+  const what = request.body.replaces ? "change of this order" : `sale to ${request.body.buyer}`;
+  const repeat = offer("Find out", "", () => ({
+    question: `Finish the ${what}?`,
+    effect: "The same request is sent again. If the first one arrived, nothing happens twice.",
+    confirm: "Send it again",
+    run: () => send(request),
+  }));
+  return notice("warn", h("p", {}, `The ${what} got no clear answer. It may or may not be done.`), repeat);
+}
+
+/** The first such order would raise the level, which cannot be undone. That is not a merchant's decision. */
+function levelNotice() {
+  const isTooLow = caller.role === "merchant" && (live.overview?.cluster.level ?? 0) < MERCHANT_SELLS_LEVEL;
+  const text = `A merchant can sell and change orders from level ${MERCHANT_SELLS_LEVEL} of the cluster on. ${RAISE}`;
+  return isTooLow ? notice("info", h("p", {}, text)) : undefined;
+}
+
+/** A browser would round a very large number. @param {Order} [order] */
+function notesOf(order) {
+  JSON.stringify(order?.metadata, (_, value) => {
+    if (Number.isInteger(value) && !Number.isSafeInteger(value))
+      throw new Wrong("The shop’s notes on this order have a number that the console cannot copy exactly. Change it in your shop.");
+    return value;
+  });
+  return order?.metadata ?? undefined;
+}
+
+/** @param {Catalog} items which has read the sale and the order @param {string} sale @param {Order} [order] the one to change */
+export async function counter(items, sale, order) {
+  const [subject, key] = [order?.id ?? `at ${sale}`, newKey()];
+  const cart = await cartFields(items, order?.lines ?? [], sale);
+  const hint = order ? "Enter another to pass the order on." : "An id of your shop, or an e-mail address. Limits count by it.";
+  const buyer = textField("Buyer", { value: order?.buyer, maxlength: 255, hint });
+  const options = { value: order?.reference, maxlength: 200, isOptional: true, hint: "A name, or the number of a receipt." };
+  const reference = textField("Reference", options);
+  const offSale = option("Keep returned units off sale", "For damaged goods, or a house seat.", {});
+  const text = (/** @type {Ticket[]} */ tickets) => linesText(linesOf(tickets), [], items);
+
+  /** @param {Ticket[]} tickets */
+  function check(tickets) {
+    if (tickets.length === 0) throw new Wrong(order ? "Nothing would be left. To return all, cancel the order." : "Choose what to sell.");
+    const seats = without(tickets, cart.old, (ticket) => chairOf(items, ticket)).filter(({ seat }) => seat);
+    if (seats.some(({ isHouse }) => isHouse) && !seats.every(({ isHouse }) => isHouse))
+      throw new Wrong("House seats and free seats cannot be taken in one step. Take the house seats first, and then change the order.");
+    if (!/^[!-~]+$/.test(buyer.text())) throw buyer.wrong("Enter an id or an e-mail address, without spaces or accents.");
+  }
+
+  /** @param {Ticket[]} freed */
+  function changeEffect(freed) {
+    const waiting = Math.max(0, ...freed.map(({ sku }) => items.topOf(sku)?.waiting ?? 0));
+    const back = ` The returned units ${offSale.control.checked ? "stay off sale." : `go on sale at once.${lineNote(waiting)}`}`;
+    return (
+      "A new order replaces this one. Holdfast moves no money: in your shop, charge or refund any difference in price, and deliver " +
+      `the new order instead of the old one.${freed.length > 0 ? back : ""}`
+    );
+  }
+
+  function review() {
+    const tickets = cart.read();
+    check(tickets);
+    const [gives, gets] = [without(cart.old, tickets), without(tickets, cart.old)];
+    const freed = without(cart.old, tickets, (ticket) => chairOf(items, ticket));
+    const [isPassedOn, isRenamed] = [buyer.text() !== order?.buyer, reference.text() !== (order?.reference ?? "")];
+    if (gives.length + gets.length === 0 && !isPassedOn && !isRenamed) throw new Wrong("Nothing is changed yet.");
+    if (offSale.control.checked && freed.length === 0) throw new Wrong("Nothing comes back that could be kept off sale.");
+    const house = tickets.some(({ isHouse }) => isHouse) || undefined;
+    const change = order && { replaces: order.id, if_units: unitsOf(order), restock: offSale.control.checked ? false : undefined };
+    const names = { buyer: buyer.text(), reference: reference.text() || undefined, metadata: notesOf(order) };
+    /** @type {Request} */
+    const request = { key, at: now(), body: Object.assign({ lines: linesOf(tickets), confirm: true, house }, names, change) };
+    const summary = facts(
+      ["Gives back", text(gives)],
+      ["Gets", text(gets)],
+      ["Keeps", text(without(cart.old, gives))],
+      ["Buyer", order && isPassedOn ? `${buyer.text()}, instead of ${order.buyer}` : buyer.text()],
+      ["Reference", isRenamed && (reference.text() || "none")],
+    );
+    const sold = "The order counts as paid at once. Holdfast takes no money: collect it yourself, and hand out the tickets or goods.";
+    const later = house ? " If a house seat comes back later, it goes on sale unless you keep it off." : "";
+    const { pending, send } = placing(subject);
+    ask({
+      question: order ? "Change the order?" : "Sell this?",
+      effect: (order ? changeEffect(freed) : sold) + later,
+      confirm: order ? "Change the order" : "Sell",
+      fields: [summary],
+      run: async () => {
+        const next = pending() ?? request;
+        if (JSON.stringify(next.body) === JSON.stringify(request.body)) return send(next);
+        throw new Wrong("An earlier attempt has no answer yet. Go back and finish that first.");
+      },
+    });
+  }
+
+  const details = card("Details", buyer.element, reference.element, order && offSale.element);
+  const placed = form(order ? "Review the change" : "Review the sale", [cart.element, details], review);
+  const [obstacles, fields] = [h("div", "unless-empty"), guarded(h("div", "counter", cart.plan, placed.element))];
+
+  /** @param {HTMLElement} [outdated] says why the order cannot be changed any more */
+  async function refresh(outdated) {
+    const obstacle = unansweredNotice(subject) ?? outdated ?? levelNotice();
+    patch(obstacles, obstacle);
+    fields.hidden = Boolean(obstacle);
+    if (!obstacle) await cart.refresh();
+  }
+
+  return { element: h("div", "stack", obstacles, fields), refresh, end: cart.end };
+}
