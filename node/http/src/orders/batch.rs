@@ -166,6 +166,7 @@ struct Page {
 impl Page {
     fn answer<P: Port>(&mut self, app: &App<P>, number: usize, draft: &Draft, answer: &Answer, seats: &[Seated]) {
         let Answer::Accepted { order, status, index, stamp } = *answer else {
+            app.refusals.count(&draft.lines, answer);
             let reply = self.deadline.explain(create::refused_purchase(app, &draft.purchase, answer));
             return self.problem(app, self.form.placed(number, reply));
         };

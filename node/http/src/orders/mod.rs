@@ -10,6 +10,7 @@ mod confirms;
 mod confirms_body;
 pub(crate) mod create;
 mod erase;
+mod facts;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
@@ -30,6 +31,7 @@ mod received;
 mod replace;
 pub(crate) mod reply;
 mod results;
+mod search;
 mod terms;
 pub(crate) mod transition;
 mod wishes;
@@ -39,7 +41,7 @@ pub(crate) use reply::to_api;
 
 use holdfast_api::{
     BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage,
-    OrderQuery, ProblemKind as K, ProblemType as P, ReleaseOrder,
+    OrderSearch, ProblemKind as K, ProblemType as P, ReleaseOrder,
 };
 
 use crate::gate::endpoints;
@@ -50,7 +52,7 @@ use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 endpoints! {
     /// Creates an order that holds units or buys them, at most once per key. It may replace another order.
     CREATE_ORDER = "createOrder" POST ORDERS => create::create {
-        listener: Both, may: Permission::Order, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
+        listener: Both, may: Permission::Place, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
         status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
@@ -68,9 +70,9 @@ endpoints! {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<NewOrders<'_>>(),
         answer: json::<BatchResults>(), sends: &[STAMP, DELIVERY, KEEP_ALIVE, RATE_LIMIT, RATE_POLICY],
     }
-    /// Lists orders, newest first.
+    /// Lists or searches orders, newest first.
     LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
-        listener: Both, may: Permission::ReadOrders, query: query::<OrderQuery>(), headers: &[Header::Metadata],
+        listener: Both, may: Permission::ReadOrders, query: query::<OrderSearch>(), headers: &[Header::Metadata],
         answer: json::<OrderPage>(), sends: &[STAMP, LINK], problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
     }
     /// Reads an order.
