@@ -13,7 +13,7 @@ use super::holdfast::SKU;
 use super::limits::STOCK;
 use super::subject::Subject;
 
-/// What `holdfast dev` and the systemd unit set.
+/// Gives huge pages to the builds up to 0.4.0, as their `holdfast dev` did. Later builds ignore it.
 pub(super) const ALLOCATOR: &str =
     "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432";
 
