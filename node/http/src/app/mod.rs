@@ -79,6 +79,11 @@ impl HttpLimits {
         MAX_PLAN_BYTES.min(self.max_batch_body_bytes)
     }
 
+    /// Largest body of a batch of confirms. Clients fill it to nearly 64 KiB, whatever a single request may have.
+    pub(crate) fn max_confirms_bytes(&self) -> usize {
+        self.max_body_bytes.max(64 << 10)
+    }
+
     /// The same for an upload.
     pub(crate) fn max_upload_bytes(&self) -> usize {
         MAX_UPLOAD_BODY_BYTES.min(self.max_batch_body_bytes)

@@ -54,6 +54,7 @@ impl<P: Port> Gate<P> {
         };
         let most = match head.uri.path() {
             paths::ORDERS_BATCH if Permission::Sell.allows(&identity) => self.limits().max_batch_body_bytes,
+            paths::ORDERS_CONFIRMS if Permission::Sell.allows(&identity) => self.limits().max_confirms_bytes(),
             paths::PLANS if Permission::Manage.allows(&identity) => self.limits().max_plan_bytes(),
             paths::ITEMS_PREVIEW | paths::PLAN_PREVIEW if Permission::Manage.allows(&identity) => self.limits().max_upload_bytes(),
             _ => self.limits().max_body_bytes,

@@ -1,13 +1,13 @@
 //! `POST /v1/orders/confirms`: many independent confirms in one request.
 //!
 //! The confirms of holds that the state has whole, as nearly all are, go to the Desk together. Every other one is taken like a single
-//! confirm, concurrently. So is one that the Desk refuses: the refusal had no effect, and [`transition::take`] knows what follows from it.
+//! confirm, concurrently. So is one whose order has changed since it was read: [`transition::take`] reads it again.
 
 use axum::extract::Request;
 use axum::response::Response;
 use futures_util::future::{join, join_all};
 use holdfast_api::KeyedConfirm;
-use holdfast_inventory::{Answer, Inventory, OrderRef, Status};
+use holdfast_inventory::{Answer, Inventory, OrderRef, Refusal, Status};
 
 use super::results::Results;
 use super::transition::{self, Said, Step, Stepped};
@@ -36,7 +36,7 @@ pub(crate) async fn confirm_many<P: Port>(caller: Caller<P>, request: Request) -
 }
 
 async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, Reply> {
-    let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let (headers, bytes) = body::receive(request, caller.limits.max_confirms_bytes()).await?;
     let deadline = caller.deadline(body::apply_before(&headers))?;
     let listed = confirms_body::read(&bytes)?;
     let seal = caller.seal()?;
@@ -46,10 +46,6 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
             Ok((options, order)) => confirms.push(Confirm { place, order, said: Said { options, ..Said::default() } }),
             Err(reply) => faulty.push((place, Err(reply))),
         }
-    }
-    if let Some(newest) = confirms.iter().map(|confirm| confirm.order.index).max() {
-        // If this fails, each confirm of an order that is still missing says so.
-        caller.port.await_applied(newest).await;
     }
     let (holds, others) = {
         let inventory = caller.port.inventory();
@@ -95,8 +91,18 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: D
     let (mut answers, mut outcomes) = (caller.port.submit_many(asks).await.into_iter(), Vec::with_capacity(count));
     for (confirm, found, said) in asked {
         match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
-            Answer::Refused { .. } => left.push(confirm),
-            answer => outcomes.push((confirm.place, transition::settled(caller, found, answer, deadline, Step::Confirm, None, said).await)),
+            Answer::Refused { refusal: Refusal::OrderChanged | Refusal::OrderState { status: Status::Cancelled }, .. } => {
+                left.push(confirm)
+            }
+            answer => {
+                let outcome = match transition::settled(caller, found, answer, deadline, Step::Confirm, None, said).await {
+                    Err(refusal) => {
+                        Err(Box::pin(payment::with_refund(caller, confirm.order, confirm.said.options.payment(), refusal)).await)
+                    }
+                    stepped => stepped,
+                };
+                outcomes.push((confirm.place, outcome));
+            }
         }
     }
     outcomes.extend(singly(caller, left, deadline).await);

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use holdfast_inventory::desk::{Answer, Ask, Desk, Effect};
-use holdfast_inventory::{Applied, BatchResult, CommandOutcome, Inventory, LogIndex, Moment, Outcome, Stamp, Status};
+use holdfast_inventory::{Applied, BatchResult, CommandOutcome, EventKind, Inventory, LogIndex, Moment, Outcome, Stamp, Status};
 use holdfast_node_http::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
 use holdfast_node_http::port::Answered;
 use holdfast_node_process::locks::locked;
@@ -191,10 +191,12 @@ impl Runtime {
 fn may_end_refusals(applied: &Applied) -> bool {
     let CommandOutcome::Batch(batch) = &applied.outcome else { return false };
     let BatchResult::Judged(judged) = &batch.result else { return false };
-    judged.outcomes.iter().any(|outcome| match outcome {
+    let frees = |outcome: &Outcome| match outcome {
         Outcome::Transitioned(step) => step.status != Status::Confirmed,
         other => matches!(other, Outcome::Placed { .. }),
-    })
+    };
+    // An order stays confirmed when a part of it is cancelled.
+    judged.outcomes.iter().any(frees) || applied.events.iter().any(|event| matches!(event.kind, EventKind::Reduced { .. }))
 }
 
 impl Observer for Runtime {
@@ -226,5 +228,27 @@ impl Observer for Runtime {
 
     fn installed(&self) {
         self.desk_reloaded();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_inventory::{BatchApplied, BatchOutcomes, Event, Lines, OrderRef, Seq, SessionId, Transitioned};
+
+    use super::*;
+
+    #[test]
+    fn a_return_is_announced_at_once_and_a_confirm_is_not() {
+        let (index, stamp, order) = (LogIndex(9), Stamp(9), OrderRef { index: LogIndex(1), position: 0 });
+        let is_announced = |status, kind| {
+            let outcomes = vec![Outcome::Transitioned(Transitioned { order, status, changed: true })];
+            let result = BatchResult::Judged(Arc::new(BatchOutcomes { index, stamp, outcomes }));
+            let outcome = CommandOutcome::Batch(BatchApplied { session: SessionId(1), node: None, seq: Seq(1), result });
+            may_end_refusals(&Applied { index, stamp, outcome, events: vec![Event { position: 0, kind }], touched: Vec::new() })
+        };
+        let changed = |status| is_announced(status, EventKind::Changed { order, status, content: None });
+        assert_eq!([Status::Confirmed, Status::Released, Status::Cancelled].map(changed), [false, true, true]);
+        let status = Status::Confirmed;
+        assert!(is_announced(status, EventKind::Reduced { order, returned: Lines::new(), left: Lines::new(), status, content: None }));
     }
 }
