@@ -8,7 +8,7 @@ pub const SNAPSHOT_EVERY_ENTRIES: u64 = 100_000;
 pub const SNAPSHOT_TAIL_BYTES: u64 = 128 << 20;
 
 /// After a large snapshot the next one waits for one part in this many of its size, because each is written whole.
-pub const SNAPSHOT_TAIL_PART: u64 = 4;
+pub const SNAPSHOT_TAIL_PART: u64 = 8;
 
 /// A snapshot below this size is cheap: the next one is made after `SNAPSHOT_EVERY_ENTRIES`, however few bytes they are.
 pub const SNAPSHOT_SMALL_BYTES: u64 = 64 << 20;

@@ -90,7 +90,6 @@ async fn only_a_request_that_uses_sales_raises_the_level() {
         (create(&value!({ "sku": "cap", "stock": 1, "kind": "goods", "sale": null, "presales": [] })), 201),
         (patch("cap", &value!({ "sale": "tee" })), 409),
         (patch("cap", &value!({ "presales": fans, "any_name": true })), 409),
-        (patch("tee", &value!({ "presales": fans, "opens_at": Time(START + 9), "any_name": true })), 409),
         (create(&value!({ "sku": "x", "kind": "sale", "hold_ttl_ms": 1 })), 400),
         (json("POST", "/v1/skus/tee/line", &[], r#"{"buyer":"ann","choices":["cap"]}"#), 409),
     ] {
@@ -102,6 +101,8 @@ async fn only_a_request_that_uses_sales_raises_the_level() {
     assert_eq!(shop.admin(sale()).await.problem(), "older-member");
     shop.node.has_older_member.store(false, Ordering::Relaxed);
     assert_eq!((shop.admin(sale()).await.status.as_u16(), shop.node.inventory().level()), (201, Level::SALES));
+    let beside_line = patch("tee", &value!({ "presales": fans, "opens_at": Time(START + 9), "any_name": true }));
+    assert_eq!((shop.admin(beside_line).await.status.as_u16(), shop.node.inventory().level()), (200, Level::CHAINS));
 }
 
 #[tokio::test]
