@@ -13,6 +13,10 @@ use std::time::Duration;
 use holdfast_node::cli;
 use holdfast_storage::{DataSync, Disk, Syncer};
 
+/// As in the product.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Shorter than the product's, for a test that waits for it; far longer than a sync of a disk that does not hang.
 const STALL_LIMIT: Duration = Duration::from_secs(5);
 
