@@ -126,7 +126,8 @@ def buy_variously(cluster: Cluster, number: int) -> None:
         lines = [{"sku": sku, "quantity": draw.randint(1, 3)} for sku in draw.sample(sorted(SIZES), draw.randint(1, 2))]
         return http("POST", orders, {"buyer": f"buyer-{number}", "lines": lines, **more}).body
 
-    order = place(**draw.choice([{}, {}, {"hold_ttl_ms": 1}, {"confirm": True}]))
+    terms: list[dict[str, object]] = [{}, {}, {"hold_ttl_ms": 1}, {"confirm": True}]
+    order = place(**draw.choice(terms))
     for _ in range(draw.randint(0, 4)):
         if "id" not in order:
             return

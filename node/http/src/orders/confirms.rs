@@ -92,7 +92,7 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: D
     for (confirm, found, said) in asked {
         match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
             Answer::Refused { refusal: Refusal::OrderChanged | Refusal::OrderState { status: Status::Cancelled }, .. } => {
-                left.push(confirm)
+                left.push(confirm);
             }
             answer => {
                 let outcome = match transition::settled(caller, found, answer, deadline, Step::Confirm, None, said).await {
