@@ -275,7 +275,7 @@ pub(super) async fn settled<P: Port>(
     if said.any_age {
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
-    let mut options = shown_options(&found, said);
+    let (at, mut options) = (found.order.at, shown_options(&found, said));
     // A release of a replaced order shows the link. Any other return is refused.
     let link = |whole: &Found| match replace::of_replaced(caller, whole) {
         Some(replaced) if step == Step::Cancel || returned.is_some() => Err(replaced),
@@ -340,6 +340,15 @@ pub(super) async fn settled<P: Port>(
                 Err(refusal) => refusal,
             };
             Answer::Refused { refusal, index, stamp }
+        }
+        other => other,
+    };
+    let answer = match answer {
+        // An erasure hides the keys of partial cancels, so an earlier attempt of this one may have returned the last unit.
+        Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, index, stamp }
+            if step == Step::Cancel && returned.is_some() && caller.port.inventory().erased().contains(at) =>
+        {
+            Answer::Refused { refusal: Refusal::Erased, index, stamp }
         }
         other => other,
     };

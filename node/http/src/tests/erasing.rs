@@ -90,6 +90,19 @@ async fn a_partial_cancel_that_is_repeated_after_an_erasure_returns_nothing_and_
 }
 
 #[tokio::test]
+async fn so_does_one_that_had_returned_the_last_unit() {
+    let shop = Shop::selling(9);
+    let id = paid(&shop).await;
+    shop.node.pass(2 * DAY);
+    for key in ["first", "last"] {
+        assert_eq!(cancel(&shop, &id, key, ONE_UNIT).await.status, 200);
+    }
+    assert_eq!(erase(&shop, false).await.body["orders"], 1);
+    assert_eq!(cancel(&shop, &id, "last", ONE_UNIT).await.problem(), "order-erased");
+    assert_eq!(shop.get("/v1/skus/tee").await.body["available"], 9);
+}
+
+#[tokio::test]
 async fn no_answer_and_no_backup_has_an_erased_text() {
     let shop = Shop::selling(9);
     let id = paid(&shop).await;
