@@ -3,6 +3,9 @@
 //! A new connection costs four round trips with TLS, and the first one after a start also syncs a file on both nodes. A failover needs three in a
 //! row: for the votes, for the entries, and for the batches. So each voter keeps a spare of each kind to every other voter. A connection
 //! that has done its work returns here.
+//!
+//! In a contested election a node has several requests out to each peer, and one spare. So a request that must dial also takes the first
+//! connection that returns. Otherwise the winner's first heartbeat waits for a handshake, and its far voters start the next election.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,6 +14,7 @@ use std::time::Duration;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use openraft::async_runtime::watch::WatchReceiver;
+use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use crate::limits;
@@ -27,6 +31,7 @@ type Idle = BTreeMap<u64, Vec<(Purpose, Connection)>>;
 pub(crate) struct Spares {
     pub(crate) dialer: Dialer,
     idle: Arc<Mutex<Idle>>,
+    returned: Arc<Notify>,
     /// Peers to which a dial has failed.
     failed: Arc<Mutex<BTreeSet<u64>>>,
 }
@@ -39,15 +44,25 @@ impl std::fmt::Debug for Spares {
 
 impl Spares {
     pub(crate) fn new(dialer: Dialer) -> Self {
-        Self { dialer, idle: Arc::default(), failed: Arc::default() }
+        Self { dialer, idle: Arc::default(), returned: Arc::default(), failed: Arc::default() }
     }
 
-    /// An idle connection, or a new one. See [`Dialer::dial`].
+    /// An idle connection or a new one, whichever is ready first. See [`Dialer::dial`].
     pub(super) async fn take(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<Connection, HandshakeError> {
-        let spare = self.with_open(to, |open| open.iter().rposition(|(kept, _)| *kept == purpose).map(|at| open.remove(at).1));
-        match spare {
-            Some(connection) => Ok(connection),
-            None => self.dial(to, fallback, purpose).await,
+        tokio::select! {
+            biased;
+            connection = self.next_idle(to, purpose) => Ok(connection),
+            dialled = self.dial(to, fallback, purpose) => dialled,
+        }
+    }
+
+    async fn next_idle(&self, to: u64, purpose: Purpose) -> Connection {
+        loop {
+            let returned = self.returned.notified();
+            match self.with_open(to, |open| open.iter().rposition(|(kept, _)| *kept == purpose).map(|at| open.remove(at).1)) {
+                Some(connection) => return connection,
+                None => returned.await,
+            }
         }
     }
 
@@ -71,6 +86,8 @@ impl Spares {
         if count(open, purpose) < limits::SPARE_CONNECTIONS {
             open.push((purpose, connection));
         }
+        drop(idle);
+        self.returned.notify_waiters();
     }
 
     /// Closes the spares of a peer that has not answered. They may be dead as well, and each would take seconds to show it.
