@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 
 use super::basket::{Basket, Hours};
-use super::exchange::{line_of, units_of};
+use super::exchange::units_of;
 use super::order::Plan;
 use super::transition::{Ended, Found, wrong_state};
 use super::write_off::WriteOff;
@@ -23,8 +23,8 @@ use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
 use crate::state::tables::records::Phase;
 use crate::{
-    BY_THE_LINE, EventKind, Former, Line, Millis, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated, Seats,
-    Stamp, Transition,
+    Author, BY_THE_LINE, EventKind, Former, Line, Millis, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated,
+    Seats, Stamp, Transition,
 };
 
 /// The judged order that is replaced.
@@ -70,7 +70,10 @@ impl Inventory {
         if let Some(EventKind::Annotated { options, .. }) = link.and_then(|at| cx.events.get_mut(at)).map(|event| &mut event.kind) {
             options.set(OrderOption::ReplacedBy(order));
         }
-        self.audit(cx, options, "order house sale", order, house.iter().map(line_of));
+        if !house.is_empty() || matches!(options.author(), Author::Operator(_)) {
+            let what = if house.is_empty() { "order replacement" } else { "order house sale" };
+            self.audit(cx, options, what, order, ask.lines.iter().copied());
+        }
         if let Some(Old { found, former }) = old {
             if *former.buyer == *ask.buyer {
                 self.follow_exchange((found.at.order(), &former.lines), (order, &ask.lines), options);

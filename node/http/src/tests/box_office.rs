@@ -40,7 +40,10 @@ async fn a_merchant_sells_and_changes_with_a_record_in_the_same_entry() {
     let less = |seen: u32| sale("tee", 1, &value!({ "replaces": sold.body["id"], "if_units": seen, "restock": false, "buyer": "bob" }));
     assert_eq!(door.admin(&anna, order("stale", &less(4))).await.problem(), "order-stale");
     let changed = door.admin(&anna, order("less", &less(2))).await;
-    assert_eq!(acts(&door, &changed).await, ["anna.4 order replace tee:2", "anna.4 order write-off tee:1"]);
+    assert_eq!(
+        acts(&door, &changed).await,
+        ["anna.4 order replace tee:2", "anna.4 order replacement tee:1", "anna.4 order write-off tee:1"]
+    );
     assert_eq!(door.admin(&anna, order("other-tab", &less(2))).await.problem(), "order-replaced");
 
     let plan = door.admin(&anna, json("POST", "/v1/plans", &[], r#"{"rows":[{"name":"A","seats":["1","2"]}]}"#)).await;
