@@ -1,10 +1,11 @@
 // The tab that calls a sale off, shows how far that is, and lists the refunds.
 
 import { isFailure } from "../api.js";
-import { live, now } from "../cluster/watch.js";
+import { now } from "../cluster/watch.js";
 import { ROWS_ON_A_PAGE } from "../limits.js";
 import { orderLink } from "../orders/links.js";
 import { catalog } from "../sales/catalog.js";
+import { callOffNote } from "../sales/changes.js";
 import { nameOf } from "../sales/state.js";
 import { offer } from "../ui/acts.js";
 import { download, h, patch } from "../ui/dom.js";
@@ -36,7 +37,7 @@ export async function callOffTab(first) {
   const items = catalog();
   await items.read(sku);
   /** When this browser began to call it off. It only sorts the refunds: none is left out without it. */
-  const note = `holdfast call-off ${live.overview?.cluster.cluster_id} ${sku}`;
+  const note = callOffNote(sku);
   const began = () => Number(localStorage.getItem(note) ?? Infinity);
   const [top, state, lists] = [h("div"), h("div", { class: "stack unless-empty" }), h("div", { id: "refunds", class: "stack" })];
   let [row, isRunning, isShown] = [first, false, true];
@@ -102,8 +103,8 @@ export async function callOffTab(first) {
     confirm: "Cancel all its orders",
     isGrave: true,
     run: async () => {
-      if (!row.stopped || began() === Infinity) localStorage.setItem(note, `${now()}`);
-      await endSale(sku);
+      const since = row.stopped ? Math.min(began(), now()) : now();
+      await endSale(sku).finally(() => localStorage.setItem(note, `${since}`));
       run(cancelAll, "It broke off, and the sale stays closed. Continuing cancels nothing twice.");
       return "";
     },

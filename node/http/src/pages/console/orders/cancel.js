@@ -14,6 +14,8 @@ import { notedRequest } from "./unanswered.js";
 /** @import { Act, Line, Lines, Order } from "../types.js" */
 /** @typedef {import("./unanswered.js").Noted & {step: "cancel" | "release", lines?: Lines, restock?: false}} Request */
 
+const ENDED_MEANWHILE = "This order has ended meanwhile, so you changed nothing. Go back and read its history before you refund anybody.";
+
 /** @param {Lines} lines */
 function unitsIn(lines) {
   const units = lines.reduce((sum, { quantity }) => sum + quantity, 0);
@@ -119,6 +121,8 @@ function cancel(order, step, items) {
     run: async (key) => {
       const [earlier, restock] = [pending(), offSale.control.checked ? /** @type {const} */ (false) : undefined];
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
+      // The cluster accepts a repeated cancel, so a colleague's would pass for this one.
+      if (!earlier && !stepFor(await call(`/v1/orders/${order.id}`))) throw new Wrong(ENDED_MEANWHILE);
       if (earlier || extent.value() === "whole") return send(earlier ?? { step, restock, key, at });
       const lines = amounts.map(({ read }) => read()).filter(({ quantity }) => quantity > 0);
       if (lines.length === 0) throw amounts[0].none();

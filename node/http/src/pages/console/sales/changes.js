@@ -65,6 +65,8 @@ export function rowButtons(row) {
       ([sku, line]) => ask(adjust(sku, line)),
       (error) => announce(explained(error)),
     );
+  // A call-off keeps the sale closed. Without this, a later one would list today's refunds as still to be made.
+  if (!row.stopped) localStorage.removeItem(callOffNote(row.sku));
   const switches = row.stopped || !(isOver(row) || isDraft(row));
   return [
     // The stock of a SKU with a plan changes only by blocking seats.
@@ -76,6 +78,9 @@ export function rowButtons(row) {
       offer(row.stopped ? "Reopen sale" : "Close sale", row.sku, () => (row.stopped ? reopen(row) : close(row))),
   ];
 }
+
+/** Where this browser notes when it began to call a sale off. @param {string} sku */
+export const callOffNote = (sku) => `holdfast call-off ${live.overview?.cluster.cluster_id} ${sku}`;
 
 /** @param {Row} row @returns {Act} */
 const close = (row) => ({
