@@ -130,7 +130,7 @@ pub struct OrderFacts {
     /// When it was cancelled or released, or expired.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Time>,
-    /// The presale in whose hours it was placed, as they are set now. Several that ran at once are joined by ` or `.
+    /// The presale that admitted it. For an order from below level 12: those in whose hours it was placed, joined by ` or `.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
     /// Its partial returns, oldest first.

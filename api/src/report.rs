@@ -145,9 +145,9 @@ pub struct PaymentBar {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct SalesChannel {
-    /// `presale`, `line` or `public`.
+    /// `presale`, `line`, `public`, or `moved` for orders that replaced one of another sale.
     pub channel: String,
-    /// The presale in whose hours they were placed. Several that ran at once are joined by ` or `.
+    /// Their presale. For orders from below level 12: those in whose hours they were placed, joined by ` or `.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
     /// Their number.

@@ -69,7 +69,7 @@ impl Level {
     /// Goods past their own closing time take no exchange, and buyers who wait only for such goods stop no direct order. A replacement's
     /// refusal counts the units that it brings. A reported shortfall stops late confirms.
     ///
-    /// A SKU may have a line while presales are still to end. Their orders pass the line.
+    /// A SKU may have a line while presales are still to end. Their orders pass the line, and history names an order's presale.
     pub const CHAINS: Self = Self(12);
 
     /// The newest level that this build knows.

@@ -33,7 +33,8 @@ pub enum OrderOption {
     Payment(Arc<str>),
     /// Who gives units or a place back.
     By(Author),
-    /// The presale to which the buyer of an order is entitled. It has no effect unless a presale of this name runs.
+    /// The presale to which the buyer of an order is entitled. It has no effect unless a presale of this name runs. If one does,
+    /// history keeps the name from [`Level::CHAINS`] on.
     Presale(Arc<str>),
     /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
     Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
@@ -180,6 +181,11 @@ impl OrderOption {
         }
     }
 
+    /// Whether history takes it from the request. It gets the seats from `apply`.
+    pub(crate) fn is_noted(&self) -> bool {
+        self.is_kept() && !matches!(self, Self::Seats(_))
+    }
+
     fn fits(&self, request: &Request<'_>) -> bool {
         match self {
             Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
@@ -298,9 +304,9 @@ impl OrderOptions {
         }
     }
 
-    /// What history keeps of a request's options. It gets the seats from `apply`, not from the request.
+    /// What history keeps of a request's options.
     pub(crate) fn kept_of_request(&self) -> impl Iterator<Item = &OrderOption> + Clone {
-        self.iter().filter(|option| option.is_kept() && !matches!(option, OrderOption::Seats(_)))
+        self.iter().filter(|option| option.is_noted())
     }
 
     /// Whether `request` may have these options.

@@ -72,7 +72,12 @@ impl EntryContext {
 
     /// Records what an order keeps of the options of the request that caused the last event.
     pub(super) fn annotate(&mut self, order: OrderRef, options: &OrderOptions) {
-        let kept = options.kept_of_request();
+        self.annotate_with(order, options.kept_of_request());
+    }
+
+    /// Records these options behind the last event.
+    #[inline]
+    pub(super) fn annotate_with<'a>(&mut self, order: OrderRef, kept: impl Iterator<Item = &'a OrderOption> + Clone) {
         match self.events.last_mut().map(|last| &mut last.kind) {
             _ if kept.clone().next().is_none() => {}
             // The order's seats: an event has one annotation.

@@ -14,14 +14,15 @@ use crate::state::batch_hashes::AskHashes;
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
+use crate::state::sales::presales::running;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::state::write_ahead::write_ahead;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
-    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Line, Lines, Millis, Order, OrderOptions, OrderRef, OrderRequest,
-    Outcome, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
+    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Line, Lines, Millis, Order, OrderOption, OrderOptions, OrderRef,
+    OrderRequest, Outcome, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
 };
 
 /// The records of an accepted order.
@@ -74,7 +75,11 @@ impl Inventory {
         let options = plan.options;
         let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, plan);
         if !options.is_empty() {
-            cx.annotate(order, options);
+            // From level 12 history names the presale that admitted the order, because its hours may change later.
+            let runs = |line: &Line| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
+            let is_presold = self.level >= Level::CHAINS && options.presale().is_some() && plan.all.iter().any(runs);
+            let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
+            cx.annotate_with(order, options.iter().filter(is_noted));
             if let Some(name) = options.presale().filter(|_| plan.hold.is_some() && self.level >= Level::CHANGES) {
                 self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
             }

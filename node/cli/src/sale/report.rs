@@ -93,6 +93,7 @@ fn outcomes(SaleReport { holds, payment, channels, line, .. }: &SaleReport) -> V
         let name = match channel.channel.as_str() {
             "presale" => "by presale",
             "line" => "by line",
+            "moved" => "moved here",
             _ => "public sale",
         };
         let which = channel.presale.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();

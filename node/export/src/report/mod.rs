@@ -21,10 +21,12 @@ pub type Units<'a> = &'a [(usize, u32)];
 /// How an order came.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Channel {
-    /// In the hours of this presale.
+    /// This presale admitted it.
     Presale(String),
     /// A line made it.
     Line,
+    /// It replaced a confirmed order of another sale.
+    Moved,
     /// Any other way.
     Public,
 }
@@ -45,6 +47,10 @@ pub struct Tally {
     items: Vec<ReportItem>,
     total: ReportItem,
     is_out: Vec<bool>,
+    /// The items that may never have had units. They do not keep the total from being sold out.
+    is_unstocked: Vec<bool>,
+    /// When the total sold out if those items had units after all.
+    strictly: ReportItem,
     timeline: Timeline,
     holds: HoldCounts,
     waits: Waits,
@@ -56,12 +62,14 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// For each item, whether it begins without units.
-    pub fn new(is_out: Vec<bool>) -> Self {
+    /// For each item, whether it has no stock today. An item that never had any has no event that says so.
+    pub fn new(is_unstocked: Vec<bool>) -> Self {
         Self {
-            items: vec![ReportItem::default(); is_out.len()],
+            items: vec![ReportItem::default(); is_unstocked.len()],
             total: ReportItem::default(),
-            is_out,
+            is_out: vec![false; is_unstocked.len()],
+            is_unstocked,
+            strictly: ReportItem::default(),
             timeline: Timeline::new(),
             holds: HoldCounts::default(),
             waits: Waits::default(),
@@ -113,7 +121,7 @@ impl Tally {
         self.waits.add(after_ms);
     }
 
-    /// Units were confirmed. An order that replaces a confirmed one has no channel.
+    /// Units were confirmed. An order that replaces a confirmed one of this sale has no channel.
     pub fn sell(&mut self, at: Time, units: Units<'_>, channel: Option<Channel>) {
         for &(item, quantity) in units {
             self.items[item].sold += u64::from(quantity);
@@ -150,6 +158,13 @@ impl Tally {
         (line.drawn, line.drawn_at) = (Some(tickets.into()), Some(at));
     }
 
+    /// The item's own stock ran out, or came back. Call it before [`sell_out`](Self::sell_out).
+    pub fn note_stock(&mut self, item: usize, ran_out: bool) {
+        if std::mem::take(&mut self.is_unstocked[item]) && ran_out {
+            (self.total.sold_out_at, self.total.last_sold_out_at) = (self.strictly.sold_out_at, self.strictly.last_sold_out_at);
+        }
+    }
+
     /// From now on, exactly these items have no free units.
     pub fn sell_out(&mut self, at: Time, is_out: Vec<bool>) {
         for ((item, was), is) in self.items.iter_mut().zip(&self.is_out).zip(&is_out) {
@@ -157,8 +172,12 @@ impl Tally {
                 note_sold_out(item, at);
             }
         }
-        if !is_out.contains(&false) && self.is_out.contains(&false) {
+        let is_all = |out: &[bool]| out.contains(&true) && out.iter().zip(&self.is_unstocked).all(|(out, unstocked)| *out || *unstocked);
+        if is_all(&is_out) && !is_all(&self.is_out) {
             note_sold_out(&mut self.total, at);
+        }
+        if !is_out.contains(&false) && self.is_out.contains(&false) {
+            note_sold_out(&mut self.strictly, at);
         }
         self.is_out = is_out;
     }
@@ -196,6 +215,7 @@ impl Channel {
         (shown.channel, shown.presale) = match self {
             Self::Presale(name) => ("presale".to_owned(), Some(name.clone())),
             Self::Line => ("line".to_owned(), None),
+            Self::Moved => ("moved".to_owned(), None),
             Self::Public => ("public".to_owned(), None),
         };
         (shown.orders, shown.units) = counts;

@@ -1,8 +1,9 @@
 //! The reports that this node has worked on lately. The next request for one goes on where the last has stopped.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use holdfast_inventory::{LogIndex, Settings, SkuId, Stamp};
+use holdfast_inventory::{LogIndex, OrderRef, Settings, SkuId, Stamp};
 use holdfast_node_export::report::Tally;
 use holdfast_storage::{Missing, Place};
 use tokio::sync::Mutex;
@@ -19,8 +20,8 @@ pub(crate) struct Subject {
     pub(crate) skus: Vec<SkuId>,
     /// For each of the goods, ascending: itself and the sales above it.
     pub(crate) paths: Vec<Vec<SkuId>>,
-    /// The SKUs on those paths that have no stock. One that never had any has no event that says so.
-    pub(crate) empty: Vec<SkuId>,
+    /// For each of the goods, whether it has no stock.
+    pub(crate) is_unstocked: Vec<bool>,
     /// Those of the top sale, if it has presales.
     pub(crate) presales: Option<Arc<Settings>>,
     pub(crate) lost: Vec<Missing>,
@@ -32,8 +33,22 @@ pub(crate) struct Job {
     pub(crate) tally: Tally,
     /// The SKUs on the paths that have no free units at `next`.
     pub(crate) out: Vec<SkuId>,
+    pub(crate) recent: Recent,
     pub(crate) next: Place,
     /// The last entry to count, with its time. It stays while somebody waits for the report, which could otherwise chase new orders for ever.
     pub(crate) goal: (LogIndex, Stamp),
     pub(crate) asked: Instant,
+}
+
+/// What later events of an order do not repeat.
+#[derive(Default)]
+pub(crate) struct Recent {
+    /// The presale of each open hold that has one.
+    pub(crate) presales: BTreeMap<OrderRef, Arc<str>>,
+    /// Whether history has named a presale yet. Below level 12 it never does.
+    pub(crate) has_named_presale: bool,
+    /// The last entry that expired holds of the sale, and those holds. A late confirm in the same entry looks like a punctual one.
+    pub(crate) expired: (LogIndex, Vec<OrderRef>),
+    /// The order of the sale that was cancelled last. Its replacement, if any, follows at once.
+    pub(crate) cancelled: Option<OrderRef>,
 }

@@ -24,16 +24,16 @@ pub(super) fn telling_status(stored: &StoredOrder, now: Status) -> Option<Status
 pub(super) fn of<P: Port>(
     app: &App<P>,
     id: String,
-    order: &Order,
+    (order, presale): (&Order, Option<&str>),
     (status, index): (Status, LogIndex),
     telling: Option<StatusAt>,
 ) -> io::Result<OrderFacts> {
     let mut facts = OrderFacts::default();
     facts.id = id;
-    facts.presale = {
+    facts.presale = presale.map(Into::into).or_else(|| {
         let inventory = app.port.inventory();
         order.lines.iter().find_map(|line| presales::running_at(&upwards(&inventory, line.sku).last()?.settings, order.created))
-    };
+    });
     if let Some(StatusAt { status, since }) = telling {
         note(&mut facts, status, Time(since.0));
         return Ok(facts);

@@ -101,7 +101,9 @@ async fn respond<P: Port>(
     } else {
         let (app, seal) = (Arc::clone(caller), *caller.seal()?);
         blocking(turn, move || {
-            let of = |row: &Row| facts::of(&app, seal.token(row.order.at), &row.order, (row.status, row.index), row.telling);
+            let of = |row: &Row| {
+                facts::of(&app, seal.token(row.order.at), (&row.order, row.options.presale()), (row.status, row.index), row.telling)
+            };
             let facts = page.orders.iter().filter(|_| asked.facts).map(of).collect::<Result<Vec<_>, _>>()?;
             Ok(answer(&app, &asked, &page, &facts, listed))
         })

@@ -3,12 +3,12 @@
 use std::io;
 
 use holdfast_api::{StockChange, Time};
-use holdfast_inventory::{BY_THE_LINE, EventKind, Line, LogIndex, Order, OrderOptions, SkuId, Stamp, Status};
+use holdfast_inventory::{BY_THE_LINE, EventKind, Line, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use holdfast_node_export::report::{Channel, Ending};
 use holdfast_storage::Place;
 
 use crate::app::App;
-use crate::app::reports::{Job, Subject};
+use crate::app::reports::Job;
 use crate::limits::REPORT_READ_BYTES;
 use crate::port::Port;
 use crate::skus::presales;
@@ -40,11 +40,6 @@ pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
     Ok(())
 }
 
-/// For each item, whether it or a sale above it is among `out`.
-pub(super) fn items_out(subject: &Subject, out: &[SkuId]) -> Vec<bool> {
-    subject.paths.iter().map(|path| path.iter().any(|sku| out.contains(sku))).collect()
-}
-
 impl Job {
     /// Counts the event at `self.next`.
     fn count<P: Port>(
@@ -59,18 +54,22 @@ impl Job {
         match event {
             EventKind::Accepted { order, status } => self.accept(at, &order, status, annotation),
             EventKind::Changed { status: Status::Held { .. }, .. } => {}
-            EventKind::Changed { content: Some(order), status, .. } => self.change(stamp, &order, status, false, annotation),
-            // The state has the content only of holds. So this is a cancel, or a late confirm.
-            EventKind::Changed { order, status, content: None } => {
+            EventKind::Changed { content: Some(order), status, .. } if !self.has_just_expired(order.at) => {
+                let presale = self.recent.presales.remove(&order.at);
+                self.change(stamp, (&order, presale.as_deref()), status, false, annotation);
+            }
+            // The order was not held, so this is a cancel or a late confirm.
+            EventKind::Changed { order, status, .. } => {
                 if let Some(stored) = app.port.orders().order_at(order, place)? {
-                    self.change(stamp, &stored.order, status, true, annotation);
+                    self.change(stamp, (&stored.order, stored.options.presale()), status, true, annotation);
                 }
             }
             EventKind::Reduced { returned, status: Status::Confirmed, .. } => self.tally.cancel(at, &self.units(&returned), false),
-            EventKind::Reduced { returned, left, content, .. } => {
+            EventKind::Reduced { order, returned, left, content, .. } => {
                 let returned = self.units(&returned);
                 self.tally.unhold(&returned);
                 if !returned.is_empty() && self.units(&left).is_empty() {
+                    self.recent.presales.remove(&order);
                     self.tally.end_hold(Ending::Released, content.is_some_and(|order| order.node == BY_THE_LINE));
                 }
             }
@@ -97,14 +96,32 @@ impl Job {
         if order.node == BY_THE_LINE {
             self.tally.serve();
         }
+        let noted = annotation();
+        self.recent.has_named_presale |= noted.presale().is_some();
         if status == Status::Confirmed {
-            self.tally.sell(at, &units, annotation().replaces().is_none().then(|| self.channel(order)));
+            let channel = match noted.replaces() {
+                None => Some(self.channel(order, noted.presale())),
+                old => (old != self.recent.cancelled).then_some(Channel::Moved),
+            };
+            self.tally.sell(at, &units, channel);
         } else {
+            self.recent.presales.extend(noted.presale().map(|name| (order.at, name.into())));
             self.tally.hold(&units);
         }
     }
 
-    fn change(&mut self, stamp: Stamp, order: &Order, status: Status, was_not_held: bool, annotation: impl FnOnce() -> OrderOptions) {
+    fn has_just_expired(&self, order: OrderRef) -> bool {
+        self.recent.expired.0 == self.next.0 && self.recent.expired.1.contains(&order)
+    }
+
+    fn change(
+        &mut self,
+        stamp: Stamp,
+        (order, presale): (&Order, Option<&str>),
+        status: Status,
+        was_not_held: bool,
+        annotation: impl FnOnce() -> OrderOptions,
+    ) {
         let (at, units, is_offer) = (Time(stamp.0), self.units(&order.lines), order.node == BY_THE_LINE);
         if units.is_empty() {
             return;
@@ -115,23 +132,33 @@ impl Job {
         match status {
             Status::Confirmed => {
                 self.tally.pay_hold(stamp.0.saturating_sub(order.created.0), was_not_held, is_offer);
-                self.tally.sell(at, &units, Some(self.channel(order)));
+                self.tally.sell(at, &units, Some(self.channel(order, presale)));
             }
-            Status::Cancelled => self.tally.cancel(at, &units, annotation().replaced_by().is_some()),
+            Status::Cancelled => {
+                self.recent.cancelled = Some(order.at);
+                self.tally.cancel(at, &units, annotation().replaced_by().is_some());
+            }
             Status::Released if annotation().replaced_by().is_some() => self.tally.end_hold(Ending::Replaced, is_offer),
             Status::Released => self.tally.end_hold(Ending::Released, is_offer),
-            Status::Expired => self.tally.end_hold(Ending::Expired, is_offer),
+            Status::Expired => {
+                if self.recent.expired.0 != self.next.0 {
+                    self.recent.expired = (self.next.0, Vec::new());
+                }
+                self.recent.expired.1.push(order.at);
+                self.tally.end_hold(Ending::Expired, is_offer);
+            }
             Status::Held { .. } => {}
         }
     }
 
     fn set_out(&mut self, at: Time, sku: SkuId, is_out: bool) {
         if self.is_on_a_path(sku) {
-            // It had units until now, whatever its stock is today.
+            if let Ok(item) = self.subject.paths.binary_search_by_key(&sku, |path| path[0]) {
+                self.tally.note_stock(item, is_out);
+            }
             self.out.retain(|other| *other != sku);
-            self.tally.sell_out(at, items_out(&self.subject, &self.out));
             self.out.extend(is_out.then_some(sku));
-            self.tally.sell_out(at, items_out(&self.subject, &self.out));
+            self.tally.sell_out(at, self.subject.paths.iter().map(|path| path.iter().any(|sku| self.out.contains(sku))).collect());
         }
     }
 
@@ -145,11 +172,11 @@ impl Job {
         lines.iter().filter_map(item).collect()
     }
 
-    fn channel(&self, order: &Order) -> Channel {
+    fn channel(&self, order: &Order, presale: Option<&str>) -> Channel {
         if order.node == BY_THE_LINE {
             return Channel::Line;
         }
-        let presale = self.subject.presales.as_ref().and_then(|settings| presales::running_at(settings, order.created));
-        presale.map_or(Channel::Public, Channel::Presale)
+        let hours = self.subject.presales.as_ref().filter(|_| !self.recent.has_named_presale);
+        presale.map(Into::into).or_else(|| presales::running_at(hours?, order.created)).map_or(Channel::Public, Channel::Presale)
     }
 }

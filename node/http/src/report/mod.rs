@@ -20,7 +20,7 @@ use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::app::Lacks;
-use crate::app::reports::{Job, Subject};
+use crate::app::reports::{Job, Recent, Subject};
 use crate::gate::{Caller, endpoints};
 use crate::limits::{MAX_REPORTS, REPORT_ABANDONED, REPORT_PAUSE_FACTOR, REPORT_WAIT, REPORT_WORK};
 use crate::orders::{behind, blocking};
@@ -74,17 +74,17 @@ fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>) -> Subject {
     skus.sort_unstable();
     let goods = skus.iter().filter(|sku| inventory.sku_or_removed(**sku).is_some_and(|sku| !sku.is_sale()));
     let paths: Vec<Vec<SkuId>> = goods.map(|goods| upwards(inventory, *goods).map(|sku| sku.id).collect()).collect();
-    let empty = paths.iter().flatten().copied().filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.stock == 0)).collect();
+    let is_unstocked = paths.iter().map(|path| inventory.sku_or_removed(path[0]).is_some_and(|sku| sku.stock == 0)).collect();
     let top = upwards(inventory, sku).last().filter(|top| !top.settings.options.presales().is_empty());
-    Subject { sku, skus, paths, empty, presales: top.map(|top| Arc::clone(&top.settings)), lost }
+    Subject { sku, skus, paths, is_unstocked, presales: top.map(|top| Arc::clone(&top.settings)), lost }
 }
 
 /// Makes the job of this subject the last one.
 fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
     let earlier = jobs.iter().position(|job| job.subject.sku == subject.sku).map(|at| jobs.remove(at));
     let mut job = earlier.filter(|job| job.subject == subject).unwrap_or_else(|| {
-        let (out, asked) = (subject.empty.clone(), Instant::now());
-        Job { tally: Tally::new(count::items_out(&subject, &out)), subject, out, next: (LogIndex(0), 0), goal: now, asked }
+        let (tally, asked) = (Tally::new(subject.is_unstocked.clone()), Instant::now());
+        Job { tally, subject, out: Vec::new(), recent: Recent::default(), next: (LogIndex(0), 0), goal: now, asked }
     });
     if job.is_done() || job.asked.elapsed() > REPORT_ABANDONED {
         job.goal = now;

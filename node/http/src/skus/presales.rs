@@ -63,7 +63,8 @@ pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale]
     presales.iter().any(|presale| clock < presale.ends_at(opening))
 }
 
-/// The presales of a top SKU in whose hours `stamp` lies. History does not name an order's presale, but no other order is accepted then.
+/// The presales of a top SKU in whose hours `stamp` lies. Below level 12 history does not name an order's presale, but no
+/// other order is accepted in those hours.
 pub(crate) fn running_at(settings: &core::Settings, stamp: Stamp) -> Option<String> {
     let runs = |presale: &&core::Presale| (presale.opens_at..presale.ends_at(settings.opens_at)).contains(&stamp);
     let names: Vec<&str> = settings.options.presales().iter().filter(runs).map(|presale| &*presale.name).collect();

@@ -1,7 +1,7 @@
 //! The report of a sale. `tests/report` compares it with the feed of a real cluster.
 
 use holdfast_api::Time;
-use holdfast_inventory::Command;
+use holdfast_inventory::{Command, Level};
 use serde_json::{Value, json as value};
 
 use super::fake::START;
@@ -119,6 +119,69 @@ async fn it_is_the_same_at_another_node_and_after_the_sale_is_retired() {
     }
     assert_eq!(from_history(report(&shop.neighbour(), "shoe").await).map(|text| text.replace(r#""retired":true,"#, "")), seen);
     assert_eq!(shop.get("/v1/skus/boot/report").await.problem(), "unknown-sku");
+}
+
+#[tokio::test]
+async fn a_payment_is_late_also_if_its_own_entry_expires_the_hold() {
+    let shop = shoes().await;
+    shop.node.pass(OPENING);
+    let slow = place(&shop, "bob", &[("large", 2)], value!({})).await;
+    place(&shop, "cy", &[("large", 1)], value!({})).await;
+    shop.node.pass(70_000);
+    take(&shop, &slow, "confirm").await;
+    shop.node.command(Command::Tick);
+    let seen = report(&shop, "shoe").await;
+    assert_eq!(seen["holds"], value!({ "placed": 2, "paid": 1, "paid_late": 1, "expired": 1, "released": 0, "replaced": 0, "open": 0 }));
+}
+
+#[tokio::test]
+async fn an_order_keeps_its_presale_when_that_is_removed() {
+    let shop = shoes().await;
+    shop.node.raise(Level::CHAINS, None);
+    let fan = place(&shop, "ann", &[("small", 1)], value!({ "presale": "fans" })).await;
+    place(&shop, "bob", &[("large", 1)], value!({ "presale": "fans", "confirm": true })).await;
+    shop.node.pass(OPENING);
+    take(&shop, &fan, "confirm").await;
+    place(&shop, "cy", &[("large", 1)], value!({ "presale": "fans", "confirm": true })).await;
+    assert_eq!(shop.admin(json("PATCH", "/v1/skus/shoe", &[], r#"{"presales":[]}"#)).await.status, 200);
+    let (fans, public) = (
+        value!({ "channel": "presale", "presale": "fans", "orders": 2, "units": 2 }),
+        value!({ "channel": "public", "orders": 1, "units": 1 }),
+    );
+    assert_eq!(report(&shop, "shoe").await["channels"], value!([fans, public]));
+    let sheet = shop.get("/v1/exports/orders").await.body["csv"].as_str().unwrap().to_owned();
+    assert_eq!(sheet.matches("fans").count(), 2, "{sheet}");
+}
+
+#[tokio::test]
+async fn a_stock_that_is_taken_away_later_changes_no_earlier_sell_out() {
+    let shop = shoes().await;
+    shop.admin(create(&value!({ "sku": "never", "sale": "shoe", "stock": 0 }))).await;
+    shop.node.pass(OPENING);
+    place(&shop, "ann", &[("small", 1)], value!({ "confirm": true })).await;
+    for (sku, delta) in [("large", -9), ("shoe", -2)] {
+        shop.node.pass(1_000);
+        let change = value!({ "delta": delta, "reason": "over" }).to_string();
+        assert!(
+            shop.admin(json("POST", &format!("/v1/skus/{sku}/adjustments"), &[("idempotency-key", sku)], &change))
+                .await
+                .status
+                .is_success()
+        );
+    }
+    let seen = report(&shop, "shoe").await;
+    let times = [&seen["items"][0], &seen["items"][1], &seen["total"]].map(|item| item["sold_out_at"].clone());
+    assert_eq!(times, [0, 1_000, 1_000].map(|ms| value!(Time(START + OPENING + ms))));
+    assert!(seen["total"]["last_sold_out_at"].is_null());
+}
+
+#[tokio::test]
+async fn an_order_that_is_moved_from_another_sale_has_a_channel() {
+    let shop = shoes().await;
+    shop.node.pass(OPENING);
+    let old = place(&shop, "ann", &[("tee", 2)], value!({ "confirm": true })).await;
+    place(&shop, "ann", &[("large", 2)], value!({ "confirm": true, "replaces": old })).await;
+    assert_eq!(report(&shop, "shoe").await["channels"], value!([{ "channel": "moved", "orders": 1, "units": 2 }]));
 }
 
 #[tokio::test]

@@ -85,7 +85,7 @@ export function paymentCard({ payment }) {
 export function channelsCard({ channels }) {
   if (channels.length === 0) return undefined;
   const bars = channels.map(({ channel, presale, orders, units }) => {
-    const name = channel === "presale" ? `Presale ${presale ?? ""}` : channel === "line" ? "Line or draw" : "Public sale";
+    const name = { presale: `Presale ${presale ?? ""}`, line: "Line or draw", moved: "Moved from another sale" }[channel] ?? "Public sale";
     return /** @type {[string, number]} */ ([`${name}, ${counted(orders, "order")}`, units]);
   });
   return card("Where the units were sold", shares(bars), h("p", "soft", "Counted at payment, without later returns and changes."));
