@@ -354,7 +354,7 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
     heads(page, "Export")
     rows = exported(page)
     stage.look(page, "merchant-export")
-    assert [row["buyer"] for row in rows] == ["'@max", "yan", "<i>zoe</i>", "<i>zoe</i>", "eve", "eve", "ann"], rows
+    assert [row["buyer"] for row in rows] == ["'@max", "yan", *["<i>zoe</i>"] * 3, "eve", "eve", "ann"], rows
     assert rows[0]["reference"] == "'=HYPERLINK(\"x\");'+1"
     assert agrees_with_command(stage, rows[0], "tour-vip")
     enter(page, {"Status": "sold", "Cells are separated by": "Semicolons"})

@@ -143,7 +143,7 @@ async fn an_order_keeps_its_presale_when_that_is_removed() {
     shop.node.pass(OPENING);
     take(&shop, &fan, "confirm").await;
     place(&shop, "cy", &[("large", 1)], value!({ "presale": "fans", "confirm": true })).await;
-    assert_eq!(shop.admin(json("PATCH", "/v1/skus/shoe", &[], r#"{"presales":[]}"#)).await.status, 200);
+    assert_eq!(shop.admin(json("PATCH", "/v1/skus/shoe", &[("if-match", "*")], r#"{"presales":[]}"#)).await.status, 200);
     let (fans, public) = (
         value!({ "channel": "presale", "presale": "fans", "orders": 2, "units": 2 }),
         value!({ "channel": "public", "orders": 1, "units": 1 }),

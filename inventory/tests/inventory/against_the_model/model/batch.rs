@@ -262,7 +262,7 @@ impl Model {
             }
         }
         let at = OrderRef { index, position: self.positions };
-        self.positions += 1 + u16::from(is_noted);
+        self.positions += 1 + u16::from(is_noted || self.level >= Level::CHAINS && self.is_before_opening(&ask.lines));
         let hold = if ask.confirm { None } else { hold_ttl.or_else(|| self.hold(&ask.lines)).filter(|ttl| ttl.0 > 0) };
         let status = hold.map_or(Status::Confirmed, |ttl| Status::Held { until: self.clock + ttl, extended: false });
         self.draw(session, &ask.lines);

@@ -31,6 +31,12 @@ impl Model {
         sold
     }
 
+    /// Whether only a presale can admit these lines.
+    pub(super) fn is_before_opening(&self, lines: &[Line]) -> bool {
+        let path = |line: &Line| std::iter::successors(self.existing(line.sku), |sku| self.existing(sku.sale?));
+        lines.iter().flat_map(path).any(|sku| sku.settings.opens_at > Some(self.clock))
+    }
+
     fn existing(&self, sku: SkuId) -> Option<&ModelSku> {
         self.skus.get(sku.0 as usize).filter(|sku| !sku.removed)
     }
