@@ -23,9 +23,9 @@ import { endSale, readOrders, returnAll, unitsInOrders } from "./returns.js";
 /** @import { Listing, Progress } from "./returns.js" */
 
 const STEPS = [
-  "The sale is closed, and late payments are refused.",
-  "Unpaid orders are given back whole.",
-  "Paid orders are cancelled. Buyers keep what they have of other sales, and of retired items.",
+  "The sale will be closed, and late payments refused.",
+  "Unpaid orders will be given back whole.",
+  "Paid orders will be cancelled. Buyers keep what they have of other sales, and of retired items.",
   "You get the list of refunds. Holdfast moves no money and tells no buyer: your shop does both.",
 ];
 const EARLIER =
@@ -98,7 +98,7 @@ export async function callOffTab(first) {
   const act = () => ({
     question: `Call off ${quoted(nameOf(row))}?`,
     effect:
-      `The sale is closed, and all its units are taken back: ${number(row.confirmed)} sold and ${number(row.held)} held. ` +
+      `The sale will be closed, and all its units taken back: ${number(row.confirmed)} sold and ${number(row.held)} held. ` +
       "This cannot be undone. Your shop must refund the buyers.",
     confirm: "Cancel all its orders",
     isGrave: true,

@@ -14,7 +14,7 @@ import { notedRequest } from "./unanswered.js";
 /** @import { Act, Line, Lines, Order } from "../types.js" */
 /** @typedef {import("./unanswered.js").Noted & {step: "cancel" | "release", lines?: Lines, restock?: false}} Request */
 
-const ENDED_MEANWHILE = "This order has ended meanwhile, so you changed nothing. Go back and read its history before you refund anybody.";
+const NOT_DONE = "so you changed nothing. Go back and read its history before you refund anybody.";
 
 /** @param {Lines} lines */
 function unitsIn(lines) {
@@ -34,7 +34,7 @@ function cancelling({ id }) {
       ...((lines || anyAge || restock === false) && { body: { lines, restock, any_age: anyAge } }),
       ...(lines && { headers: { "Idempotency-Key": key } }),
     });
-    return lines ? `Cancelled: ${unitsIn(lines)}.` : "The order is cancelled.";
+    return (lines ? `Cancelled: ${unitsIn(lines)}.` : "The order is cancelled.") + (restock === false ? " Kept off sale." : "");
   });
 }
 
@@ -122,7 +122,9 @@ function cancel(order, step, items) {
       const [earlier, restock] = [pending(), offSale.control.checked ? /** @type {const} */ (false) : undefined];
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
       // The cluster accepts a repeated cancel, so a colleague's would pass for this one.
-      if (!earlier && !stepFor(await call(`/v1/orders/${order.id}`))) throw new Wrong(ENDED_MEANWHILE);
+      const present = earlier ? order : await call(`/v1/orders/${order.id}`);
+      if (!stepFor(present)) throw new Wrong(`This order has ended meanwhile, ${NOT_DONE}`);
+      if (unitsIn(present.lines) !== unitsIn(order.lines)) throw new Wrong(`A part of this order was cancelled meanwhile, ${NOT_DONE}`);
       if (earlier || extent.value() === "whole") return send(earlier ?? { step, restock, key, at });
       const lines = amounts.map(({ read }) => read()).filter(({ quantity }) => quantity > 0);
       if (lines.length === 0) throw amounts[0].none();

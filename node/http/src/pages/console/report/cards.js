@@ -23,6 +23,17 @@ const REASONS = {
   "not-together": "no seats side by side",
 };
 
+const CHANNELS = new Map([
+  ["line", "Line or draw"],
+  ["moved", "Moved from another sale"],
+]);
+
+/** The reasons that the cluster writes itself, in the console's words. */
+const OWN_REASONS = new Map([
+  ["house seats sold", "unblocked to be sold as house seats"],
+  ["returned and not restocked", "returned and kept off sale"],
+]);
+
 /** @param {import("../ui/dom.js").Child[]} children */
 const rowHead = (...children) => h("th", { scope: "row" }, ...children);
 
@@ -73,6 +84,7 @@ export function holdsCard({ holds }) {
 export function paymentCard({ payment }) {
   if (!payment) return undefined;
   const { median_ms, p90_ms, longest_ms, spread } = payment;
+  if (longest_ms <= 1000) return card("How long payment took", h("p", "soft", "All were paid within a second."));
   const time = (/** @type {number} */ ms) => duration(Math.max(ms, 1000));
   const text = `Half were paid within ${time(median_ms)}, and nine in ten within ${time(p90_ms)}. The longest took ${time(longest_ms)}.`;
   const used = spread.filter((_, at) => spread.slice(at).some(({ orders }) => orders > 0));
@@ -85,7 +97,7 @@ export function paymentCard({ payment }) {
 export function channelsCard({ channels }) {
   if (channels.length === 0) return undefined;
   const bars = channels.map(({ channel, presale, orders, units }) => {
-    const name = { presale: `Presale ${presale ?? ""}`, line: "Line or draw", moved: "Moved from another sale" }[channel] ?? "Public sale";
+    const name = channel === "presale" ? `Presale ${presale ?? ""}` : (CHANNELS.get(channel) ?? "Public sale");
     return /** @type {[string, number]} */ ([`${name}, ${counted(orders, "order")}`, units]);
   });
   return card("Where the units were sold", shares(bars), h("p", "soft", "Counted at payment, without later returns and changes."));
@@ -122,7 +134,7 @@ export function adjustmentsCard({ adjustments, adjustments_left_out }, name) {
   if (adjustments.length === 0) return undefined;
   const rows = [...adjustments].reverse().map(({ at, sku, delta, reason, reference = "" }) => {
     const source = /^[0-9a-z]{26}$/.test(reference) ? orderLink(reference) : h("bdi", {}, reference);
-    const cells = [[h("bdi", {}, reason), h("p", "soft", source)], moment(at, true)].map((cell) => h("td", "wide", cell));
+    const cells = [[h("bdi", {}, OWN_REASONS.get(reason) ?? reason), h("p", "soft", source)], moment(at, true)].map((cell) => h("td", "wide", cell));
     return h("tr", {}, rowHead(h("bdi", {}, name(sku))), cells, amount("units", `${delta < 0 ? "−" : "+"}${number(Math.abs(delta))}`));
   });
   const more = adjustments_left_out > 0 && h("p", "soft", `And ${counted(adjustments_left_out, "older change")}.`);

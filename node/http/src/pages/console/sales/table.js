@@ -120,7 +120,7 @@ function tableRow(row, sale, mayAct, isInner) {
     row.is_sale && counted(row.goods, "item"),
     row.sale !== sale && !isInner && `in ${row.sale}`,
     row.closedUnits && `${counted(row.closedUnits, "unit")} in closed items`,
-    row.waiting !== undefined && !row.sale && `${counted(row.waiting, "buyer")} in line`,
+    row.waiting !== undefined && !row.sale && (row.waiting > 0 || !row.stopped) && `${counted(row.waiting, "buyer")} in line`,
   ];
   const name = h(
     "th",

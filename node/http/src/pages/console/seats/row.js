@@ -36,6 +36,8 @@ export function seatRow({ venue: { layout } }, lookOf, pressed, turned) {
     return h("button", attributes, h("bdi", {}, shown().seats[offset]), " ", h("span", {}, word));
   }
 
+  // Looking at another row is no entry that leaving the page would lose.
+  rows.control.oninput = (event) => event.stopPropagation();
   rows.control.onchange = () => turned(shown().first + (shown().seats.length >> 1));
   const turnTo = (/** @type {number} */ seat) => {
     rows.control.value = `${layout.rowAt[seat]}`;
