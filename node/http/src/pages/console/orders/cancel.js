@@ -121,9 +121,9 @@ function cancel(order, step, items) {
     run: async (key) => {
       const [earlier, restock] = [pending(), offSale.control.checked ? /** @type {const} */ (false) : undefined];
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
-      // The cluster accepts a repeated cancel, so a colleague's would pass for this one.
+      // The cluster accepts a repeated cancel, so a colleague's would pass for this one. It refuses that of a replaced order itself.
       const present = earlier ? order : await call(`/v1/orders/${order.id}`);
-      if (!stepFor(present)) throw new Wrong(`This order has ended meanwhile, ${NOT_DONE}`);
+      if (!stepFor(present) && !present.replaced_by) throw new Wrong(`This order has ended meanwhile, ${NOT_DONE}`);
       if (unitsIn(present.lines) !== unitsIn(order.lines)) throw new Wrong(`A part of this order was cancelled meanwhile, ${NOT_DONE}`);
       if (earlier || extent.value() === "whole") return send(earlier ?? { step, restock, key, at });
       const lines = amounts.map(({ read }) => read()).filter(({ quantity }) => quantity > 0);
