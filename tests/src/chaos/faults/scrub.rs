@@ -77,7 +77,9 @@ async fn log_is_clean(site: &Site, id: u64, erased: &[String]) -> Result<Duratio
     wait::until("a current node", CLEANED_WITHIN, async || operator::Audit::of(site.cluster.admin(id), HOT).await.ok()).await?;
     loop {
         let left = traces::files_with(&data, erased).await;
-        if left.as_ref().is_ok_and(|left| left.iter().all(|file| file.starts_with(data.join(ORDERS)))) {
+        // Only a scrub removes a snapshot that was set aside.
+        let needs_scrub = |file: &PathBuf| file.starts_with(data.join(ORDERS)) || file.extension().is_some_and(|kind| kind == "damaged");
+        if left.as_ref().is_ok_and(|left| left.iter().all(needs_scrub)) {
             return Ok(began.elapsed());
         }
         ensure!(began.elapsed() < CLEANED_WITHIN, "I20: after {CLEANED_WITHIN:?} node {id} has erased names in {left:?}");
