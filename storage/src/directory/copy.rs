@@ -22,8 +22,7 @@ impl DataDir {
             return Err(OpenError::NoData(from.to_owned()));
         }
         copy_dir(from, to).map_err(OpenError::io(from))?;
-        let mut copy = DataDir::open(to, OpenMode::Existing)?;
-        copy.is_copy = true;
+        let copy = DataDir::open(to, OpenMode::Existing)?;
         copy.refuse_missing_part()?;
         Ok(copy)
     }
