@@ -49,7 +49,7 @@ pub struct NodeFacts {
     pub last_backup_at: Option<Time>,
     /// Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them.
     pub log_unscrubbed: bool,
-    /// Whether its order log may still have such texts. `holdfast scrub` cleans it.
+    /// Whether its order log may still have such texts. Below level 12 only `holdfast scrub` cleans it.
     pub orders_unscrubbed: bool,
     /// The replicated settings that its configuration file sets to another value than the cluster has. The cluster's value counts.
     pub differing_settings: Vec<String>,

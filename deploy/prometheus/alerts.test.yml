@@ -212,7 +212,7 @@ tests:
         alertname: HoldfastDamageSetAside
         exp_alerts:
           - exp_labels: {severity: ticket, node: "2"}
-            exp_annotations: {summary: "Node 2 found damaged data at a start.", manual: "docs/operating/alerts.md#holdfastdamagesetaside"}
+            exp_annotations: {summary: "Node 2 found damaged data.", manual: "docs/operating/alerts.md#holdfastdamagesetaside"}
   # Node 1 loses 100 MB a minute and node 2 one; then orders stop.
   - interval: 1m
     input_series:

@@ -299,7 +299,7 @@ groups:
         expr: holdfast_damaged_files > 0
         labels: { severity: ticket }
         annotations:
-          summary: "Node {{ $labels.node }} found damaged data at a start."
+          summary: "Node {{ $labels.node }} found damaged data."
           manual: docs/operating/alerts.md#holdfastdamagesetaside
 
       - alert: HoldfastBackupStale

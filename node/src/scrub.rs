@@ -18,8 +18,8 @@ use crate::stopped;
 
 /// Remove the texts of erased buyers from the disk of a stopped node.
 ///
-/// Rewrites the order log, which needs as much free space as that takes, and deletes what was set aside as damaged. It may be interrupted at any
-/// point. Scrub one node at a time, and start it again before you stop the next.
+/// From level 12 on a running node does this by itself. Rewrites the order log, and deletes what was set aside as damaged. Below level 12 it needs
+/// free space for a copy of the order log. It may be interrupted at any point. Scrub one node at a time, and start it again before you stop the next.
 #[derive(Debug, Args)]
 pub(crate) struct ScrubArgs {
     /// Data directory of a stopped node.

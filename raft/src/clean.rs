@@ -6,6 +6,8 @@
 //!    cluster each waits for the leader's next tick.
 //! 4. The log is purged up to that point, once no member is catching up from before it. That removes its old files.
 //! 5. When all removals are durable, the node notes which erasures they cover.
+//! 6. From level 12 on, the order log scrubs itself of the same erasures. Not earlier: now every start knows them, and so masks the pages that it
+//!    fetches from a peer.
 //!
 //! A restart begins again with the first step. Snapshots slow a busy node, so the next cleaning waits for
 //! [`clean_every_ms`](crate::SnapshotPolicy::clean_every_ms), or for a restart.
@@ -87,6 +89,10 @@ impl Cleaner {
         cleaning.has_set_aside.store(!blocking(move || set_aside_in(data.path())).await?.is_empty(), Ordering::Relaxed);
         let note = up_to_date(cleaning.note(), cleaning.orders_through(self.replica.orders.scrubbed_index()), last);
         self.save(note).await?;
+        if note.log <= erasure && self.replica.orders.scrubbed_index() < note.log {
+            let erased = self.replica.inventory.read().unwrap_or_else(PoisonError::into_inner).erased().clone();
+            self.replica.orders.request_scrub(&erased, note.log);
+        }
         let now = Instant::now();
         self.step = match self.step {
             Step::Clean if note.log < erasure => Step::Due { since: now, last: erasure, seen: now },

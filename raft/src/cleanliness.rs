@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 pub struct Cleanliness {
     /// The Raft log and the snapshots. The running node cleans them.
     pub log: Cleaned,
-    /// The order log, and what was set aside as damaged. A [`scrub`](crate::scrub()) cleans them.
+    /// The order log, and what was set aside as damaged. A [`scrub`](crate::scrub()) cleans them; from level 12 on the running
+    /// node cleans the order log.
     pub orders: Cleaned,
 }
 

@@ -126,12 +126,16 @@ pub enum Fatal {
     /// A member refused this node's disk.
     #[error("{0}")]
     Refused(String),
+    /// The process is stuck although its disk works. A restart cures that.
+    #[error("{0}")]
+    Stuck(String),
 }
 
 impl Fatal {
-    /// 3 for a fault, 4 for a refusal.
+    /// 1 if a restart helps, 3 for a fault, 4 for a refusal.
     pub fn exit_code(&self) -> u8 {
         match self {
+            Fatal::Stuck(_) => 1,
             Fatal::Fault(_) => 3,
             Fatal::Refused(_) => 4,
         }

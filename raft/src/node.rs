@@ -282,7 +282,7 @@ impl RaftNode {
     pub fn alarms(&self) -> Vec<String> {
         let leads = self.0.leader.borrow().is_self;
         let alarms = [self.0.dialer.gate.vetting.alarm(), self.0.starvation.alarm(leads), self.voters().too_far().filter(|_| leads)];
-        alarms.into_iter().flatten().collect()
+        alarms.into_iter().flatten().chain(self.0.orders.alarms()).collect()
     }
 
     /// Which cluster this one replaces and which one has replaced it, and notice of changes.

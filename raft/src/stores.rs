@@ -3,7 +3,7 @@
 //! A start and `verify --data` both go through [`Stores::begin`] and [`Stores::refuse`], so whatever the one refuses, the other reports.
 
 use holdfast_inventory::{Inventory, LogIndex, NodeId};
-use holdfast_storage::{DataDir, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, Snapshots};
+use holdfast_storage::{DATABASE_HANGS, DataDir, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, Snapshots};
 
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
@@ -11,7 +11,7 @@ use crate::mirror::{SnapshotMetaV1, VoteV1, from_disk};
 use crate::snapshot::read_state;
 use crate::types::Vote;
 use crate::wire::Confirmed;
-use crate::{StartError, threads};
+use crate::{Fatal, StartError, threads};
 
 pub(crate) struct Stores {
     pub(crate) log: LogStore,
@@ -88,7 +88,10 @@ impl Stores {
     pub(crate) fn alarm_on_fault(&self, alarm: &Alarm) {
         let (log, orders) = (alarm.clone(), alarm.clone());
         self.log.on_poison(Box::new(move |reason| log.fault(format!("the Raft log failed: {reason}"))));
-        self.orders.on_poison(Box::new(move |reason| orders.fault(format!("the order log failed: {reason}"))));
+        self.orders.on_poison(Box::new(move |reason| {
+            let fatal = if reason.starts_with(DATABASE_HANGS) { Fatal::Stuck } else { Fatal::Fault };
+            orders.raise(fatal(format!("the order log failed: {reason}")));
+        }));
     }
 }
 

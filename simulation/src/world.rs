@@ -194,6 +194,9 @@ impl World {
             (true, _) => self.progress.violation("the cluster has a secret, and a buyer's name went between its nodes in plain text"),
             (false, _) => {}
         }
+        if self.cluster.members.values().any(|machine| !machine.disk.files_with(b"HFV\x01").is_empty()) {
+            counts.fired("history-in-volumes");
+        }
         self.progress.fired.take().into_iter().for_each(|kind| counts.fired(kind));
         counts.simulated = self.sim.elapsed();
         counts.syncs = self.cluster.members.values().map(|machine| machine.disk.syncs()).sum();

@@ -2,7 +2,8 @@
 //!
 //! * `long_history write DIR ORDERS [AN_ENTRY [LEVEL]]` makes a data directory whose order log has so many real orders: with a UUID as buyer,
 //!   a reference and metadata. Each is paid some time later, and its buyer is forgotten. One in fifty is cancelled late. It prints the
-//!   writer's processor time and the bytes of disk for each order.
+//!   processor time of writer and sealer, and the bytes of disk, for each order. It ends as if it were killed.
+//! * `long_history restart DIR ORDERS [AN_ENTRY]` opens that, and prints the time until one more order is durable. It ends in the same way.
 //! * `long_history read DIR ORDERS [AN_ENTRY]` opens that in a new process, and prints its memory and the times of look-ups.
 //! * `long_history extend DIR INDEX` adds empty entries up to that index, so that a restored node can take the order log as its own.
 
@@ -93,9 +94,25 @@ impl Shop {
             log.append(LogIndex(index), stamp, &events.map(|(position, kind)| Event { position, kind }).collect::<Vec<_>>())?;
         }
         log.sync_through(last)?;
-        let (writer, disk) = (writer_nanos()? / self.orders, log.size_on_disk()? / self.orders);
-        println!("writer_ns_an_order={writer}\ndisk_bytes_an_order={disk}\nwriting_bytes={}", resident_bytes()?);
-        Ok(())
+        while level >= Level::CHAINS && databases(dir)? > 1 {
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        for thread in ["writer", "sealer"] {
+            println!("{thread}_ns_an_order={}", nanos_of(&format!("order-{thread}"))? / self.orders);
+        }
+        println!("disk_bytes_an_order={}\nwriting_bytes={}", log.size_on_disk()? / self.orders, resident_bytes()?);
+        std::process::exit(0)
+    }
+
+    fn restart(self, dir: &Path) -> Result<()> {
+        let (began, data) = (Instant::now(), DataDir::open(dir, OpenMode::Existing)?);
+        let log = if data.suspect_orders()?.is_none() { data.orders()? } else { return Err("the order log is damaged".into()) };
+        let index = LogIndex(log.appended_index().unwrap_or_default().0 + 1);
+        let events = (0..).zip(self.accepted((index.0 - 1) * self.an_entry, Stamp(0))).map(|(position, kind)| Event { position, kind });
+        log.append(index, Stamp(0), &events.collect::<Vec<_>>())?;
+        log.sync_through(index)?;
+        println!("restart_ms={}", began.elapsed().as_millis());
+        std::process::exit(0)
     }
 
     fn read(self, dir: &Path) -> Result<()> {
@@ -139,14 +156,20 @@ fn extend(dir: &Path, through: LogIndex) -> Result<()> {
     Ok(log.install(&PageBlock { from, next: None, through, pages: Vec::new() })?)
 }
 
-fn writer_nanos() -> Result<u64> {
+/// The number of sled databases in the order log.
+fn databases(dir: &Path) -> Result<usize> {
+    let entries = std::fs::read_dir(dir.join("orders"))?.flatten();
+    Ok(entries.filter(|entry| entry.file_name() == "db" || entry.path().join("db").exists()).count())
+}
+
+fn nanos_of(thread: &str) -> Result<u64> {
     for task in std::fs::read_dir("/proc/self/task")? {
         let task = task?.path();
-        if std::fs::read_to_string(task.join("comm")).is_ok_and(|name| name.trim() == "order-writer") {
+        if std::fs::read_to_string(task.join("comm")).is_ok_and(|name| name.trim() == thread) {
             return Ok(std::fs::read_to_string(task.join("schedstat"))?.split(' ').next().unwrap_or_default().parse()?);
         }
     }
-    Err("there is no writer".into())
+    Err(format!("there is no thread {thread}").into())
 }
 
 fn resident_bytes() -> Result<u64> {
@@ -157,15 +180,16 @@ fn resident_bytes() -> Result<u64> {
 
 fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let [step, dir, orders, rest @ ..] = &args[..] else { return Err("write, read or extend, a directory, and a number".into()) };
+    let [step, dir, orders, rest @ ..] = &args[..] else { return Err("write, restart, read or extend, a directory, and a number".into()) };
     let shop = Shop { orders: orders.parse()?, an_entry: rest.first().map_or(Ok(200), |an_entry| an_entry.parse())? };
     if shop.orders == 0 || !(1..=8_192).contains(&shop.an_entry) {
         return Err("at least one order, and 1 to 8192 an entry".into());
     }
     match step.as_str() {
         "write" => shop.write(Path::new(dir), rest.get(1).map_or(Ok(Level::NEWEST), |level| level.parse().map(Level))?),
+        "restart" => shop.restart(Path::new(dir)),
         "read" => shop.read(Path::new(dir)),
         "extend" => extend(Path::new(dir), LogIndex(orders.parse()?)),
-        _ => Err("write, read or extend".into()),
+        _ => Err("write, restart, read or extend".into()),
     }
 }

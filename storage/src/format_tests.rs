@@ -34,6 +34,8 @@ use crate::{OwnStarts, PeerStart};
 const FIXTURE: &str = include_str!("../tests/fixtures/directory-v4.txt");
 /// The order log from level 11 on.
 const PACKS: &str = include_str!("../tests/fixtures/packs.txt");
+/// The order log from level 12 on.
+const VOLUMES: &str = include_str!("../tests/fixtures/volumes.txt");
 
 fn record(index: u64) -> LogRecord {
     LogRecord { index, head: Bytes::from_static(b"head"), payload: vec![index.to_le_bytes()[0]; 300].into() }
@@ -230,16 +232,39 @@ fn this_build_writes_and_reads_the_committed_packs() {
     for (index, events) in &entries {
         OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
     }
-    let gathered = core.memtable().gather();
-    write_round(&core, &gathered).unwrap();
+    write_round(&core).unwrap();
     while core.packer().pack_slice(&core).unwrap() {}
-    let items = core.items.engine.range(b"A", b"z").map(Result::unwrap);
+    let items = core.layers().open.engine.range(b"A", b"z").map(Result::unwrap);
     let text = items.map(|(key, value)| format!("{} = {}\n", hex(&key), hex(&value))).collect::<Vec<_>>().concat();
     assert!(text == PACKS, "the format changed; now it is:\n{text}");
 
     let core = Arc::into_inner(open(other.path())).unwrap();
-    put_all(&core.items.engine, fixture(PACKS).into_iter().map(|(key, value)| (unhex(&key), value.into()))).unwrap();
+    put_all(&core.layers().open.engine, fixture(PACKS).into_iter().map(|(key, value)| (unhex(&key), value.into()))).unwrap();
     let log = OrderLog::of(&Arc::new(core.restarted().unwrap()));
+    log.check().unwrap();
+    assert!(entries.into_iter().all(|(index, events)| log.events_of(LogIndex(index)).unwrap() == Some(events)));
+}
+
+/// The same entries in a volume behind a gap, and the catalog that names it.
+#[test]
+fn this_build_writes_and_reads_the_committed_volume() {
+    let (dir, form) = (tempfile::tempdir().unwrap(), Form::default());
+    form.allow_packs();
+    form.allow_volumes();
+    let (orders, entries) = (dir.path().join("orders"), [(258, events()), (259, events_of_shops()), (260, events_of_operators())]);
+    let open = || Arc::new(OrderCore::open(&orders, &Disk::default(), form.clone(), Arc::new(DirLock::take(dir.path()).unwrap())).unwrap());
+    let core = open();
+    for (index, events) in &entries {
+        OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
+    }
+    write_round(&core).unwrap();
+    core.sealer().rotate(&core).unwrap();
+    while core.seal().unwrap() {}
+    drop(core);
+    let text = ["catalog", "2.volume"].map(|name| format!("{name} = {}\n", hex(&std::fs::read(orders.join(name)).unwrap()))).concat();
+    assert!(text == VOLUMES, "the format changed; now it is:\n{text}");
+
+    let log = OrderLog::of(&open());
     log.check().unwrap();
     assert!(entries.into_iter().all(|(index, events)| log.events_of(LogIndex(index)).unwrap() == Some(events)));
 }

@@ -20,11 +20,14 @@ use crate::disk::frame::seal;
 use crate::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::log::group::{Edit, Group, GroupHeader, read_entry};
 use crate::log::segment::{header, read_header};
+use crate::orders::catalog::CatalogV1;
 use crate::orders::keys::{Put, mark_list_key, pack_key, page_key, place_of, sku_of, status_in, statuses_key};
 use crate::orders::marks::{self, Marks};
-use crate::orders::packs::{Cutter, unpack};
+use crate::orders::packs::{Cutter, Packs, unpack};
 use crate::orders::pages::{Page, puts_of};
+use crate::orders::place::{END, FIRST};
 use crate::orders::statuses::{self, ByOrder, StatusV1};
+use crate::orders::volume::{Volume, trailer_of};
 use crate::snapshots::reader::SnapshotReader;
 use crate::{ClusterId, DataDir, DiskId, KnownMembers, OpenMode, Roster};
 use crate::{OwnStarts, PeerStart};
@@ -37,6 +40,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "order_status", check: order_status, seeds: statuses },
     Target { name: "order_marks", check: order_marks, seeds: mark_lists },
     Target { name: "order_pack", check: order_pack, seeds: || vec![b"\0\x02Ta\x01\x81b\x01\0\0\0v\x01\x01c".to_vec()] },
+    Target { name: "order_volume", check: order_volume, seeds: || vec![b"\x04\0\0\0\x03pEa\x09\0\0\0\x03pTb".to_vec()] },
     Target { name: "small_file", check: small_file, seeds: small_files },
     Target { name: "snapshot_file", check: snapshot_file, seeds: snapshot_files },
 ];
@@ -142,6 +146,19 @@ fn order_pack(body: &[u8]) {
     assert_eq!(read(&cutter.full), Some(found));
 }
 
+/// The bytes are taken as the table of a volume with nine bytes of packs. It is refused, or its packs are exactly those bytes.
+fn order_volume(table: &[u8]) {
+    let (dir, packs, filter) = (tempfile::tempdir().expect("a temporary directory"), b"somepacks", [0; 32]);
+    let path = dir.path().join("volume");
+    for file in [table.to_vec(), [packs, table, &filter, &trailer_of(1, table, &filter)].concat()] {
+        std::fs::write(&path, file).expect("room");
+        let Ok(volume) = Volume::open(&path, 1, FIRST..END) else { continue };
+        let read: Vec<_> = volume.packs(b"", &[u8::MAX; 256]).map(|pack| pack.expect("within the file").1.to_vec()).collect();
+        assert_eq!(read.concat(), packs);
+        drop(volume.check());
+    }
+}
+
 /// A list of marks is refused, or reads back as it is written, even if its marks are split differently.
 fn order_marks(body: &[u8]) {
     let key = mark_list_key((INDEX, 0), (INDEX, 3));
@@ -199,6 +216,9 @@ fn small_file(body: &[u8]) {
     }
     if let Ok(known) = codec::decode::<KnownMembers>(body) {
         assert_eq!(codec::decode(&codec::encode(&known)).ok(), Some(known));
+    }
+    if let Ok(catalog) = codec::decode::<CatalogV1>(body) {
+        assert_eq!(codec::decode(&codec::encode(&catalog)).ok(), Some(catalog));
     }
     if let Ok(starts) = codec::decode::<OwnStarts>(body) {
         assert_eq!(codec::decode(&codec::encode(&starts)).ok(), Some(starts));

@@ -4,6 +4,7 @@
 //!
 //! * A completion with `Ok` means that the bytes survive a power cut.
 //! * Whatever is read back was checked: version, checksum, length.
+//! * A read of damaged history fails, and the store goes on: see [`is_damage`].
 //! * After a failed write or sync the store is *poisoned*: every later call fails, and nothing is retried. A write that does not return
 //!   within [`limits::STALL_LIMIT_MS`] counts as failed.
 //!
@@ -20,7 +21,7 @@
 //! |---|---|
 //! | `directory` | the data directory, the disk's identity, the peers it knows |
 //! | `log` | the Raft log: write-ahead files with group commit |
-//! | `orders` | the order log: the history of every order, in sled |
+//! | `orders` | the order log: the history of every order, in sled and in volumes |
 //! | `snapshots` | snapshots of the state, as files |
 //! | `disk` | shared by all stores: files, checked values, syncs, and what happens when one fails |
 //! | `platform` | the calls that only Linux has, and what other systems do instead |
@@ -58,16 +59,18 @@ pub use directory::succession::Succession;
 pub use disk::abort;
 pub use disk::open_error::{MEMBER_LOST, OpenError};
 pub use disk::syncer::{DataSync, Disk, Syncer};
+pub use disk::watchdog::DATABASE_HANGS;
 pub use holdfast_inventory::DiskId;
 pub use log::record::{Completion, LogBounds, LogRecord, Renewal};
 pub use log::store::LogStore;
 pub use log::writer::LOG_TIME;
 pub use orders::acts::StoredAct;
-pub use orders::aside::{OrderDamage, set_aside_in};
+pub use orders::aside::{OrderDamage, set_aside_in, why_set_aside};
 pub use orders::backfill::PageBlock;
 pub use orders::biography::{Biography, OrderChange, OrderEvent};
 pub use orders::changes::Changes;
 pub use orders::erased::BuyerOrders;
+pub use orders::health::is_damage;
 pub use orders::listing::{BuyerChain, ListPage, Query};
 pub use orders::options::Annotations;
 pub use orders::order_log::OrderLog;

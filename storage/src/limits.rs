@@ -83,7 +83,7 @@ pub const KEY_LISTS_MERGED: usize = 4;
 /// Memory for each key of a forgotten buyer or of a reference. One look-up in 2,500 then reads a pack of a run in vain.
 pub const FILTER_BITS_PER_KEY: usize = 20;
 
-/// When the order log's writer makes packs, and of which size.
+/// When the order log makes packs and volumes, and of which size.
 #[derive(Clone, Copy, Debug)]
 pub struct Packing {
     /// Bytes to which a new pack is filled.
@@ -98,13 +98,39 @@ pub struct Packing {
     pub set_page_bytes: usize,
     /// Keys that are packed between two looks for a round.
     pub slice_keys: usize,
+    /// The open database is closed at this size on disk, and no volume has more bytes of pages.
+    pub volume_bytes: u64,
+    /// Most keys of a volume. They are sorted in memory, at 42 bytes each.
+    pub volume_keys: usize,
+    /// Two neighbouring volumes are merged if together they have at most this many bytes.
+    pub merged_bytes: u64,
 }
 
 /// The sizes of this build. Those for tests are small, so that short runs meet every step.
 pub const PACKING: Packing = if cfg!(feature = "simulation") {
-    Packing { pack_bytes: 300, round_bytes: 2 << 10, round_ms: 2_000, set_keys: 64, set_page_bytes: 16 << 10, slice_keys: 16 }
+    Packing {
+        pack_bytes: 300,
+        round_bytes: 2 << 10,
+        round_ms: 2_000,
+        set_keys: 64,
+        set_page_bytes: 16 << 10,
+        slice_keys: 16,
+        volume_bytes: 12 << 10,
+        volume_keys: 100,
+        merged_bytes: 3 << 10,
+    }
 } else if cfg!(feature = "abort-points") {
-    Packing { pack_bytes: PACK_BYTES, round_bytes: 8 << 10, round_ms: 2_000, set_keys: 1 << 10, set_page_bytes: 1 << 20, slice_keys: 256 }
+    Packing {
+        pack_bytes: PACK_BYTES,
+        round_bytes: 8 << 10,
+        round_ms: 2_000,
+        set_keys: 1 << 10,
+        set_page_bytes: 1 << 20,
+        slice_keys: 256,
+        volume_bytes: 3 << 20,
+        volume_keys: 1 << 14,
+        merged_bytes: 1 << 20,
+    }
 } else {
     Packing {
         pack_bytes: PACK_BYTES,
@@ -113,8 +139,26 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
         set_keys: 1 << 19,
         set_page_bytes: 64 << 20,
         slice_keys: 1 << 13,
+        volume_bytes: 512 << 20,
+        volume_keys: 4_000_000,
+        merged_bytes: 128 << 20,
     }
 };
+
+/// While so many databases wait to be sealed, the open one grows instead of being closed.
+pub const CLOSED_DATABASES: usize = 2;
+
+/// The size of the volumes of a database, in percent of its own, that the sealer wants room for.
+pub const SEALED_PERCENT: u64 = 75;
+
+/// Bytes of a volume that are written between two syncs.
+pub const VOLUME_SYNC_BYTES: usize = 4 << 20;
+
+/// Interval at which the sealer looks for work.
+pub const SEAL_LOOK_MS: u64 = 1_000;
+
+/// Pause of the sealer after a step that failed.
+pub const SEAL_RETRY_MS: u64 = 10_000;
 
 /// Neighbouring positions of an entry whose orders' statuses are stored together. A look-up reads all statuses of its group.
 pub const STATUS_GROUP: u16 = 32;
@@ -153,7 +197,10 @@ pub const LIST_MAX: usize = 1_000;
 /// Most bytes of a damaged order log that a start copies before it opens the log.
 pub const ASIDE_COPY_BYTES: u64 = 256 << 20;
 
-/// Free bytes that a scrub needs besides the size of the order log.
+/// Below level 12 a scrub needs room for a copy of the order log, which can be larger than the original: this many percent of it.
+pub const SCRUB_COPY_PERCENT: u64 = 125;
+
+/// Free bytes that it needs besides that.
 pub const SCRUB_SPARE_BYTES: u64 = 64 << 20;
 
 /// Most ranges of missing pages; further ones are merged into wider ranges.
@@ -193,6 +240,13 @@ pub const DURABLE_FILE_BYTES: usize = 1 << 20;
 /// Longest wait for a database that this process has just closed.
 pub const ENGINE_LOCK_WAIT_MS: u64 = 5_000;
 
+/// Longest opening of a database, and as much again for each GiB of it. On quiet cores a GiB takes about a second.
+pub const ENGINE_OPEN_MS: u64 = 120_000;
+
+/// Time that one write may take longer in a database of 1 GiB. It grows with the square of the size: on quiet cores sled's scan of its
+/// segments took 32 s with 25 GiB, and this allows ten times as much.
+pub const ENGINE_SCAN_MS: u64 = 500;
+
 /// A write or sync that takes longer than this counts as failed. Kernels wait 30 s for a disk's command, then reset the disk and try again:
 /// this leaves time for that, and the other nodes sell meanwhile.
 pub const STALL_LIMIT_MS: u64 = 60_000;
@@ -202,6 +256,9 @@ pub const STALL_CHECKS: u32 = 30;
 
 /// Checks after which a stalled write is logged: four seconds.
 pub const STALL_LOGGED_CHECKS: u32 = 2;
+
+/// Checks within which a small file must be synced to show that the disk works: ten seconds.
+pub const STALL_PROBE_CHECKS: u32 = 5;
 
 /// Interval at which a thread that waits for a store's writer checks whether the store has failed. A writer that hangs wakes nobody.
 pub const POISON_CHECK_MS: u64 = 500;

@@ -54,6 +54,22 @@ pub enum Planted {
     ScrubKeepsPackKey,
     /// A log with only packed pages counts as one that needs no scrub.
     PacksLookEmpty,
+    /// The catalog names a volume that is not synced.
+    VolumeNotSynced,
+    /// A closed database gets the missing ranges among its spans.
+    SealCrossesGap,
+    /// The filter of a volume lacks the older orders that it changes.
+    FilterOmitsOlder,
+    /// A reader keeps the layers of its first look-up.
+    ReaderKeepsLayers,
+    /// A layer that has lost pages is dropped before they are fetched again.
+    ReadersSkipDamage,
+    /// Pages that the sealer cannot read are not recorded as missing.
+    DamageTakenForEmpty,
+    /// A scrub counts as done while replaced files still exist.
+    ScrubbedBeforeRemoval,
+    /// A scrub reseals only the first volume.
+    ScrubSkipsLaterVolumes,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

@@ -16,6 +16,8 @@ MEMORY_BYTES_AN_ORDER = 15
 DISK_BYTES_AN_ORDER = 800
 LOOK_UP_P99_US = 10_000
 HOLDINGS_RATIO = 0.7
+RESTART_MS = 10_000
+RESTART_RATIO = 1.5
 VISITORS = 20_000
 LEADER, LONG, EMPTY = NODES
 
@@ -26,16 +28,16 @@ def figures(example: Path, *words: object) -> dict[str, float]:
     return {name: float(value) for name, value in (line.split("=") for line in text.splitlines())}
 
 
-def measure(checks: Checks, example: Path, folder: Path, orders: int) -> float:
-    """Writes a store, and returns the resident bytes of a process that has opened it."""
+def measure(checks: Checks, example: Path, folder: Path, orders: int) -> tuple[float, float]:
+    """Writes a store. Returns the resident bytes of a process that has opened it, and the milliseconds of the start after the kill."""
     disk = figures(example, "write", folder, orders)["disk_bytes_an_order"]
     checks.that(disk <= DISK_BYTES_AN_ORDER, f"{orders} orders: {disk:.0f} bytes of disk each")
-    # The first opening replays all that was written, and keeps the memory that this took.
+    restart = figures(example, "restart", folder, orders)["restart_ms"]
     first, second = (figures(example, "read", folder, orders) for _ in range(2))
     for name in ("by_id", "by_buyer", "by_reference"):
         p99 = max(first[f"{name}_p99_us"], second[f"{name}_p99_us"])
         checks.aim(p99 <= LOOK_UP_P99_US, f"{orders} orders: p99 {name} {p99 / 1000:.1f} ms")
-    return second["opened_bytes"]
+    return second["opened_bytes"], restart
 
 
 def token(shop_key: str, buyer: str) -> str:
@@ -76,7 +78,9 @@ def main() -> None:
     args, checks = parser.parse_args(), Checks()
     with TemporaryDirectory(prefix="holdfast-") as name:
         stores = [Path(name) / str(orders) for orders in args.orders]
-        small, large = (measure(checks, args.example, store, orders) for store, orders in zip(stores, args.orders, strict=True))
+        measured = (measure(checks, args.example, store, orders) for store, orders in zip(stores, args.orders, strict=True))
+        (small, early), (large, late) = measured
+        checks.aim(late <= min(RESTART_MS, RESTART_RATIO * early), f"from a kill to the next order: {early:.0f} ms and {late:.0f} ms")
         growth = (large - small) / (args.orders[1] - args.orders[0])
         checks.aim(growth <= MEMORY_BYTES_AN_ORDER, f"memory grows by {growth:.1f} bytes an order")
 

@@ -1,4 +1,4 @@
-"""Erases buyers among many orders, and scrubs all nodes, one with power cuts. Then no file and no new backup has their texts.
+"""Erases buyers among many orders, and all nodes scrub themselves, one with power cuts. Then no file and no new backup has their texts.
 
 Every text of these buyers has one random word, which is searched in several encodings. Other buyers have another word. That one must be
 found, which shows that the search can see into each kind of file. Needs root: node 1 is on ext4 in a file, whose power can be cut.
@@ -18,7 +18,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-from harness import NODES, PATIENCE_SECONDS, SKU, Checks, Cluster, arguments, call, http, isolate, order_of, run, until
+from harness import NODES, SKU, Checks, Cluster, arguments, call, http, isolate, order_of, run, until
 
 SETTINGS = """
 [orders]
@@ -152,35 +152,35 @@ def check_data(cluster: Cluster, checks: Checks, node: int, orders: int, when: s
     checks.that(result.startswith("sound:") and f" {orders} orders " in result, f"node {node} {when}: {result}")
 
 
-def cut_scrub(cluster: Cluster, disk: Disk, is_time: Callable[[], bool]) -> bool:
-    """Cuts the power during a scrub, or right after it if it ends first. Returns whether it still ran."""
-    scrub = cluster.start("scrub", cluster.program, "scrub", "--data", disk.at)
-    while scrub.poll() is None and not is_time():
+def cut_power(disk: Disk, process: subprocess.Popen[bytes], is_time: Callable[[], bool]) -> bool:
+    """Cuts the power when it is time, or when the process has ended. Returns whether it still ran."""
+    deadline = time.monotonic() + LONG_SECONDS
+    while process.poll() is None and not is_time() and time.monotonic() < deadline:
         time.sleep(0.0002)
-    assert scrub.poll() in (None, 0), cluster.log("scrub")
-    was_running = scrub.poll() is None
+    was_running = process.poll() is None and time.monotonic() < deadline
     disk.cut()
-    scrub.kill()
-    scrub.wait()
+    process.kill()
+    process.wait()
     disk.unmount()
     disk.mount()
     return was_running
 
 
-def size(path: Path) -> int:
-    try:
-        return path.stat().st_size
-    except FileNotFoundError:
-        return -1
-
-
 def scrub_with_cuts(cluster: Cluster, checks: Checks, disk: Disk, orders: int) -> None:
-    # The engine's file has a multiple of the size of its items, so a copy may be much smaller than the original.
-    some = min(size(disk.at / "orders/db") // 8, 16 << 20)
-    checks.that(cut_scrub(cluster, disk, lambda: size(disk.at / "orders.scrubbed/db") > some), "the power is cut while the copy is written")
+    """Node 1 loses its power while it scrubs itself, and again in `holdfast scrub`."""
+
+    def writes_a_volume() -> Callable[[], bool]:
+        before = set(disk.at.glob("orders/*.volume"))
+        return lambda: not before.issuperset(disk.at.glob("orders/*.volume"))
+
+    checks.that(cut_power(disk, cluster.processes[1], writes_a_volume()), "the power is cut while the running node writes a volume")
     check_data(cluster, checks, 1, orders, "after that")
-    was_running = cut_scrub(cluster, disk, (disk.at / "orders.unscrubbed").exists)
-    check_data(cluster, checks, 1, orders, f"after a cut {'in' if was_running else 'right after'} the exchange")
+    scrub = cluster.start("scrub", cluster.program, "scrub", "--data", disk.at)
+    checks.that(cut_power(disk, scrub, writes_a_volume()), "and in the scrub of the stopped node")
+    check_data(cluster, checks, 1, orders, "after that")
+    cluster.run("scrub", "--data", disk.at, seconds=LONG_SECONDS)
+    checks.that(not files_with(GONE, disk.at), "the next scrub leaves no erased text")
+    cluster.serve(1)
 
 
 def main() -> None:
@@ -204,25 +204,14 @@ def main() -> None:
         erase(cluster, checks, args.orders)
         began = time.monotonic()
         checks.that(unscrubbed(cluster, "orders") == len(NODES), "each node reports its order log as not scrubbed")
-        until("the cleaning of the logs", lambda: unscrubbed(cluster, "log") == 0, lambda _: time.sleep(0.5))
-        took = time.monotonic() - began
-        checks.that(all(parts_with(GONE, path) == {"orders"} for path in data.values()), f"{took:.0f} s later only order logs have texts")
+        scrub_with_cuts(cluster, checks, disk, total)
         check_backup(cluster, checks, "unscrubbed.backup")
-        refused = subprocess.run([cluster.program, "scrub", "--data", data[1]], capture_output=True, text=True, check=False)
-        checks.that(refused.returncode != 0 and "stop its node" in refused.stderr, "a running node is not scrubbed")
+        refused = subprocess.run([cluster.program, "scrub", "--data", data[2]], capture_output=True, text=True, check=False)
+        checks.that(refused.returncode != 0 and "stop its node" in refused.stderr, "the command refuses a running node")
+        until("the scrubs", lambda: unscrubbed(cluster, "orders") + unscrubbed(cluster, "log") == 0, lambda _: time.sleep(0.5))
+        found = [file for path in data.values() for file in files_with(GONE, path)]
+        checks.that(not found, f"after {time.monotonic() - began:.0f} s each node reports both parts as clean; files with erased texts: {found}")
 
-        for node in NODES:
-            cluster.processes[node].communicate(timeout=PATIENCE_SECONDS)
-            if node == 1:
-                scrub_with_cuts(cluster, checks, disk, total)
-            began = time.monotonic()
-            cluster.run("scrub", "--data", data[node], seconds=LONG_SECONDS)
-            took, found = time.monotonic() - began, files_with(GONE, data[node])
-            checks.that(not found, f"node {node} is scrubbed in {took:.1f} s, with {total} orders; files with erased texts: {found}")
-            check_data(cluster, checks, node, total, "after its scrub")
-            cluster.serve(node)
-
-        checks.that(unscrubbed(cluster, "orders") + unscrubbed(cluster, "log") == 0, "each node reports both parts as clean")
         order = call(f"{cluster.url(1)}/v1/orders/{paid}")
         checks.that(order["erased"] and order["status"] == "confirmed" and GONE not in str(order), "an erased order is still sold")
         result = cluster.run("verify", "--from", cluster.urls("admin"), seconds=LONG_SECONDS).splitlines()[-1]

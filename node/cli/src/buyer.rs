@@ -61,7 +61,7 @@ pub(crate) async fn run(args: BuyerArgs) -> Result<(), Failure> {
 
 fn report(buyer: &str, erasure: &Erasure) -> Vec<String> {
     const NOT_FOUND: &str = "No order and no place has this name. Either the buyer is erased, or the name is spelled differently.";
-    const ON_DISKS: &str = "The disks keep the texts until `holdfast scrub` has run on each node. Older backups and exports keep them too.";
+    const ON_DISKS: &str = "The disks keep the texts until each node is scrubbed: `holdfast status` names those that are not. Older backups and exports keep them too.";
     let what = format!("{} and {}", counted(erasure.orders, "order"), counted(erasure.places, "place"));
     let mut lines = match (erasure.orders + erasure.places, erasure.applied) {
         (0, false) => vec![NOT_FOUND.to_owned(), "The disks may have it from a line that is gone: repeat with --apply.".to_owned()],

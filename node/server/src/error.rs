@@ -72,6 +72,7 @@ impl From<ConfigError> for ServeError {
 impl From<Fatal> for ServeError {
     fn from(fatal: Fatal) -> Self {
         match fatal {
+            Fatal::Stuck(reason) => Self::Failed(reason),
             Fatal::Fault(reason) => Self::Disk(reason),
             Fatal::Refused(reason) => Self::DataDirectory(reason),
         }

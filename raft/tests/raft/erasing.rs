@@ -15,11 +15,15 @@ const SECRET: &[u8] = b"-secret";
 
 /// A cluster at the newest level, with a SKU.
 async fn started(size: u64, snapshots: SnapshotPolicy) -> Cluster {
+    started_at(Level::NEWEST, size, snapshots).await
+}
+
+async fn started_at(level: Level, size: u64, snapshots: SnapshotPolicy) -> Cluster {
     let mut cluster = Cluster::new(size);
     cluster.snapshots = snapshots;
     cluster.start_all(true).await;
     cluster.founded().await;
-    cluster.raise_to_newest().await;
+    propose(&cluster, cluster.node(cluster.leader().await.0).raising(level)).await;
     cluster.create_sku("tee").await;
     cluster
 }
@@ -89,10 +93,10 @@ async fn until_cleaned(cluster: &Cluster) {
     }
 }
 
-/// Node 2 is scrubbed before it has made any snapshot, node 1 after its cleaning. Node 3 is down until all is over.
+/// At level 11. Node 2 is scrubbed before it has made any snapshot, node 1 after its cleaning. Node 3 is down until all is over.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_texts_leave_every_file_and_do_not_come_back_from_a_peer() {
-    let mut cluster = started(3, SnapshotPolicy::default()).await;
+    let mut cluster = started_at(Level::CHANGES, 3, SnapshotPolicy::default()).await;
     cluster.stop(NodeId(3)).await;
     let order = buy_and_erase(&cluster).await;
     assert!([1, 2].iter().all(|id| is_masked(cluster.node(*id), order) && cluster.node(*id).cleanliness().orders.due_since.is_some()));
@@ -120,6 +124,17 @@ async fn the_texts_leave_every_file_and_do_not_come_back_from_a_peer() {
     cluster.stop(NodeId(3)).await;
     drop(opened(cluster.dirs[&NodeId(3)].path()).await);
     assert_eq!(parts_with_texts(&cluster, 3), BTreeSet::new());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn from_level_12_on_running_nodes_scrub_their_order_logs() {
+    let cluster = started(3, SnapshotPolicy::default()).await;
+    let order = buy_and_erase(&cluster).await;
+    until_cleaned(&cluster).await;
+    for id in 1..=3 {
+        eventually("a scrubbed order log", || cluster.node(id).cleanliness().orders.due_since.is_none().then_some(())).await;
+        assert!(is_masked(cluster.node(id), order) && parts_with_texts(&cluster, id).is_empty());
+    }
 }
 
 #[test]

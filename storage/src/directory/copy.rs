@@ -22,7 +22,8 @@ impl DataDir {
             return Err(OpenError::NoData(from.to_owned()));
         }
         copy_dir(from, to).map_err(OpenError::io(from))?;
-        let copy = DataDir::open(to, OpenMode::Existing)?;
+        let mut copy = DataDir::open(to, OpenMode::Existing)?;
+        copy.is_copy = true;
         copy.refuse_missing_part()?;
         Ok(copy)
     }

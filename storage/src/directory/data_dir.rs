@@ -47,6 +47,8 @@ pub struct DataDir {
     disk: Disk,
     /// Shared with the order log.
     form: Form,
+    /// Whether it is a [copy](Self::copy) for inspection, in which history stays where it is.
+    pub(super) is_copy: bool,
 }
 
 impl DataDir {
@@ -61,7 +63,7 @@ impl DataDir {
         refuse_foreign(path)?;
         files::set_permissions(path, std::fs::Permissions::from_mode(0o700)).map_err(OpenError::io(path))?;
         let lock = Arc::new(DirLock::take(path)?);
-        let dir = Self { path: path.to_owned(), lock, disk: Disk::default(), form: Form::default() };
+        let dir = Self { path: path.to_owned(), lock, disk: Disk::default(), form: Form::default(), is_copy: false };
         dir.refuse_parts_without_identity()?;
         dir.refuse_member_without_log()?;
         scrub::finish(path).map_err(OpenError::io(path))?;
@@ -137,6 +139,9 @@ impl DataDir {
         if level >= Level::CHANGES || planted::is(Planted::PackBeforeIdentity) {
             self.form.allow_packs();
         }
+        if level >= Level::CHAINS && !self.is_copy {
+            self.form.allow_volumes();
+        }
     }
 
     /// The known starts of the other members.
@@ -169,9 +174,9 @@ impl DataDir {
         OrderLog::open(&self.path.join("orders"), &self.disk, self.form.clone(), Arc::clone(&self.lock))
     }
 
-    /// Replaces the order log with a copy that has no text of its [erased](OrderLog::erase) orders, which must be those of the entry `index`,
-    /// and removes what was set aside as damaged. `orders` must be its last handle. `StorageFull` if there is no room for the copy. After an
-    /// error or a power cut, the directory has either the log as it was or the whole copy.
+    /// Removes from the order log all texts of its [erased](OrderLog::erase) orders, which must be those of the entry `index`,
+    /// and removes what was set aside as damaged. `orders` must be its last handle. `StorageFull` if there is no room for the copy. An
+    /// error or a power cut loses no history.
     pub fn scrub_orders(&self, orders: OrderLog, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<ScrubbedOrders> {
         // If the copy cannot be removed now, the next opening does it.
         scrub::scrub(&self.path, &self.disk.syncer, orders, index, progress).inspect_err(|_| drop(scrub::finish(&self.path)))

@@ -4,14 +4,38 @@
 //! the first one a fixed number of times within the limit. It poisons the store if it finds the same write running at each check. It counts
 //! checks and not time, so that a pause of the whole process does not count against the disk. A watched write may consist of many batches, and
 //! on busy cores all of them can take any time. So each batch that returns counts as progress.
+//!
+//! A database can also hang by itself. So before the watchdog blames the disk, it syncs a small file of its own.
 
-use std::io;
+use std::io::{self, Write};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
+use super::files::{self, OpenOptions};
 use super::poison::Poison;
-use crate::limits::{STALL_CHECKS, STALL_LOGGED_CHECKS};
+use crate::Syncer;
+use crate::limits::{STALL_CHECKS, STALL_LOGGED_CHECKS, STALL_PROBE_CHECKS};
+
+/// Begins the reason of a poisoned store if its disk still works. A new process then works too.
+pub const DATABASE_HANGS: &str = "the database hangs, although its disk works";
+
+/// What a store tells its watchdog at each check.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Progress {
+    /// The number of batches so far.
+    pub(crate) batches: u64,
+    /// How much longer than the limit a write may take on a sound disk.
+    pub(crate) grace: Duration,
+}
+
+/// A small file that tells whether a disk works.
+pub(crate) struct Probe {
+    pub(crate) path: PathBuf,
+    pub(crate) syncer: Arc<dyn Syncer>,
+}
 
 /// Watches the one thread that writes a store, until it is dropped.
 pub(crate) struct Watchdog {
@@ -23,8 +47,13 @@ pub(crate) struct Watchdog {
 pub(crate) struct Watched<'a>(&'a AtomicU64);
 
 impl Watchdog {
-    /// Poisons the store once a write has taken `limit`, or when `batches` gives an error instead of the number of batches so far.
-    pub(crate) fn start(limit: Duration, poison: &Arc<Poison>, batches: impl Fn() -> io::Result<u64> + Send + 'static) -> io::Result<Self> {
+    /// Poisons the store once a write has taken `limit`, or when `progress` fails.
+    pub(crate) fn start(
+        limit: Duration,
+        poison: &Arc<Poison>,
+        progress: impl Fn() -> io::Result<Progress> + Send + 'static,
+        probe: Option<Probe>,
+    ) -> io::Result<Self> {
         let writes = Arc::new(AtomicU64::new(0));
         if cfg!(feature = "simulation") {
             // Simulated disks never hang, and checks are counted in real time.
@@ -32,23 +61,25 @@ impl Watchdog {
         }
         let (watched, poison) = (Arc::downgrade(&writes), Arc::clone(poison));
         let watch = move || {
-            let (mut seen, mut checks) = ((0, 0), 0);
+            let (mut seen, mut stalled, step) = ((0, 0), Duration::ZERO, limit / STALL_CHECKS);
             loop {
-                std::thread::sleep(limit / STALL_CHECKS);
+                std::thread::sleep(step);
                 let Some(writes) = watched.upgrade() else { return };
-                let now = match batches() {
-                    Ok(batches) => (writes.load(Ordering::Acquire), batches),
+                let (now, grace) = match progress() {
+                    Ok(Progress { batches, grace }) => ((writes.load(Ordering::Acquire), batches), grace),
                     Err(error) => return poison.raise("the database failed", &error),
                 };
-                let is_logged = checks >= STALL_LOGGED_CHECKS;
-                checks = if now == seen && !now.0.is_multiple_of(2) { checks + 1 } else { 0 };
+                let logged = grace + step * STALL_LOGGED_CHECKS;
+                let is_logged = stalled >= logged;
+                stalled = if now == seen && !now.0.is_multiple_of(2) { stalled + step } else { Duration::ZERO };
                 seen = now;
-                if is_logged != (checks >= STALL_LOGGED_CHECKS) {
-                    poison.log_stall(limit / STALL_CHECKS * STALL_LOGGED_CHECKS, is_logged);
+                if is_logged != (stalled >= logged) {
+                    poison.log_stall(logged, is_logged);
                 }
-                if checks >= STALL_CHECKS {
-                    let error = io::Error::new(io::ErrorKind::TimedOut, format!("a write has not returned for {limit:?}"));
-                    return poison.raise("the disk hangs", &error);
+                if stalled >= grace + step * STALL_CHECKS {
+                    let disk_works = probe.is_some_and(|probe| probe.returns_within(step * STALL_PROBE_CHECKS));
+                    let error = io::Error::new(io::ErrorKind::TimedOut, format!("a write has not returned for {:?}", grace + limit));
+                    return poison.raise(if disk_works { DATABASE_HANGS } else { "the disk hangs" }, &error);
                 }
             }
         };
@@ -56,12 +87,35 @@ impl Watchdog {
         Ok(Self { writes })
     }
 
-    /// Call this before a write or sync begins, and drop the value when it has returned. Only the watched thread may call it, and not
-    /// within another watched write.
+    /// Call this before a write or sync begins, and drop the value when it has returned. Only one write may be watched at a time.
     pub(crate) fn watch(&self) -> Watched<'_> {
         self.writes.fetch_add(1, Ordering::AcqRel);
         Watched(&self.writes)
     }
+}
+
+impl Probe {
+    fn returns_within(self, limit: Duration) -> bool {
+        let sync = move || {
+            let mut file = OpenOptions::new().create(true).write(true).truncate(true).open(&self.path)?;
+            file.write_all(b"probe").and_then(|()| self.syncer.sync(&file)).and(files::remove_file(&self.path))
+        };
+        matches!(within("disk-probe", limit, sync), Ok(Ok(())))
+    }
+}
+
+/// Runs `work` on a new thread, and leaves it behind after `limit`. Counts checks and not time, as the watchdog does.
+pub(crate) fn within<T: Send + 'static>(name: &str, limit: Duration, work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+    let (done, result) = channel();
+    std::thread::Builder::new().name(name.into()).spawn(move || drop(done.send(work())))?;
+    for _ in 0..STALL_CHECKS {
+        match result.recv_timeout(limit / STALL_CHECKS) {
+            Ok(result) => return Ok(result),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return Err(io::Error::other(format!("the thread {name} panicked"))),
+        }
+    }
+    Err(io::Error::new(io::ErrorKind::TimedOut, format!("the thread {name} has not ended within {limit:?}")))
 }
 
 impl Drop for Watched<'_> {
@@ -72,7 +126,7 @@ impl Drop for Watched<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::mpsc::{Receiver, channel};
+    use std::sync::mpsc::Receiver;
 
     use super::*;
 
@@ -83,7 +137,8 @@ mod tests {
     fn watched(limit: Duration, batches: impl Fn() -> io::Result<u64> + Send + 'static) -> (Watchdog, Receiver<String>) {
         let (poison, (sender, reason)) = (Arc::new(Poison::new(std::path::Path::new("store"))), channel());
         poison.on_raise(Box::new(move |reason| sender.send(reason.to_owned()).unwrap()));
-        (Watchdog::start(limit, &poison, batches).unwrap(), reason)
+        let progress = move || batches().map(|batches| Progress { batches, ..Progress::default() });
+        (Watchdog::start(limit, &poison, progress, None).unwrap(), reason)
     }
 
     #[test]
@@ -91,6 +146,17 @@ mod tests {
         let (dog, reason) = watched(LIMIT, || Ok(0));
         let _hangs = dog.watch();
         assert!(reason.recv_timeout(PATIENCE).unwrap().contains("the disk hangs"));
+    }
+
+    #[test]
+    fn a_write_gets_its_grace_and_a_disk_that_works_is_not_blamed() {
+        let (root, poison, (sender, reason)) = (tempfile::tempdir().unwrap(), Arc::new(Poison::new("store".as_ref())), channel());
+        poison.on_raise(Box::new(move |reason| sender.send(reason.to_owned()).unwrap()));
+        let (limit, probe) = (10 * LIMIT, Probe { path: root.path().join("probe"), syncer: Arc::new(crate::DataSync) });
+        let dog = Watchdog::start(limit, &poison, move || Ok(Progress { batches: 0, grace: limit / 2 }), Some(probe)).unwrap();
+        let (began, _hangs) = (std::time::Instant::now(), dog.watch());
+        assert!(reason.recv_timeout(PATIENCE).unwrap().starts_with(DATABASE_HANGS));
+        assert!(began.elapsed() >= limit * 3 / 2 && !root.path().join("probe").exists());
     }
 
     #[test]

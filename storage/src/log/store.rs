@@ -19,7 +19,7 @@ use crate::disk::files;
 use crate::disk::frame::damaged;
 use crate::disk::lock::DirLock;
 use crate::disk::poison::Poison;
-use crate::disk::watchdog::Watchdog;
+use crate::disk::watchdog::{Progress, Watchdog};
 use crate::limits::{MAX_MARK_BYTES, MAX_RECORD_BYTES, POISON_CHECK_MS};
 use crate::{Disk, OpenError};
 
@@ -42,7 +42,7 @@ impl LogStore {
         let Recovered { tail, image, position, seen, ready } = recover(dir)?;
         sync_recovered(dir, &position, &image, &*disk.syncer).map_err(OpenError::io(dir))?;
         let poison = Arc::new(Poison::new(dir));
-        let watchdog = Watchdog::start(disk.stall_limit, &poison, || Ok(0)).map_err(OpenError::io(dir))?;
+        let watchdog = Watchdog::start(disk.stall_limit, &poison, || Ok(Progress::default()), None).map_err(OpenError::io(dir))?;
         let files = LogFiles { dir: dir.to_owned(), segment_bytes: sizes, syncer: Arc::clone(&disk.syncer), poison, watchdog };
         let core = Arc::new(LogCore::new(files, tail, image, lock));
         let writer = start_log_writer(&core, Resume { position, seen, ready }).map_err(OpenError::io(dir))?;

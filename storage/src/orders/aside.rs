@@ -1,17 +1,19 @@
-//! Keeps what a start finds damaged in the order log.
+//! Keeps what is found damaged in the order log.
 //!
 //! Opening the engine overwrites damage and all that it cut off, so the copy is made before. Until the start knows whether history was
 //! lost, its name tells the kind of damage. A start that crashes in between leaves that name, and the next one judges the same damage.
 //!
 //! Whatever is set aside stays until an operator removes it, and is an alarm so long.
 
-use std::fs::{self, DirBuilder, File};
-use std::io;
+use std::fs::{self, File};
+use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::path::{Path, PathBuf};
 
+use super::catalog::{CatalogV1, database_path, layer_files};
 use super::segments::{self, Damage, SEGMENT_BYTES};
-use crate::disk::files::free_bytes;
+use crate::disk::durable_file::sync_dir;
+use crate::disk::files::{self, DirBuilder, free_bytes};
 use crate::limits::{ASIDE_COPY_BYTES, SNAPSHOT_SPARE_BYTES};
 use crate::{DataDir, OpenError};
 
@@ -54,7 +56,7 @@ impl DataDir {
             fs::rename(self.suspect(), &holes).and_then(|()| sync(self.path())).map_err(OpenError::io(holes))?;
             return Ok(Some(OrderDamage::Holes));
         }
-        let orders = self.path().join(ORDERS);
+        let orders = self.open_database();
         let Some(damage) = segments::find_damage(&orders).map_err(OpenError::io(&orders))? else { return Ok(None) };
         let kind = if damage.leaves_holes { OrderDamage::Holes } else { OrderDamage::Cut };
         let suspect = self.path().join(kind.name());
@@ -70,6 +72,12 @@ impl DataDir {
         [OrderDamage::Holes, OrderDamage::Cut].into_iter().find(|kind| self.path().join(kind.name()).exists())
     }
 
+    /// The directory of the open database. The others are judged when they are opened, and so is a damaged catalog.
+    fn open_database(&self) -> PathBuf {
+        let orders = self.path().join(ORDERS);
+        database_path(&orders, CatalogV1::read(&orders).map_or(0, |catalog| catalog.open))
+    }
+
     /// The directory of the copy, which need not exist.
     fn suspect(&self) -> PathBuf {
         self.path().join(self.unjudged().unwrap_or(OrderDamage::Holes).name())
@@ -80,7 +88,7 @@ impl DataDir {
         if self.unjudged() == Some(OrderDamage::Holes) {
             return Ok(true);
         }
-        let orders = self.path().join(ORDERS);
+        let orders = self.open_database();
         Ok(segments::find_damage(&orders).map_err(OpenError::io(&orders))?.is_some_and(|damage| damage.leaves_holes))
     }
 
@@ -90,11 +98,11 @@ impl DataDir {
         fs::remove_dir_all(&suspect).map_err(OpenError::io(suspect))
     }
 
-    /// Moves the closed order log beside its copy, so that the next opening finds none.
+    /// Moves the open database beside its copy, so that the next opening finds none. The order log must be closed.
     pub fn discard_orders(&self) -> Result<(), OpenError> {
-        let (orders, suspect) = (self.path().join(ORDERS), self.suspect());
+        let (orders, suspect) = (self.open_database(), self.suspect());
         let moved = fs::rename(&orders, free_name(&suspect.join(ORDERS))).and_then(|()| make_dir(&orders));
-        moved.and_then(|()| sync(self.path())).map_err(OpenError::io(orders))
+        moved.and_then(|()| sync(&self.path().join(ORDERS))).and_then(|()| sync(self.path())).map_err(OpenError::io(orders))
     }
 
     /// Keeps the copy, if there is one, with a note of `why` history was dropped. Returns its directory.
@@ -110,7 +118,30 @@ impl DataDir {
     }
 }
 
-/// The order logs and snapshots that starts have set aside in the data directory `data`, as sorted paths within it. Blocks.
+/// Whether the start has still to judge damage in the open database of the order log `dir`.
+pub(super) fn is_unjudged(dir: &Path) -> bool {
+    [OrderDamage::Holes, OrderDamage::Cut].into_iter().any(|kind| files::exists(&dir.with_file_name(kind.name())))
+}
+
+/// Makes a directory beside the order log `dir` with a note of `why`, and moves the files of the layer `number` into it.
+pub(super) fn keep_layer(dir: &Path, number: u64, why: &str) -> io::Result<()> {
+    let aside = free_name(dir);
+    tracing::error!(path = %aside.display(), "alarm: {why}; what is missing is fetched from another node, if one has it");
+    make_dir(&aside)?;
+    let mut note = files::OpenOptions::new().create(true).write(true).truncate(true).open(aside.join(NOTE))?;
+    writeln!(note, "{why}").and_then(|()| note.sync_all())?;
+    for (_, path) in layer_files(dir)?.into_iter().filter(|(layer, _)| *layer == number) {
+        files::rename(&path, aside.join(path.file_name().unwrap_or_default()))?;
+    }
+    sync_dir(&aside).and_then(|()| dir.parent().map_or(Ok(()), sync_dir))
+}
+
+/// Why `name` was set aside in the data directory `data`, if it has a note. Blocks.
+pub fn why_set_aside(data: &Path, name: &str) -> Option<String> {
+    fs::read_to_string(data.join(name).join(NOTE)).ok()?.lines().next().map(str::to_owned)
+}
+
+/// The order logs and snapshots that were set aside in the data directory `data`, as sorted paths within it. Blocks.
 pub fn set_aside_in(data: &Path) -> Vec<String> {
     let names = |dir: &Path| fs::read_dir(dir).into_iter().flatten().flatten().filter_map(|entry| entry.file_name().into_string().ok());
     let snapshots = data.join("snapshots");
@@ -123,7 +154,7 @@ pub fn set_aside_in(data: &Path) -> Vec<String> {
 /// The first name for a damaged `dir` that is not taken.
 pub(super) fn free_name(dir: &Path) -> PathBuf {
     let name = |number: u32| dir.with_extension(format!("damaged-{number}"));
-    (1..u32::MAX).map(name).find(|path| !path.exists()).unwrap_or_else(|| name(u32::MAX))
+    (1..u32::MAX).map(name).find(|path| !files::exists(path)).unwrap_or_else(|| name(u32::MAX))
 }
 
 /// Copies the database. Of a large one only the segments from the damage on, at their offsets: the opening leaves the others as they are.

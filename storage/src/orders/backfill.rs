@@ -10,8 +10,8 @@ use super::core::OrderCore;
 use super::erased::masked_page;
 use super::keys::page_key;
 use super::memtable::Memtable;
-use super::pages::{Page, Puts, derive};
-use super::place::{Missing, Place, after};
+use super::pages::{Puts, derive};
+use super::place::{Missing, Place, add_missing, after};
 use crate::limits::MISSING_RANGES;
 
 /// Pages of a range that one peer sends to another. Each page has its own checksum.
@@ -32,6 +32,22 @@ impl PageBlock {
     fn end(&self) -> Place {
         self.next.unwrap_or((LogIndex(self.through.0.saturating_add(1)), 0))
     }
+
+    /// The items that its pages add, masked. Their statuses are stored beside those of later events: readers take the newest, and a
+    /// biography needs all.
+    fn puts(&self, erased: &ErasedOrders) -> io::Result<Puts> {
+        let (mut puts, mut from) = (Puts::default(), self.from);
+        for (place, value) in &self.pages {
+            if *place < from || *place >= self.end() {
+                return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block's pages are not in order"));
+            }
+            let (page, value) = masked_page(&page_key(*place), value, erased)?;
+            puts.pages.push((page_key(page.first), value[..].into()));
+            derive(page.first, page.stamp, &page.events, &mut puts);
+            from = after(*place);
+        }
+        Ok(puts)
+    }
 }
 
 impl Memtable {
@@ -48,6 +64,13 @@ impl Memtable {
         match self.missing.last_mut() {
             Some(last) if is_full || last.through.0 + 1 == first => last.through = through,
             _ => self.missing.push(Missing { from: (LogIndex(first), 0), through }),
+        }
+    }
+
+    /// Adds ranges that the open database has [recorded](super::packer::Packer::lose) as missing.
+    pub(crate) fn lose(&mut self, lost: &[Missing]) {
+        for range in lost {
+            add_missing(&mut self.missing, *range);
         }
     }
 
@@ -91,29 +114,21 @@ impl OrderCore {
         if !self.memtable().missing.iter().any(fits) {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block does not continue a missing range"));
         }
-        let mut pages = Vec::with_capacity(block.pages.len());
-        let (mut from, erased) = (block.from, self.erased());
-        for (place, value) in &block.pages {
-            if *place < from || *place >= end {
-                return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block's pages are not in order"));
+        let mut memtable = loop {
+            let erased = self.erased();
+            let mut puts = block.puts(&erased)?;
+            let keys = puts.take_keys();
+            let mut memtable = self.wait_for_room()?;
+            // Otherwise a scrub for a new erasure may have begun, and would not see these pages.
+            if self.erased().len() == erased.len() {
+                memtable.put_all(puts, keys);
+                break memtable;
             }
-            pages.push(masked_page(&page_key(*place), value, &erased)?);
-            from = after(*place);
-        }
-        for (page, value) in pages {
-            self.install_page(&page, &value)?;
-        }
-        self.memtable().found(block.from, end);
+        };
+        // Under the same lock: a database that is closed must have all pages of a block or none.
+        memtable.found(block.from, end);
+        drop(memtable);
         self.filled.notify_one();
-        Ok(())
-    }
-
-    /// Adds an old page. Its statuses are stored beside those of later events: readers take the newest, and a biography needs all.
-    fn install_page(&self, page: &Page, value: &[u8]) -> io::Result<()> {
-        let mut puts = Puts { pages: vec![(page_key(page.first), value.into())], ..Puts::default() };
-        derive(page.first, page.stamp, &page.events, &mut puts);
-        let keys = puts.take_keys();
-        self.wait_for_room()?.put_all(puts, keys);
         Ok(())
     }
 }

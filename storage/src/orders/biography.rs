@@ -62,7 +62,7 @@ pub enum OrderChange {
 impl OrderLog {
     /// The events of an order, without those in missing ranges. None if the order itself is not in the log.
     pub fn biography(&self, order: OrderRef) -> io::Result<Option<Biography>> {
-        self.poison_on_error(self.core().biography(order))
+        self.judge(self.core().biography(order))
     }
 }
 
@@ -113,7 +113,7 @@ impl OrderCore {
     fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<Place>> {
         let unwritten = self.unwritten_statuses(group_of(order))?.into_iter().filter(|(of, _)| *of == order);
         let mut places: BTreeSet<Place> = unwritten.map(|(_, status)| status.at).collect();
-        statuses::each_of(&self.items, group_of(order), |of, status| places.extend((of == order).then_some(status.at)))?;
+        statuses::each_of(&self.layers(), group_of(order), |of, status| places.extend((of == order).then_some(status.at)))?;
         Ok(places)
     }
 

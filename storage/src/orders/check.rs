@@ -4,14 +4,17 @@ use std::io;
 
 use holdfast_inventory::{EventKind, LogIndex};
 
+use super::catalog::layer_name;
 use super::core::OrderCore;
+use super::items::Items;
 use super::keys::{
     ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
     mark_lists_from, page_begins, page_key, place_of, sku_key, sku_of,
 };
 use super::pages::{Page, Puts, derive};
-use super::place::{Place, after};
+use super::place::{Place, Span, after};
 use super::seats::are_only_seats;
+use super::volume::Volume;
 use super::{marks, packs, statuses};
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
@@ -19,11 +22,35 @@ use crate::limits::MARK_REGION;
 /// Where the keys begin and end by which partial returns, options, references and acts are found.
 const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_ACTS];
 
+/// The check of one database.
+struct Check<'a> {
+    core: &'a OrderCore,
+    items: &'a Items,
+    /// Where it claims to have its pages with all their keys. Other pages may be written in part after a crash.
+    written: Vec<Span>,
+}
+
 impl OrderCore {
+    /// `InvalidData` if a layer is damaged, or was when it was to be opened.
+    pub(crate) fn check_all(&self) -> io::Result<()> {
+        let (packer, layers) = (self.packer(), self.layers());
+        if let Some(loss) = self.losses.first() {
+            return Err(damaged(loss));
+        }
+        Check { core: self, items: &layers.open, written: packer.written.spans() }.all()?;
+        for closed in &layers.closed {
+            Check { core: self, items: &closed.items, written: closed.spans.clone() }.all()?;
+        }
+        let named =
+            |volume: &Volume, error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", layer_name((volume.number, true))));
+        layers.volumes.iter().try_for_each(|volume| volume.check().map_err(|error| named(volume, error)))
+    }
+}
+
+impl Check<'_> {
     /// `InvalidData` if an item can't be read, a mark names a page without an order of its SKU, or a written page lacks a mark. The same
     /// for the keys of partial returns, options, references and acts. A key may be in several forms, so all counts are of copies.
-    pub(crate) fn check_all(&self) -> io::Result<()> {
-        let _unchanged = self.packer();
+    fn all(&self) -> io::Result<()> {
         packs::check(&self.items.engine)?;
         self.items.runs.check(&self.items.engine)?;
         let (mut from, mut singles, mut indexed) = ((LogIndex(0), 0), 0, 0);
@@ -36,7 +63,7 @@ impl OrderCore {
         }
         self.check_single_marks(singles)?;
         self.check_index(indexed)?;
-        statuses::check(&self.items)
+        statuses::check(self.items)
     }
 
     /// The first place from `from` on at which a page or a list of marks begins.
@@ -119,14 +146,12 @@ impl OrderCore {
 
     /// An event as it is stored.
     fn stored_event(&self, at: Place) -> io::Result<Option<EventKind>> {
-        let Some((key, value)) = self.last_in(&page_key((at.0, 0)), &page_key(after(at)))? else { return Ok(None) };
+        let Some((key, value)) = self.core.last_in(&page_key((at.0, 0)), &page_key(after(at)))? else { return Ok(None) };
         Ok(Page::read_raw(&key, &value)?.events.into_iter().find(|event| event.position == at.1).map(|event| event.kind))
     }
 
-    /// Whether the log claims to have the page with all its marks. Later pages may be written in part after a crash.
     fn is_written(&self, page: Place) -> bool {
-        let memtable = self.memtable();
-        memtable.written >= Some(page.0) && !memtable.missing.iter().any(|range| range.from <= page && page.0 <= range.through)
+        self.written.iter().any(|span| span.contains(&page))
     }
 }
 
@@ -188,7 +213,7 @@ mod tests {
         for (key, value) in items {
             batch.put(&key, value);
         }
-        core.items.engine.apply(batch).unwrap();
+        core.layers().open.engine.apply(batch).unwrap();
         log.check()
     }
 

@@ -1,37 +1,47 @@
-//! What the order log's handles and its writer share: the database, and the unwritten items over it.
+//! What the order log's handles and its threads share: the layers, and the unwritten items over them.
+//!
+//! Locks are taken in this order: sealer, packer, memtable.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::Path;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
-use holdfast_inventory::{ErasedOrders, LogIndex, codec};
+use holdfast_inventory::ErasedOrders;
 
-use super::aside;
-use super::engine::Engine;
-use super::items::{Items, first_of, last_of};
-use super::keys::{ALL_STATUSES, MISSING_KEY, Put, SCRUBBED_KEY, SKU_COUNTS_KEY, THROUGH_KEY, is_of_version_1, page_key};
+use super::catalog::CatalogV1;
+use super::engine::EngineFault;
+use super::items::{first_of, last_of};
+use super::keys::{Put, page_key};
+use super::layers::Layers;
 use super::memtable::Memtable;
 use super::packer::{Form, Packer};
 use super::pages::Page;
-use super::place::{Missing, Place, after};
+use super::place::{Place, after};
+use super::recovery::{self, Recovered};
+use super::sealer::{Sealer, remove_leftovers};
 use crate::disk::bell::Bell;
-use crate::disk::frame::{damaged, unseal};
 use crate::disk::lock::DirLock;
 use crate::disk::poison::Poison;
-use crate::disk::watchdog::Watchdog;
+use crate::disk::watchdog::{Probe, Watchdog};
 use crate::limits::POISON_CHECK_MS;
-use crate::{Disk, OpenError};
+use crate::{Disk, OpenError, Syncer};
 
-/// What the order log's handles and its writer share.
+/// What the order log's handles and its threads share.
 pub(crate) struct OrderCore {
-    pub(crate) items: Items,
+    /// The directory `orders`.
+    pub(crate) dir: PathBuf,
+    pub(crate) syncer: Arc<dyn Syncer>,
     pub(crate) form: Form,
-    /// Locked while the database changes, and before the memtable.
+    layers: RwLock<Arc<Layers>>,
+    sealer: Mutex<Sealer>,
+    /// Locked while the open database or the catalog changes.
     packer: Mutex<Packer>,
     pub(crate) poison: Arc<Poison>,
     pub(crate) watchdog: Watchdog,
+    /// The open database, for the watchdog.
+    watched: Arc<Mutex<EngineFault>>,
     memtable: Mutex<Memtable>,
     /// The orders whose texts no reader gets.
     pub(crate) erased: RwLock<ErasedOrders>,
@@ -39,57 +49,115 @@ pub(crate) struct OrderCore {
     pub(crate) filled: Bell,
     /// Wakes threads that wait for room or for a sync.
     pub(crate) progress: Condvar,
+    /// Wakes the sealer when the log is closed.
+    pub(crate) closing: Condvar,
     pub(crate) was_reset: bool,
+    /// What was wrong with the layers that the opening has set aside.
+    pub(crate) losses: Vec<String>,
+    /// The first damage that a read found and that is of no single layer.
+    pub(crate) stray_damage: OnceLock<String>,
+    /// Why the sealer's last step failed.
+    seal_error: Mutex<Option<String>>,
     _lock: Arc<DirLock>,
 }
 
 impl OrderCore {
-    /// Opens the database in `dir`. A damaged one is set aside and comes back empty. One of version 1 is refused and stays as it is.
+    /// Opens the order log in `dir`. See [`recovery::open`].
     pub(crate) fn open(dir: &Path, disk: &Disk, form: Form, lock: Arc<DirLock>) -> Result<Self, OpenError> {
-        let open = || recover(Engine::open(dir, Arc::clone(&disk.syncer))?);
-        let ((items, memtable, packer), was_reset) = match open() {
-            Ok(found) => (found, false),
-            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-                set_aside(dir, &error)?;
-                (open().map_err(OpenError::io(dir))?, true)
-            }
-            Err(error) => return Err(OpenError::io(dir)(error)),
-        };
-        let status = items.engine.range(ALL_STATUSES.0, ALL_STATUSES.1).next().transpose().map_err(OpenError::io(dir))?;
-        if status.is_some_and(|(key, _)| is_of_version_1(&key)) {
-            return Err(OpenError::Version { path: dir.to_owned(), version: 1 });
-        }
-        let (poison, fault) = (Arc::new(Poison::new(dir)), items.engine.fault());
-        let watchdog = Watchdog::start(disk.stall_limit, &poison, move || fault.check()).map_err(OpenError::io(dir))?;
+        let Recovered { layers, memtable, packer, was_reset, losses } = recovery::open(dir, &disk.syncer)?;
+        let (poison, watched) = (Arc::new(Poison::new(dir)), Arc::new(Mutex::new(layers.open.engine.fault())));
+        let (fault, probe) = (Arc::clone(&watched), Probe { path: dir.join("probe"), syncer: Arc::clone(&disk.syncer) });
+        let watchdog =
+            Watchdog::start(disk.stall_limit, &poison, move || locked(&fault).check(), Some(probe)).map_err(OpenError::io(dir))?;
         Ok(Self {
-            items,
+            dir: dir.to_owned(),
+            syncer: Arc::clone(&disk.syncer),
             form,
+            sealer: Mutex::new(Sealer::of(&layers)),
+            layers: RwLock::new(Arc::new(layers)),
             packer: Mutex::new(packer),
             poison,
             watchdog,
+            watched,
             memtable: Mutex::new(memtable),
             erased: RwLock::default(),
             filled: Bell::new(),
             progress: Condvar::new(),
+            closing: Condvar::new(),
             was_reset,
+            losses,
+            stray_damage: OnceLock::new(),
+            seal_error: Mutex::default(),
             _lock: lock,
         })
     }
 
+    pub(crate) fn layers(&self) -> Arc<Layers> {
+        Arc::clone(&self.layers.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Replaces the catalog, and then publishes the layers. The caller holds the packer.
+    pub(crate) fn replace_layers(&self, layers: Layers) -> io::Result<()> {
+        self.poison_on_failure(CatalogV1::of(&layers).write(&self.dir))?;
+        *locked(&self.watched) = layers.open.engine.fault();
+        self.publish(layers);
+        Ok(())
+    }
+
+    pub(crate) fn publish(&self, layers: Layers) {
+        // The old layers are dropped after the lock is released: closing a database takes time.
+        let _old = std::mem::replace(&mut *self.layers.write().unwrap_or_else(PoisonError::into_inner), Arc::new(layers));
+    }
+
+    pub(crate) fn poison_on_failure<T>(&self, written: io::Result<T>) -> io::Result<T> {
+        written.inspect_err(|error| self.poison.raise("the order log could not be written", error))
+    }
+
+    /// Ends long work when the log is closed.
+    pub(crate) fn refuse_if_closed(&self) -> io::Result<()> {
+        if self.memtable().is_closed { Err(io::ErrorKind::Interrupted.into()) } else { Ok(()) }
+    }
+
+    pub(crate) fn sealer(&self) -> MutexGuard<'_, Sealer> {
+        locked(&self.sealer)
+    }
+
+    /// Takes the sealer's next step. Returns whether there was one.
+    pub(crate) fn seal(&self) -> io::Result<bool> {
+        let mut sealer = self.sealer();
+        let step = catch_unwind(AssertUnwindSafe(|| sealer.step(self))).unwrap_or_else(|_| Err(io::Error::other("the sealer panicked")));
+        let error = step.as_ref().err().filter(|error| error.kind() != io::ErrorKind::Interrupted).map(ToString::to_string);
+        if step.is_err() {
+            // If this fails too, the next step or the next start removes the unfinished volume.
+            remove_leftovers(self).ok();
+        }
+        if let (None, Some(error)) = (std::mem::replace(&mut *locked(&self.seal_error), error.clone()), error) {
+            tracing::error!(%error, "alarm: history cannot be sealed");
+        }
+        step
+    }
+
+    pub(crate) fn seal_error(&self) -> Option<String> {
+        locked(&self.seal_error).clone()
+    }
+
     pub(crate) fn memtable(&self) -> MutexGuard<'_, Memtable> {
-        self.memtable.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.memtable)
     }
 
     /// The writer writes nothing while another thread holds this.
     pub(crate) fn packer(&self) -> MutexGuard<'_, Packer> {
-        self.packer.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.packer)
     }
 
     /// Begins again with only what the engine has.
     #[cfg(test)]
     pub(crate) fn restarted(self) -> io::Result<Self> {
-        let (items, memtable, packer) = recover(self.items.engine)?;
-        Ok(Self { items, memtable: Mutex::new(memtable), packer: Mutex::new(packer), ..self })
+        drop(self.packer);
+        let layers = Arc::into_inner(self.layers.into_inner().unwrap()).unwrap();
+        let (memtable, packer) = recovery::database(Arc::into_inner(layers.open).unwrap().engine, 0)?;
+        let layers = RwLock::new(Arc::new(Layers::of(Arc::clone(&packer.items))));
+        Ok(Self { layers, memtable: Mutex::new(memtable), packer: Mutex::new(packer), ..self })
     }
 
     /// Waits until the writer has made progress, or until it is time to check for a failure again.
@@ -119,7 +187,7 @@ impl OrderCore {
         Ok(memtable)
     }
 
-    // Each look-up reads the memtable first: the writer drops an item from memory only when the database has it.
+    // Each look-up reads the memtable first: the writer drops an item from memory only when the open database has it.
 
     /// The last key in `from..to`, with its value.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
@@ -127,7 +195,7 @@ impl OrderCore {
             return Ok(None);
         }
         let new = self.memtable().last_in(from, to);
-        Ok(last_of([new, self.items.last_in(from, to)?]))
+        Ok(last_of([new, self.layers().last_in(from, to)?]))
     }
 
     /// The first key in `from..to`, with its value.
@@ -136,7 +204,7 @@ impl OrderCore {
             return Ok(None);
         }
         let new = self.memtable().first_in(from, to);
-        Ok(first_of([new, self.items.first_in(from, to)?]))
+        Ok(first_of([new, self.layers().first_in(from, to)?]))
     }
 
     /// The page with the event at `place`, if there is one.
@@ -146,28 +214,6 @@ impl OrderCore {
     }
 }
 
-/// Renames a damaged database, which is kept for inspection. Its pages are fetched from a peer again.
-fn set_aside(dir: &Path, error: &io::Error) -> Result<(), OpenError> {
-    let aside = aside::free_name(dir);
-    tracing::error!(%error, path = %aside.display(), "the order log is damaged; it was set aside, and its pages are fetched from a peer");
-    std::fs::rename(dir, &aside).map_err(OpenError::io(dir))
-}
-
-/// Reads how far the database goes. `InvalidData` if it is damaged.
-fn recover(engine: Engine) -> io::Result<(Items, Memtable, Packer)> {
-    let through: Option<LogIndex> = read_meta(&engine, THROUGH_KEY)?;
-    let missing: Vec<Missing> = read_meta(&engine, MISSING_KEY)?.unwrap_or_default();
-    // Opening has synced the file, so what was read here is durable.
-    let mut memtable = Memtable::recovered(through, missing);
-    memtable.sku_counts = read_meta(&engine, SKU_COUNTS_KEY)?.unwrap_or_default();
-    memtable.scrubbed = read_meta(&engine, SCRUBBED_KEY)?.unwrap_or_default();
-    let items = Items::new(engine);
-    // It reads many pages, and a damaged one can make the engine panic.
-    let packer = catch_unwind(AssertUnwindSafe(|| Packer::recover(&items, &memtable))).map_err(|_| damaged("reading it panicked"))??;
-    Ok((items, memtable, packer))
-}
-
-pub(crate) fn read_meta<T: serde::de::DeserializeOwned>(engine: &Engine, key: &[u8]) -> io::Result<Option<T>> {
-    let Some(value) = engine.get(key)? else { return Ok(None) };
-    codec::decode(unseal(key, &value)?).map(Some).map_err(|error| damaged(&error.to_string()))
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -5,6 +5,9 @@
 //! * Values have about 4 KiB at most. sled stores a leaf of more than 128 KiB in a file that it never syncs, and a leaf has up to 17 values.
 //! * One thread writes.
 //! * `flush_async` is never called, because it deadlocks sled's own pool.
+//! * Each batch is flushed. sled can deadlock when seven unfinished writes queue ahead of a truncation, and one batch queues about three.
+//!   That makes the deadlock rare, not impossible. All databases share sled's pool, so only a new process recovers from it.
+//! * After an opening, one of the first writes takes a time that grows with the square of the file's size. The watchdog allows for it.
 //! * A write error in that pool may never reach the thread that waits in `flush`. So the watchdog asks [`EngineFault`] for it.
 //!
 //! A commit costs twice that of a plain file, but no answer waits for it.
@@ -21,7 +24,8 @@ use std::time::{Duration, Instant};
 use crate::Syncer;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::frame::damaged;
-use crate::limits::{ENGINE_CACHE_BYTES, ENGINE_FLUSH_EVERY_MS, ENGINE_LOCK_WAIT_MS};
+use crate::disk::watchdog::{Progress, within};
+use crate::limits::{ENGINE_CACHE_BYTES, ENGINE_FLUSH_EVERY_MS, ENGINE_LOCK_WAIT_MS, ENGINE_OPEN_MS, ENGINE_SCAN_MS, STALL_LIMIT_MS};
 use crate::planted::{self, Planted};
 use crate::platform::lower_priority;
 
@@ -30,7 +34,9 @@ pub(crate) type Slice = sled::IVec;
 
 /// One open database with one tree. Batches of one writer thread are applied in order, and survive a crash in order.
 pub(crate) struct Engine {
-    db: sled::Db,
+    db: Arc<sled::Db>,
+    /// Dropped after `db`.
+    _closing: Closing,
     fault: EngineFault,
     file: File,
     syncer: Arc<dyn Syncer>,
@@ -39,14 +45,31 @@ pub(crate) struct Engine {
     pub(crate) applied: std::sync::Mutex<Vec<Batch>>,
 }
 
+/// Closes the database. sled waits for its own threads then, so another thread does it, and the wait for that one is bounded.
+struct Closing(Option<Arc<sled::Db>>);
+
+impl Drop for Closing {
+    fn drop(&mut self) {
+        let db = self.0.take();
+        if let Err(error) = within("order-closer", Duration::from_millis(STALL_LIMIT_MS), move || drop(db)) {
+            tracing::error!(%error, "a database of the order log did not close");
+        }
+    }
+}
+
 /// Reports progress, and errors of sled's own threads. Does not keep the database open.
 #[derive(Clone)]
-pub(crate) struct EngineFault(sled::Config, Arc<AtomicU64>);
+pub(crate) struct EngineFault {
+    config: sled::Config,
+    batches: Arc<AtomicU64>,
+    grace: Duration,
+}
 
 impl EngineFault {
-    /// The number of batches that were applied. Fails if a write of sled's own threads has failed.
-    pub(crate) fn check(&self) -> io::Result<u64> {
-        self.0.global_error().map(|()| self.1.load(Ordering::Relaxed)).map_err(into_io)
+    /// Fails if a write of sled's own threads has failed.
+    pub(crate) fn check(&self) -> io::Result<Progress> {
+        self.config.global_error().map_err(into_io)?;
+        Ok(Progress { batches: self.batches.load(Ordering::Relaxed), grace: self.grace })
     }
 }
 
@@ -71,12 +94,22 @@ impl Batch {
 impl Engine {
     /// Opens the database in `dir`, or creates it. `InvalidData` means that it is damaged.
     pub(crate) fn open(dir: &Path, syncer: Arc<dyn Syncer>) -> io::Result<Self> {
+        Self::open_with(dir, syncer, Some(ENGINE_FLUSH_EVERY_MS))
+    }
+
+    /// Opens a database that is only read. Without its thread that collects garbage, sled writes nothing.
+    pub(crate) fn open_closed(dir: &Path, syncer: Arc<dyn Syncer>) -> io::Result<Self> {
+        Self::open_with(dir, syncer, None)
+    }
+
+    fn open_with(dir: &Path, syncer: Arc<dyn Syncer>, flush_every_ms: Option<u64>) -> io::Result<Self> {
         if let Err(error) = DirBuilder::new().mode(0o700).create(dir)
             && error.kind() != io::ErrorKind::AlreadyExists
         {
             return Err(error);
         }
-        let (db, fault) = open_db(dir)?;
+        let (db, fault) = open_db(dir, flush_every_ms)?;
+        let db = Arc::new(db);
         let path = dir.join("db");
         for name in ["conf", "db"] {
             let path = dir.join(name);
@@ -86,6 +119,7 @@ impl Engine {
         sync_dir(dir)?;
         let file = File::options().read(true).write(true).open(&path)?;
         Ok(Self {
+            _closing: Closing(Some(Arc::clone(&db))),
             db,
             fault,
             file,
@@ -100,7 +134,8 @@ impl Engine {
         #[cfg(test)]
         self.applied.lock().unwrap().push(batch.clone());
         self.db.apply_batch(batch.inner).map_err(into_io)?;
-        self.fault.1.fetch_add(1, Ordering::Relaxed);
+        self.db.flush().map_err(into_io)?;
+        self.fault.batches.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }
 
@@ -134,29 +169,29 @@ impl Engine {
 }
 
 /// Opens sled. Its recovery may panic on unexpected bytes, which counts as damage.
-fn open_db(dir: &Path) -> io::Result<(sled::Db, EngineFault)> {
-    // sled starts seven threads of its pool and its flusher here, and they inherit the low priority of this thread. The writer starts later
-    // ones under load, also at low priority.
-    let opening = || {
-        lower_priority();
-        open_and_wait(dir)
-    };
-    std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().name("order-opener".into()).spawn_scoped(scope, opening)?;
-        thread.join().unwrap_or_else(|_| Err(damaged("the thread that opens sled panicked")))
-    })
+fn open_db(dir: &Path, flush_every_ms: Option<u64>) -> io::Result<(sled::Db, EngineFault)> {
+    let bytes = dir.join("db").metadata().map_or(0, |file| file.len());
+    let config =
+        sled::Config::new().path(dir).cache_capacity(ENGINE_CACHE_BYTES).flush_every_ms(flush_every_ms).print_profile_on_drop(false);
+    let gigabytes = bytes >> 30;
+    let fault =
+        EngineFault { config: config.clone(), batches: Arc::default(), grace: Duration::from_millis(ENGINE_SCAN_MS * gigabytes.pow(2)) };
+    let db = within("order-opener", Duration::from_millis(ENGINE_OPEN_MS * (1 + gigabytes)), move || {
+        // sled starts its flusher and the threads of its pool here, and they inherit the priority of this one. The recovery of a large
+        // file keeps the normal priority: on a busy machine it would take ten times as long.
+        if gigabytes == 0 {
+            lower_priority();
+        }
+        open_and_wait(&config)
+    });
+    Ok((db??, fault))
 }
 
-fn open_and_wait(dir: &Path) -> io::Result<(sled::Db, EngineFault)> {
-    let config = sled::Config::new()
-        .path(dir)
-        .cache_capacity(ENGINE_CACHE_BYTES)
-        .flush_every_ms(Some(ENGINE_FLUSH_EVERY_MS))
-        .print_profile_on_drop(false);
+fn open_and_wait(config: &sled::Config) -> io::Result<sled::Db> {
     let deadline = Instant::now() + Duration::from_millis(ENGINE_LOCK_WAIT_MS);
     loop {
         match catch_unwind(AssertUnwindSafe(|| config.open())) {
-            Ok(Ok(db)) => return Ok((db, EngineFault(config, Arc::default()))),
+            Ok(Ok(db)) => return Ok(db),
             // sled's own threads release a database a little after this process has closed it.
             Ok(Err(error)) if is_lock(&error) && Instant::now() < deadline => std::thread::sleep(Duration::from_millis(5)),
             Ok(Err(error)) => return Err(into_io(error)),

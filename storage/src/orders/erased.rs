@@ -1,7 +1,7 @@
 //! Hides the texts of erased orders.
 //!
-//! Stored pages never change while a node runs: sled would keep the old bytes anyway. So every page is masked when it is read, and only
-//! `check` sees it as it is stored. What is stored after an erasure is masked before, so that a scrubbed log stays clean.
+//! An erasure changes no stored page: sled would keep the old bytes anyway. So every page is masked when it is read, and only `check`
+//! sees it as it is stored. What is stored after an erasure is masked before, so that a scrubbed log stays clean.
 //!
 //! The keys of references and of forgotten buyers have hashes of such texts. They lead to a masked order, which no list takes, until a scrub
 //! drops them.
@@ -13,6 +13,7 @@ use std::sync::PoisonError;
 use holdfast_inventory::{ErasedOrders, Event, EventKind, LogIndex, OrderRef, mask};
 
 use super::core::OrderCore;
+use super::health::is_damage;
 use super::keys::{ALL_PAGES, SCRUBBED_KEY, meta_item};
 use super::listing::{BuyerChain, Query};
 use super::order_log::OrderLog;
@@ -44,8 +45,13 @@ impl OrderLog {
     pub fn erase_as_of(&self, erased: &ErasedOrders, index: LogIndex) -> io::Result<()> {
         self.erase(erased);
         let core = self.core();
-        let looks_empty = planted::is(Planted::PacksLookEmpty) && core.items.engine.range(ALL_PAGES.0, ALL_PAGES.1).next().is_none();
-        if !erased.is_empty() && (looks_empty || self.poison_on_error(core.first_in(ALL_PAGES.0, ALL_PAGES.1))?.is_none()) {
+        let looks_empty =
+            planted::is(Planted::PacksLookEmpty) && core.layers().open.engine.range(ALL_PAGES.0, ALL_PAGES.1).next().is_none();
+        let has_no_page = || match self.judge(core.first_in(ALL_PAGES.0, ALL_PAGES.1)) {
+            Err(error) if is_damage(&error) => Ok(false),
+            first => first.map(|page| page.is_none()),
+        };
+        if !erased.is_empty() && (looks_empty || has_no_page()?) {
             let mut memtable = core.memtable();
             let scrubbed = memtable.scrubbed.max(index);
             memtable.put(meta_item(SCRUBBED_KEY, &scrubbed));
@@ -53,6 +59,14 @@ impl OrderLog {
             core.filled.notify_one();
         }
         Ok(())
+    }
+
+    /// Begins to remove the texts of the `erased` orders from the files, unless that is done. They include those erased up to the entry `index`.
+    /// Returns at once; [`scrubbed_index`](Self::scrubbed_index) tells the end. Nothing happens below level 12.
+    pub fn request_scrub(&self, erased: &ErasedOrders, index: LogIndex) {
+        self.erase(erased);
+        let mut memtable = self.core().memtable();
+        memtable.scrub_wanted = memtable.scrub_wanted.max(index);
     }
 
     /// The files of this log have no text of an order that was erased up to this entry.

@@ -1,4 +1,4 @@
-//! Tells from memory that a run has no key with a hash: a Bloom filter whose eight bits of a hash lie in one block of 32 bytes.
+//! Tells from memory that a run or a volume has no key with a hash: a Bloom filter whose eight bits of a hash lie in one block of 32 bytes.
 //!
 //! The high half of the hash picks the block. Its lowest 40 bits pick one bit in each eighth of it, five bits for each. The filter is stored in
 //! pieces, and each begins with the length of the whole (4, little-endian). So pieces of a longer one from before a crash do no harm.
@@ -24,6 +24,16 @@ impl Filter {
             filter.bits_of(*hash).for_each(|(byte, bit)| filter.0[byte] |= bit);
         }
         filter
+    }
+
+    /// `InvalidData` unless the bytes are whole blocks.
+    pub(crate) fn from_bytes(bytes: Vec<u8>) -> io::Result<Self> {
+        let is_whole = !bytes.is_empty() && bytes.len().is_multiple_of(BLOCK_BYTES);
+        if is_whole { Ok(Self(bytes.into())) } else { Err(damaged("a filter is incomplete")) }
+    }
+
+    pub(crate) fn bytes(&self) -> &[u8] {
+        &self.0
     }
 
     pub(crate) fn may_have(&self, hash: u64) -> bool {
@@ -55,8 +65,8 @@ impl Filter {
             let Some(value) = engine.get(&key)? else { break };
             let Some((whole, piece)) = unseal(&key, &value)?.split_first_chunk() else { break };
             bytes.extend_from_slice(piece);
-            if bytes.len() == u32::from_le_bytes(*whole) as usize && !bytes.is_empty() && bytes.len().is_multiple_of(BLOCK_BYTES) {
-                return Ok(Self(bytes.into()));
+            if bytes.len() == u32::from_le_bytes(*whole) as usize {
+                return Self::from_bytes(bytes);
             }
         }
         Err(damaged("the filter of a run is incomplete"))

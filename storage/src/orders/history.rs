@@ -10,6 +10,7 @@ use super::keys::{page_key, place_of};
 use super::memtable::Memtable;
 use super::pages::Page;
 use super::place::{END, Place, after};
+use crate::disk::frame::damaged;
 
 impl Memtable {
     /// End of the gapless history that begins at `from`; none if `from` itself is missing.
@@ -24,11 +25,19 @@ impl Memtable {
 impl OrderCore {
     pub(crate) fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
         let mut events = Vec::new();
-        self.walk(from, max_bytes, END, &self.erased(), |page, _| {
+        let reached = self.walk(from, max_bytes, END, &self.erased(), |page, _| {
             let index = page.first.0;
             let wanted = page.events.into_iter().filter(|event| (index, event.position) >= from);
             events.extend(wanted.map(|event| (index, page.stamp, event)));
         })?;
+        // The caller may have looked for missing ranges before this one was lost, and would take it for the end of history.
+        let stop = reached.unwrap_or(from);
+        let is_missing = self.memtable().gapless_until(stop).is_none();
+        for (_, health) in self.layers().health().filter(|_| is_missing) {
+            if health.lost().iter().any(|range| range.meets(stop, after(stop))) {
+                return health.judge(Err(damaged("history goes on in a range that is lost")));
+            }
+        }
         Ok(events)
     }
 

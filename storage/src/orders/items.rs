@@ -1,4 +1,4 @@
-//! All that the writer has written, in whichever form: open keys, packs, runs, and plain items of the engine.
+//! All that the writer has written into one database, in whichever form: open keys, packs, runs, and plain items of the engine.
 //!
 //! A key moves only in that order, and leaves one form after it is in the next. So every read asks them in that order. An item may be in
 //! several forms, and the first copy wins. Each range lies within one letter.
@@ -6,6 +6,7 @@
 use std::io;
 
 use super::engine::{Batch, Engine, Slice};
+use super::health::Health;
 use super::keys::{Put, RUN_BYTES, is_hashed, is_packed, run_key};
 use super::open_keys::OpenKeys;
 use super::packs;
@@ -13,14 +14,17 @@ use super::runs::Runs;
 use crate::limits::ORDER_BATCH_BYTES;
 
 pub(crate) struct Items {
+    /// The number of the database in the [catalog](super::catalog).
+    pub(crate) number: u64,
+    pub(crate) health: Health,
     pub(crate) open: OpenKeys,
     pub(crate) runs: Runs,
     pub(crate) engine: Engine,
 }
 
 impl Items {
-    pub(crate) fn new(engine: Engine) -> Self {
-        Self { open: OpenKeys::default(), runs: Runs::default(), engine }
+    pub(crate) fn new(engine: Engine, number: u64) -> Self {
+        Self { number, health: Health::default(), open: OpenKeys::default(), runs: Runs::default(), engine }
     }
 
     /// The first item in `from..to`, outside the runs.
@@ -48,6 +52,18 @@ impl Items {
             }
         }
         self.engine.range(from, to).try_for_each(|item| item.and_then(|(key, value)| visit(&key, &value)))
+    }
+
+    /// Visits the packed and the plain items in `from..to`, in order and each once.
+    pub(crate) fn each_in_order(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
+        let mut plain = self.engine.range(from, to).peekable();
+        packs::each_in(&self.engine, from, to, |key, value| {
+            while let Some(item) = plain.next_if(|item| !item.as_ref().is_ok_and(|(plain, _)| plain[..] > *key)) {
+                item.and_then(|(plain, value)| if plain[..] == *key { Ok(()) } else { visit(&plain, &value) })?;
+            }
+            visit(key, value)
+        })?;
+        plain.try_for_each(|item| item.and_then(|(key, value)| visit(&key, &value)))
     }
 }
 

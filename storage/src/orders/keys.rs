@@ -25,6 +25,7 @@
 //! | `U` run key | empty: a key of `B` or `R`, in a run |
 //! | `F` run piece | a piece of the filter of a run |
 //! | `M` `I` | the pages whose keys are all stored, and the number of runs |
+//! | `M` `L` | from level 12 on: the ranges that other layers have lost, and that `MG` has taken in |
 //!
 //! A round of plain items is written in the order of keys. A key that leads to a page has a letter behind `E`: else a crash could leave the key
 //! without its page. A key with a text of an order, or with a hash of one, must end with the place of that order, and `scrub` must drop it.
@@ -46,6 +47,7 @@ pub(crate) const THROUGH_KEY: &[u8] = b"MT";
 pub(crate) const MISSING_KEY: &[u8] = b"MG";
 pub(crate) const SKU_COUNTS_KEY: &[u8] = b"MS";
 pub(crate) const SCRUBBED_KEY: &[u8] = b"MC";
+pub(crate) const LOSSES_KEY: &[u8] = b"ML";
 pub(crate) const INDEXED_KEY: &[u8] = b"MI";
 
 /// Bytes before a key in a run.
@@ -289,7 +291,7 @@ fn key(tag: u8, scope: &[u8], place: Place) -> Vec<u8> {
     [&[tag], scope, &bytes_of(place)].concat()
 }
 
-fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {
+pub(crate) fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {
     let mut bytes = [0; PLACE_BYTES];
     bytes[..8].copy_from_slice(&place.0.0.to_be_bytes());
     bytes[8..].copy_from_slice(&place.1.to_be_bytes());

@@ -44,7 +44,7 @@ impl OrderCore {
         for key in self.memtable().keys_in(&from, &to) {
             events.push(later_in(&key)?);
         }
-        self.items.each_in(&from, &to, |key, _| later_in(key).map(|event| events.push(event)))?;
+        self.layers().each_in(&from, &to, |key, _| later_in(key).map(|event| events.push(event)))?;
         events.sort_unstable();
         events.dedup();
         Ok(events)

@@ -5,12 +5,13 @@
 
 use std::collections::BinaryHeap;
 use std::io;
+use std::sync::Arc;
 
 use holdfast_inventory::SkuId;
 
 use super::core::OrderCore;
-use super::items::Items;
 use super::keys::{ALL_MARK_LISTS, list_begins, mark_lists_from, place_of, sku_key};
+use super::layers::Layers;
 use super::marks::{read, region_of, start_of};
 use super::place::{END, Place};
 
@@ -27,7 +28,8 @@ pub(crate) enum Marked {
 
 /// Walks through the pages with orders of some SKUs, newest first.
 pub(crate) struct MarkedPages<'a> {
-    items: &'a Items,
+    /// The same for the whole walk: sealing turns lists of marks into single ones.
+    layers: Arc<Layers>,
     /// Ascending.
     skus: &'a [SkuId],
     /// For each SKU that may have more, its single mark that was read last.
@@ -43,19 +45,19 @@ pub(crate) struct MarkedPages<'a> {
 impl<'a> MarkedPages<'a> {
     /// Begins a walk before `end`. It may miss pages that arrive later. Reads memory first: the writer drops an item from memory only when
     /// the database has it.
-    pub(crate) fn of(core: &'a OrderCore, skus: &'a [SkuId], end: Place) -> Self {
+    pub(crate) fn of(core: &OrderCore, skus: &'a [SkuId], end: Place) -> Self {
         let memtable = core.memtable();
         let mut unwritten: Vec<Place> = memtable.active().marked(skus, end).collect();
         let writing = memtable.writing();
         drop(memtable);
         unwritten.extend(writing.iter().flat_map(|table| table.marked(skus, end)));
         unwritten.sort_unstable();
-        Self::new(&core.items, skus, unwritten)
+        Self::new(core.layers(), skus, unwritten)
     }
 
-    fn new(items: &'a Items, skus: &'a [SkuId], unwritten: Vec<Place>) -> Self {
+    fn new(layers: Arc<Layers>, skus: &'a [SkuId], unwritten: Vec<Place>) -> Self {
         let singles = skus.iter().map(|sku| (END, *sku)).collect();
-        Self { items, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
+        Self { layers, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
     }
 
     /// The newest single mark before `end`. It looks up only the SKUs whose last mark the walk has passed.
@@ -65,7 +67,7 @@ impl<'a> MarkedPages<'a> {
                 return Ok(Some(place));
             }
             self.singles.pop();
-            if let Some((key, _)) = self.items.last_in(&sku_key(sku, Place::default()), &sku_key(sku, end))? {
+            if let Some((key, _)) = self.layers.last_in(&sku_key(sku, Place::default()), &sku_key(sku, end))? {
                 self.singles.push((place_of(&key)?, sku));
             }
         }
@@ -83,7 +85,7 @@ impl<'a> MarkedPages<'a> {
             }
             // A list that begins at `end` or later has no page before it.
             let to = end.min(start_of(self.region));
-            let list = self.items.engine.range(ALL_MARK_LISTS.0, &mark_lists_from(to)).next_back().transpose()?;
+            let list = self.layers.last_in(ALL_MARK_LISTS.0, &mark_lists_from(to))?;
             let Some((key, _)) = list else { return Ok(found.map_or(Marked::End, Marked::Page)) };
             let region = region_of(list_begins(&key)?);
             self.region = region + 1;
@@ -92,12 +94,12 @@ impl<'a> MarkedPages<'a> {
                     return Ok(Marked::NoneFrom(end.min(start_of(self.region))));
                 }
                 self.listed.clear();
-                for item in self.items.engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(to)) {
-                    let (key, value) = item?;
+                self.layers.each_in(&mark_lists_from(start_of(region)), &mark_lists_from(to), |key, value| {
                     *lists = lists.saturating_sub(1);
-                    let marks = read(&key, &value)?.into_iter();
+                    let marks = read(key, value)?.into_iter();
                     self.listed.extend(marks.filter(|(sku, _)| self.skus.binary_search(sku).is_ok()).map(|(_, page)| page));
-                }
+                    Ok(())
+                })?;
                 self.listed.sort_unstable();
                 self.region = region;
             }
@@ -143,10 +145,10 @@ mod tests {
     }
 
     /// All pages of a walk that may read only `lists` lists at a time and then begins anew, like calls with a cursor.
-    fn walk(items: &Items, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<Place> {
+    fn walk(layers: &Arc<Layers>, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<Place> {
         let (mut pages, mut end) = (Vec::new(), (LogIndex(u64::MAX), u16::MAX));
         loop {
-            let mut walk = MarkedPages::new(items, skus, pages_of(unwritten, skus));
+            let mut walk = MarkedPages::new(Arc::clone(layers), skus, pages_of(unwritten, skus));
             let (from, mut left) = (end, lists);
             loop {
                 match walk.before(end, &mut left).unwrap() {
@@ -196,10 +198,10 @@ mod tests {
                 write(&engine, &part.iter().cloned().collect());
             }
             let skus: BTreeSet<SkuId> = all.values().flatten().copied().chain([SkuId(301)]).collect();
-            let (skus, items) = (Vec::from_iter(skus), Items::new(engine));
+            let (skus, layers) = (Vec::from_iter(skus), Arc::new(Layers::of(Arc::new(crate::orders::items::Items::new(engine, 0)))));
             for wanted in skus.chunks(1).chain(skus.chunks(12).take(3)) {
                 let expected: Vec<Place> = pages_of(&all, wanted).into_iter().rev().collect();
-                prop_assert_eq!(walk(&items, (wanted, &unwritten), lists), expected);
+                prop_assert_eq!(walk(&layers, (wanted, &unwritten), lists), expected);
             }
         }
     }

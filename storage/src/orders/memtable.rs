@@ -56,11 +56,13 @@ pub(crate) struct Memtable {
     pub(crate) sku_counts: SkuCounts,
     /// No text of an order that was erased up to this entry is stored.
     pub(crate) scrubbed: LogIndex,
+    /// The same is to hold for this entry.
+    pub(crate) scrub_wanted: LogIndex,
     /// Entry up to which a caller waits for a sync.
     pub(crate) sync_wanted: Option<LogIndex>,
     pub(crate) is_closed: bool,
-    /// Whether the writer has ended.
-    pub(crate) is_ended: bool,
+    /// The number of the log's threads that have not ended.
+    pub(crate) workers: usize,
 }
 
 /// What the writer writes in one round.

@@ -1,11 +1,14 @@
-//! The order log: the history of every order, in sled.
+//! The order log: the history of every order. Its newest part is in sled, and from level 12 on the rest is in volumes.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `order_log`, `changes` | the interface; current statuses of many orders |
 //! | `core`, `memtable`, `key_set` | what handles and the writer share; unwritten items; keys in memory |
 //! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; places in history |
-//! | `items` | what is written, in all its forms |
+//! | `layers`, `catalog`, `recovery` | the databases and volumes that readers see; their files; opening them |
+//! | `items` | what is written into one database, in all its forms |
+//! | `volume`, `volume_writer` | an immutable file of history; writing and checking one |
+//! | `sealer`, `seal`, `health` | the thread that moves history into volumes; one copy; damage |
 //! | `packs`, `open_keys`, `runs`, `filter` | those of level 11: many items in one value; keys that wait for a pack; keys with a hash |
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
 //! | `order_reader`, `biography` | an order, put together from all that the log has of it; its events |
@@ -15,7 +18,7 @@
 //! | `history` | events in order |
 //! | `listing`, `references`, `acts` | lists of orders; the acts of operators |
 //! | `backfill`, `sku_counts` | pages fetched from a peer; which SKUs a missing range cannot have |
-//! | `erased`, `scrub` | masking erased orders; a copy of the database without their texts |
+//! | `erased`, `scrub_live`, `scrub` | masking erased orders; removing their texts while the node runs, and while it is stopped |
 //! | `check`, `segments`, `aside` | a check of the whole history; one of the engine's file before it is opened; damaged databases |
 //!
 //! The order log is keyed by log position. A page holds events of one entry from a position on, and has at most 4 KiB unless one event is
@@ -26,6 +29,7 @@ pub(crate) mod acts;
 pub(crate) mod aside;
 pub(crate) mod backfill;
 pub(crate) mod biography;
+pub(crate) mod catalog;
 pub(crate) mod changes;
 pub(crate) mod check;
 pub(crate) mod core;
@@ -33,11 +37,13 @@ pub(crate) mod core;
 pub(crate) mod engine;
 pub(crate) mod erased;
 pub(crate) mod filter;
+pub(crate) mod health;
 pub(crate) mod history;
 pub(crate) mod items;
 pub(crate) mod key_set;
 pub(crate) mod keys;
 pub(crate) mod later;
+mod layers;
 pub(crate) mod listing;
 pub(crate) mod marked_pages;
 pub(crate) mod marks;
@@ -53,14 +59,22 @@ pub(crate) mod packs;
 pub(crate) mod page_writer;
 pub(crate) mod pages;
 pub(crate) mod place;
+mod recovery;
 pub(crate) mod references;
 mod runs;
 pub(crate) mod scrub;
+mod scrub_live;
+mod seal;
+pub(crate) mod sealer;
+#[cfg(test)]
+mod sealing_tests;
 mod seats;
 mod segments;
 pub(crate) mod sku_counts;
 pub(crate) mod status_reader;
 pub(crate) mod statuses;
+pub(crate) mod volume;
+mod volume_writer;
 pub(crate) mod worker;
 
 #[cfg(feature = "simulation")]

@@ -32,7 +32,7 @@ impl Annotations {
     /// The options that an order got with the event at `place`. None while a page is missing that may have them.
     pub fn behind(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {
         let options = self.read(place);
-        self.log.poison_on_error(options)
+        self.log.judge(options)
     }
 
     fn read(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {

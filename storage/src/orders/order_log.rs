@@ -12,20 +12,22 @@ use holdfast_inventory::{ErasedOrders, Event, LogIndex, OrderRef, Stamp};
 
 use super::acts::StoredAct;
 use super::backfill::PageBlock;
+use super::catalog::layer_name;
 use super::core::OrderCore;
 use super::erased::masked_events;
+use super::health::{describe, is_damage, is_marked};
 use super::keys::{ALL_PAGES, page_key, place_of};
 use super::listing::{ListPage, Query};
 use super::order_reader::StoredOrder;
 use super::packer::Form;
 use super::pages::puts_of;
 use super::place::{END, Missing, Place};
-use super::worker::start_page_writer;
+use super::worker::start_order_workers;
 use crate::disk::lock::DirLock;
 use crate::limits::ORDER_GATHER_BYTES;
 use crate::{Disk, OpenError};
 
-/// The order log. A cheap handle; dropping the last one writes all gathered items and ends the writer's thread.
+/// The order log. A cheap handle; dropping the last one writes all gathered items and ends its threads.
 #[derive(Clone)]
 pub struct OrderLog {
     handle: Arc<Handle>,
@@ -33,20 +35,20 @@ pub struct OrderLog {
 
 struct Handle {
     core: Arc<OrderCore>,
-    writer: Option<JoinHandle<()>>,
+    workers: Vec<JoinHandle<()>>,
 }
 
 impl OrderLog {
     pub(crate) fn open(dir: &Path, disk: &Disk, form: Form, lock: Arc<DirLock>) -> Result<Self, OpenError> {
         let core = Arc::new(OrderCore::open(dir, disk, form, lock)?);
-        let writer = start_page_writer(&core).map_err(OpenError::io(dir))?;
-        Ok(Self { handle: Arc::new(Handle { core, writer }) })
+        let workers = start_order_workers(&core).map_err(OpenError::io(dir))?;
+        Ok(Self { handle: Arc::new(Handle { core, workers }) })
     }
 
     /// A log without a writer, for tests that take its steps themselves.
     #[cfg(test)]
     pub(crate) fn of(core: &Arc<OrderCore>) -> Self {
-        Self { handle: Arc::new(Handle { core: Arc::clone(core), writer: None }) }
+        Self { handle: Arc::new(Handle { core: Arc::clone(core), workers: Vec::new() }) }
     }
 
     /// Adds the events of one applied entry. Call it for **every** entry, in order, even for one without events. They are readable when
@@ -106,7 +108,7 @@ impl OrderLog {
 
     /// Last entry of which the log has anything. After a crash within a round, pages lie beyond the [last appended](Self::appended_index).
     pub fn reached_index(&self) -> io::Result<Option<LogIndex>> {
-        let last = self.poison_on_error(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
+        let last = self.judge(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
         Ok(last.map(|(key, _)| place_of(&key)).transpose()?.map(|(index, _)| index).max(self.appended_index()))
     }
 
@@ -122,30 +124,30 @@ impl OrderLog {
 
     /// Like [`order`](Self::order), with the lines that the order had after the event at `place`. For readers of history.
     pub fn order_at(&self, order: OrderRef, place: Place) -> io::Result<Option<StoredOrder>> {
-        self.poison_on_error(self.handle.core.order(order, place))
+        self.judge(self.handle.core.order(order, place))
     }
 
     /// Orders, newest first. The work per call is bounded, so it may return fewer than requested, or none, and a cursor. None if a page is
     /// missing that could hold an order of this list, or a status that the query needs.
     pub fn list(&self, query: &Query) -> io::Result<Option<ListPage>> {
-        self.poison_on_error(self.handle.core.list(query))
+        self.judge(self.handle.core.list(query))
     }
 
     /// Acts of operators before the entry `before`, newest first. There may be more even if these are fewer than `limit`, unless there are
     /// none. None if the history right before `before` is missing: it could have acts. The ranges `lost` are passed.
     pub fn acts(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAct>>> {
-        self.poison_on_error(self.handle.core.acts(before, limit, lost))
+        self.judge(self.handle.core.acts(before, limit, lost))
     }
 
     /// Events from the place `from` on, in order, up to `max_bytes` of pages, but at least one page if there is one. Stops before a missing
     /// range.
     pub fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
-        self.poison_on_error(self.handle.core.events(from, max_bytes))
+        self.judge(self.handle.core.events(from, max_bytes))
     }
 
     /// The events of one entry, positions ascending; none if any part of the entry is missing or not appended.
     pub fn events_of(&self, index: LogIndex) -> io::Result<Option<Vec<Event>>> {
-        if self.appended_index() < Some(index) { Ok(None) } else { self.poison_on_error(self.handle.core.events_of(index)) }
+        if self.appended_index() < Some(index) { Ok(None) } else { self.judge(self.handle.core.events_of(index)) }
     }
 
     /// Checks every item, and that lists by SKU find each order. `InvalidData` if something is damaged. For the inspection of a stopped
@@ -193,7 +195,7 @@ impl OrderLog {
         through: LogIndex,
         max_bytes: usize,
     ) -> io::Result<Option<PageBlock>> {
-        self.poison_on_error(self.handle.core.pages(from, through, max_bytes, erased))
+        self.judge(self.handle.core.pages(from, through, max_bytes, erased))
     }
 
     /// Adds a peer's block of pages at the begin of a [`missing`](Self::missing) range, which shrinks. The block is checked before any of
@@ -208,12 +210,31 @@ impl OrderLog {
         self.handle.core.memtable().divide(range, at)
     }
 
-    /// Poisons the store if a read failed. A disk that returns errors or wrong bytes has failed, and the node must stop.
-    pub(crate) fn poison_on_error<T>(&self, read: io::Result<T>) -> io::Result<T> {
-        if let Err(error) = &read {
-            self.handle.core.poison.raise("the order log could not be read", error);
+    /// Poisons the store if a read failed, unless it met [damage](is_damage).
+    pub(crate) fn judge<T>(&self, read: io::Result<T>) -> io::Result<T> {
+        match &read {
+            Err(error) if !is_damage(error) => self.handle.core.poison.raise("the order log could not be read", error),
+            Err(error) if !is_marked(error) => drop(self.handle.core.stray_damage.set(error.to_string())),
+            _ => {}
         }
         read
+    }
+
+    /// What an operator should look at: damage that is not repaired yet, and why history cannot be sealed.
+    pub fn alarms(&self) -> Vec<String> {
+        let (core, layers) = (&self.handle.core, self.handle.core.layers());
+        let remedy = if core.form.may_seal() {
+            "reads of it fail until this node has repaired it or fetched it from another"
+        } else {
+            "reads of it fail; run `holdfast level raise`, and this node repairs it"
+        };
+        let damaged = layers.health().filter_map(|(layer, health)| Some(describe(&layer_name(layer), health.damage()?, &health.lost())));
+        let mut alarms: Vec<String> = damaged.map(|damage| format!("{damage}: {remedy}")).collect();
+        alarms.extend(
+            core.stray_damage.get().map(|error| format!("a read found history damaged ({error}): check this node with `verify --data`")),
+        );
+        alarms.extend(core.seal_error().map(|error| format!("history cannot be sealed or scrubbed: {error}")));
+        alarms
     }
 
     pub(crate) fn core(&self) -> &OrderCore {
@@ -232,17 +253,20 @@ impl OrderLog {
 
     /// Bytes on disk, for the gauge.
     pub fn size_on_disk(&self) -> io::Result<u64> {
-        self.handle.core.items.engine.size_on_disk()
+        self.handle.core.layers().size_on_disk()
     }
 }
 
 impl Drop for Handle {
     fn drop(&mut self) {
-        let Some(writer) = self.writer.take() else { return };
+        if self.workers.is_empty() {
+            return;
+        }
         let mut memtable = self.core.memtable();
         memtable.is_closed = true;
         self.core.filled.notify_one();
-        while !memtable.is_ended && self.core.poison.reason().is_none() {
+        self.core.closing.notify_all();
+        while memtable.workers > 0 && self.core.poison.reason().is_none() {
             memtable = self.core.wait_for_progress(memtable);
         }
         drop(memtable);
@@ -251,9 +275,8 @@ impl Drop for Handle {
             std::mem::forget(Arc::clone(&self.core));
             return;
         }
-        // The last handle may be dropped inside an alarm, on the writer's own thread.
-        if writer.thread().id() != std::thread::current().id() && writer.join().is_err() {
-            tracing::error!("the order log's writer panicked");
+        if self.workers.drain(..).any(|worker| worker.join().is_err()) {
+            tracing::error!("a thread of the order log panicked");
         }
     }
 }

@@ -17,31 +17,37 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use holdfast_inventory::{LogIndex, SkuId};
 use serde::{Deserialize, Serialize};
 
-use super::core::{OrderCore, read_meta};
+use super::core::OrderCore;
 use super::filter::Filter;
 use super::items::{Items, put_all};
 use super::key_set::{Key, KeyList};
-use super::keys::{ALL_PAGES, INDEXED_KEY, is_hashed, is_open, meta_item, page_key, run_key, sku_key};
+use super::keys::{
+    ALL_PAGES, INDEXED_KEY, LOSSES_KEY, MISSING_KEY, Put, THROUGH_KEY, is_hashed, is_open, meta_item, page_key, run_key, sku_key,
+};
 use super::memtable::{Gathered, Memtable, Table};
 use super::pages::{Page, Puts, derive};
-use super::place::{END, FIRST, Missing, Place};
+use super::place::{END, FIRST, Missing, Place, Span, add_missing, without};
+use super::recovery::read_meta;
 use super::runs::hashes_of;
 use super::{marks, packs};
 use crate::limits::{PACKING, Packing};
 use crate::planted::{self, Planted};
 
-/// Whether a log may write packs, and of which sizes. Clones share the permission.
+/// Whether a log may write packs and volumes, and of which sizes. Clones share the permissions.
 #[derive(Clone, Debug)]
 pub(crate) struct Form {
     may_pack: Arc<AtomicBool>,
+    may_seal: Arc<AtomicBool>,
     pub(crate) sizes: Packing,
 }
 
 /// The writer's own state.
 pub(crate) struct Packer {
+    /// The open database.
+    pub(crate) items: Arc<Items>,
     /// Whether the database has `MI`.
     has_begun: bool,
-    written: Reach,
+    pub(crate) written: Reach,
     /// Bytes of the pages whose keys are open and not frozen.
     page_bytes: usize,
     frozen: Option<Frozen>,
@@ -49,9 +55,9 @@ pub(crate) struct Packer {
 
 /// The pages up to an entry, except some ranges. With the number of runs it is the body of `MI`.
 #[derive(Clone, Serialize, Deserialize)]
-struct Reach {
-    through: Option<LogIndex>,
-    missing: Vec<Missing>,
+pub(crate) struct Reach {
+    pub(crate) through: Option<LogIndex>,
+    pub(crate) missing: Vec<Missing>,
 }
 
 struct Frozen {
@@ -69,7 +75,7 @@ impl Default for Form {
 
 impl Form {
     pub(crate) fn of(sizes: Packing) -> Self {
-        Self { may_pack: Arc::default(), sizes }
+        Self { may_pack: Arc::default(), may_seal: Arc::default(), sizes }
     }
 
     pub(crate) fn allow_packs(&self) {
@@ -79,29 +85,80 @@ impl Form {
     pub(crate) fn may_pack(&self) -> bool {
         self.may_pack.load(Ordering::Acquire)
     }
+
+    pub(crate) fn allow_volumes(&self) {
+        self.may_seal.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn may_seal(&self) -> bool {
+        self.may_seal.load(Ordering::Acquire)
+    }
+}
+
+impl Reach {
+    /// The first place behind it.
+    pub(crate) fn end(&self) -> Place {
+        self.through.map_or(FIRST, |last| (LogIndex(last.0.saturating_add(1)), 0))
+    }
+
+    pub(crate) fn spans(&self) -> Vec<Span> {
+        without(FIRST..self.end(), self.missing.iter().map(|range| range.from..range.end()))
+    }
+
+    fn lose(&mut self, lost: &[Missing]) {
+        for range in lost.iter().filter_map(|range| range.up_to(self.through?)) {
+            add_missing(&mut self.missing, range);
+        }
+    }
 }
 
 impl Packer {
     /// Reads the filters and derives the open keys.
-    pub(crate) fn recover(items: &Items, memtable: &Memtable) -> io::Result<Self> {
+    pub(crate) fn recover(items: Arc<Items>, memtable: &Memtable) -> io::Result<Self> {
         let written = Reach { through: memtable.written, missing: memtable.missing.clone() };
-        let mut packer = Self { has_begun: false, written, page_bytes: 0, frozen: None };
+        let mut packer = Self { items, has_begun: false, written, page_bytes: 0, frozen: None };
+        let items = &packer.items;
         let Some((indexed, runs)) = read_meta::<(Reach, u32)>(&items.engine, INDEXED_KEY)? else { return Ok(packer) };
         packer.has_begun = true;
         for run in 0..runs {
             items.runs.add(Filter::read(&items.engine, run)?);
         }
         let gaps = indexed.missing.iter().filter(|_| !planted::is(Planted::GapsNotDerived)).map(|gap| (gap.from, gap.end()));
-        for range in gaps.chain([(indexed.through.map_or(FIRST, |last| (LogIndex(last.0.saturating_add(1)), 0)), END)]) {
+        for range in gaps.chain([(indexed.end(), END)]) {
             packer.page_bytes += derive_keys(items, range)?;
         }
         Ok(packer)
     }
 
+    /// Makes an empty database go on behind the history `written`, durably. It also gets the items `kept`.
+    pub(crate) fn found(items: Arc<Items>, written: Reach, kept: impl IntoIterator<Item = Put>) -> io::Result<Self> {
+        let reach = [meta_item(MISSING_KEY, &written.missing), meta_item(INDEXED_KEY, &(&written, items.runs.count()))];
+        put_all(&items.engine, kept.into_iter().chain(reach).chain(written.through.map(|through| meta_item(THROUGH_KEY, &through))))?;
+        items.engine.sync()?;
+        Ok(Self { items, has_begun: true, written, page_bytes: 0, frozen: None })
+    }
+
+    /// Records ranges that another layer has lost as missing, durably. They become gaps of `MI` too: their pages will arrive in this database,
+    /// and a start must derive their keys.
+    pub(crate) fn lose(&mut self, lost: &[Missing]) -> io::Result<()> {
+        let mut indexed = read_meta::<(Reach, u32)>(&self.items.engine, INDEXED_KEY)?;
+        let marks = indexed.iter_mut().map(|(reach, _)| reach).chain(self.frozen.iter_mut().map(|frozen| &mut frozen.reach));
+        marks.chain([&mut self.written]).for_each(|reach| reach.lose(lost));
+        let indexed = indexed.map(|indexed| meta_item(INDEXED_KEY, &indexed));
+        let ranges = [meta_item(MISSING_KEY, &self.written.missing), meta_item(LOSSES_KEY, &[&self.losses()?[..], lost].concat())];
+        put_all(&self.items.engine, indexed.into_iter().chain(ranges))?;
+        self.items.engine.sync()
+    }
+
+    /// The ranges that [`lose`](Self::lose) has recorded in this database.
+    pub(crate) fn losses(&self) -> io::Result<Vec<Missing>> {
+        Ok(read_meta(&self.items.engine, LOSSES_KEY)?.unwrap_or_default())
+    }
+
     /// Whether the next round is written as packs. Takes step 2 if that is new.
     pub(crate) fn begin(&mut self, core: &OrderCore) -> io::Result<bool> {
         if !self.has_begun && core.form.may_pack() {
-            store_mark(&core.items, &self.written, 0)?;
+            store_mark(&self.items, &self.written, 0)?;
             self.has_begun = true;
         }
         Ok(self.has_begun)
@@ -109,14 +166,14 @@ impl Packer {
 
     /// Step 3, but for `MT` and `MG`.
     pub(crate) fn write(&mut self, core: &OrderCore, table: &Table) -> io::Result<()> {
-        let (items, mut puts) = (&core.items, marks::to_store(&core.items.engine, &table.marks)?);
+        let (items, mut puts) = (&*self.items, marks::to_store(&self.items.engine, &table.marks)?);
         let mut pages =
             table.items.range::<[u8], _>((Included(ALL_PAGES.0), Excluded(ALL_PAGES.1))).map(|(key, page)| (&key[..], &page[..]));
         let marks = KeyList::of(puts.extract_if(.., |(key, _)| is_open(key)).map(|(key, _)| Key::joined(&[&key])).collect());
         puts.extend(table.items.iter().filter(|(key, _)| !key.starts_with(ALL_PAGES.0)).map(|(key, value)| (key.clone(), value.clone())));
         let keys = [marks, table.keys.sorted()];
         if planted::is(Planted::KeysBeforePages) {
-            pack(core, &[&keys[0][..], &keys[1][..]].concat())?;
+            pack(core, &self.items, &[&keys[0][..], &keys[1][..]].concat())?;
         }
         if planted::is(Planted::SyncLeavesTail) {
             pages.next_back();
@@ -135,12 +192,12 @@ impl Packer {
         if let Some(missing) = &round.missing {
             self.written.missing.clone_from(missing);
         }
-        if core.items.open.count() >= core.form.sizes.set_keys || self.page_bytes >= core.form.sizes.set_page_bytes {
+        if self.items.open.count() >= core.form.sizes.set_keys || self.page_bytes >= core.form.sizes.set_page_bytes {
             while self.pack_slice(core)? {}
-            self.frozen = Some(Frozen { keys: core.items.open.freeze(), reach: self.written.clone(), packed: 0 });
+            self.frozen = Some(Frozen { keys: self.items.open.freeze(), reach: self.written.clone(), packed: 0 });
             self.page_bytes = 0;
             if planted::is(Planted::MarkBeforeKeys) {
-                store_mark(&core.items, &self.written, core.items.runs.count())?;
+                store_mark(&self.items, &self.written, self.items.runs.count())?;
             }
         }
         Ok(())
@@ -151,14 +208,14 @@ impl Packer {
         let Some(frozen) = &mut self.frozen else { return Ok(false) };
         let watched = core.watchdog.watch();
         if let Some(slice) = frozen.keys[frozen.packed..].chunks(core.form.sizes.slice_keys).next() {
-            pack(core, slice)?;
+            pack(core, &self.items, slice)?;
             frozen.packed += slice.len();
             if planted::is(Planted::SetDroppedEarly) {
-                core.items.open.drop_frozen();
+                self.items.open.drop_frozen();
             }
             return Ok(true);
         }
-        finish(&core.items, if planted::is(Planted::MarkOfLaterRound) { &self.written } else { &frozen.reach })?;
+        finish(&self.items, if planted::is(Planted::MarkOfLaterRound) { &self.written } else { &frozen.reach })?;
         drop(watched);
         self.frozen = None;
         Ok(false)
@@ -166,10 +223,10 @@ impl Packer {
 }
 
 /// Hashed keys go into the run that does not count yet.
-fn pack(core: &OrderCore, keys: &[Key]) -> io::Result<()> {
-    let run = core.items.runs.count();
+fn pack(core: &OrderCore, items: &Items, keys: &[Key]) -> io::Result<()> {
+    let run = items.runs.count();
     let keys = KeyList::of(keys.iter().map(|key| if is_hashed(key) { run_key(run, key) } else { *key }).collect());
-    packs::insert(&core.items.engine, keys.iter().map(|key| (&key[..], &[][..])), core.form.sizes.pack_bytes)
+    packs::insert(&items.engine, keys.iter().map(|key| (&key[..], &[][..])), core.form.sizes.pack_bytes)
 }
 
 /// Ends the packing of a frozen set. One without hashed keys makes no run.

@@ -22,6 +22,18 @@ const ITEM_BYTES: usize = 6;
 /// A key and its value.
 pub(crate) type Item<'a> = (&'a [u8], &'a [u8]);
 
+/// What has packs: a database, or a volume.
+pub(crate) trait Packs {
+    /// The packs whose keys are in `from..to`, ascending, with their values.
+    fn packs(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>>;
+}
+
+impl Packs for Engine {
+    fn packs(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>> {
+        self.range(from, to)
+    }
+}
+
 /// Makes packs of ascending items. Keys are shorter than 128 bytes.
 pub(crate) struct Cutter {
     /// A pack is longer only if it has a single item.
@@ -149,17 +161,18 @@ fn merged(old: Option<&(Slice, Slice)>, new: Vec<Item<'_>>, pack_bytes: usize) -
     Ok(cutter.full)
 }
 
-/// The first pack with an item of the letter of `from`, at that key or behind it.
-fn seek(engine: &Engine, from: &[u8]) -> io::Result<Option<(Slice, Slice)>> {
-    engine.range(&pack_key(from), &pack_key(&[from[0] + 1])).next().transpose()
+/// Finds the first pack that holds a key of the same letter as `from` and not less than `from`.
+fn seek(store: &impl Packs, from: &[u8]) -> io::Result<Option<(Slice, Slice)>> {
+    store.packs(&pack_key(from), &pack_key(&[from[0] + 1])).next().transpose()
 }
 
 /// Visits the items in `from..to`, in order. Each pack gets a new seek: sled's iterator keeps a leaf, and misses a piece that is cut into it.
-pub(crate) fn each_in(engine: &Engine, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
-    let mut stale = planted::is(Planted::StaleLeaf).then(|| engine.range(&pack_key(from), &pack_key(&[from[0] + 1])));
+pub(crate) fn each_in(store: &impl Packs, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
+    let all = planted::is(Planted::StaleLeaf).then(|| (pack_key(from), pack_key(&[from[0] + 1])));
+    let mut stale = all.as_ref().map(|(from, to)| store.packs(from, to));
     let mut from = from.to_vec();
     while *from < *to {
-        let Some((pack, value)) = stale.as_mut().map_or_else(|| seek(engine, &from), |packs| packs.next().transpose())? else { break };
+        let Some((pack, value)) = stale.as_mut().map_or_else(|| seek(store, &from), |packs| packs.next().transpose())? else { break };
         unpack(&pack, &value, |key, value| if *from <= *key && key < to { visit(key, value) } else { Ok(()) })?;
         from = [&pack[1..], &[0]].concat();
     }
@@ -167,9 +180,9 @@ pub(crate) fn each_in(engine: &Engine, from: &[u8], to: &[u8], mut visit: impl F
 }
 
 /// The first item in `from..to`.
-pub(crate) fn first_in(engine: &Engine, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
+pub(crate) fn first_in(store: &impl Packs, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
     let mut first = None;
-    if let Some((pack, value)) = seek(engine, from)? {
+    if let Some((pack, value)) = seek(store, from)? {
         unpack(&pack, &value, |key, value| {
             if first.is_none() && from <= key && key < to {
                 first = Some((key.to_vec(), value.into()));
@@ -181,7 +194,7 @@ pub(crate) fn first_in(engine: &Engine, from: &[u8], to: &[u8]) -> io::Result<Op
 }
 
 /// The last item in `from..to`. It is in the pack that reaches over `to`, or ends the one before.
-pub(crate) fn last_in(engine: &Engine, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
+pub(crate) fn last_in(store: &impl Packs, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
     let last_of = |pack: Option<(Slice, Slice)>| {
         let mut last = (Vec::new(), Vec::new());
         if let Some((pack, value)) = pack {
@@ -195,17 +208,17 @@ pub(crate) fn last_in(engine: &Engine, from: &[u8], to: &[u8]) -> io::Result<Opt
         }
         io::Result::Ok(Some(last).filter(|(key, _)| !key.is_empty()))
     };
-    let last = match last_of(seek(engine, to)?)? {
-        None => last_of(engine.range(&pack_key(from), &pack_key(to)).next_back().transpose()?)?,
+    let last = match last_of(seek(store, to)?)? {
+        None => last_of(store.packs(&pack_key(from), &pack_key(to)).next_back().transpose()?)?,
         found => found,
     };
     Ok(last.filter(|(key, _)| **key >= *from).map(|(key, value)| (key, value[..].into())))
 }
 
 /// Fails if a pack can't be read, or overlaps the one before.
-pub(crate) fn check(engine: &Engine) -> io::Result<()> {
+pub(crate) fn check(store: &impl Packs) -> io::Result<()> {
     let mut before = Vec::new();
-    for item in engine.range(ALL_PACKS.0, ALL_PACKS.1) {
+    for item in store.packs(ALL_PACKS.0, ALL_PACKS.1) {
         let (pack, value) = item?;
         unpack(&pack, &value, |key, _| if *key > *before { Ok(()) } else { Err(damaged("two packs overlap")) })?;
         before = pack[1..].to_vec();

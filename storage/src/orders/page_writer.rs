@@ -6,6 +6,7 @@
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::core::OrderCore;
@@ -19,17 +20,11 @@ use crate::ORDER_LOG_TIME;
 use crate::disk::abort;
 use crate::limits::{ORDER_GATHER_MS, STATUSES_AT_ONCE};
 use crate::planted::{self, Planted};
-use crate::platform::lower_priority;
 
 /// Runs until the log is closed and written. A failure or a panic poisons the log, so that nobody waits for a writer that is gone.
 pub(crate) fn run_until_closed(core: &OrderCore) {
-    lower_priority();
     let result = catch_unwind(AssertUnwindSafe(|| run(core)));
-    if let Err(error) = result.unwrap_or_else(|_| Err(io::Error::other("its writer panicked"))) {
-        core.poison.raise("the order log could not be written", &error);
-    }
-    core.memtable().is_ended = true;
-    core.progress.notify_all();
+    core.poison_on_failure(result.unwrap_or_else(|_| Err(io::Error::other("its writer panicked")))).ok();
 }
 
 fn run(core: &OrderCore) -> io::Result<()> {
@@ -37,13 +32,12 @@ fn run(core: &OrderCore) -> io::Result<()> {
     loop {
         let _timed = ORDER_LOG_TIME.start();
         let is_packing = core.packer().pack_slice(core)?;
-        let mut memtable = core.memtable();
+        let memtable = core.memtable();
         let waited = memtable.is_dirty().then(|| dirty_since.get_or_insert_with(Instant::now).elapsed());
         if memtable.is_due(waited.unwrap_or_default(), &core.form) {
-            let gathered = memtable.gather();
             drop(memtable);
             dirty_since = None;
-            write_round(core, &gathered)?;
+            write_round(core)?;
         } else if memtable.is_closed {
             break;
         } else if !is_packing {
@@ -53,13 +47,17 @@ fn run(core: &OrderCore) -> io::Result<()> {
             }
         }
     }
+    let packer = core.packer();
     let _watched = core.watchdog.watch();
-    core.items.engine.sync()
+    packer.items.engine.sync()
 }
 
-/// Writes the gathered items, and wakes the threads that wait for it.
-pub(crate) fn write_round(core: &OrderCore, gathered: &Gathered) -> io::Result<()> {
-    let (mut packer, engine) = (core.packer(), &core.items.engine);
+/// Writes the unwritten items, and wakes the threads that wait for it.
+pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
+    // The packer first: the sealer adds missing ranges while it holds it, and a round must not store older ones afterwards.
+    let mut packer = core.packer();
+    let (gathered, items) = (core.memtable().gather(), Arc::clone(&packer.items));
+    let (gathered, engine) = (&gathered, &items.engine);
     let watched = core.watchdog.watch();
     abort::point(abort::Point::PagesWrite);
     if packer.begin(core)? { packer.write(core, &gathered.table) } else { write_plain(engine, &gathered.table) }?;
@@ -147,7 +145,8 @@ mod tests {
             write_plain(&engine, &table).unwrap();
         }
         assert_eq!(
-            stored(&Items::new(engine), OrderRef { index: LogIndex(1), position: 0 }).unwrap(),
+            stored(&crate::orders::layers::Layers::of(Arc::new(Items::new(engine, 0))), OrderRef { index: LogIndex(1), position: 0 })
+                .unwrap(),
             ByOrder::from([from_peer, from_log])
         );
     }

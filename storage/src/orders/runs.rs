@@ -8,16 +8,20 @@
 
 use std::collections::BinaryHeap;
 use std::io;
-use std::sync::{PoisonError, RwLock, RwLockReadGuard};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use super::core::OrderCore;
 use super::engine::Engine;
 use super::filter::Filter;
+use super::items::last_of;
 use super::key_set::Key;
 use super::keys::{RUN_BYTES, hash_in, place_of, run_key, with_place};
+use super::layers::Layers;
 use super::packs;
 use super::place::{END, FIRST, Place};
+use super::volume::ONLY_RUN;
 use crate::disk::frame::damaged;
+use crate::planted::{self, Planted};
 
 /// The filters of the runs that count.
 #[derive(Default)]
@@ -63,35 +67,71 @@ pub(crate) fn hashes_of(engine: &Engine, run: u32) -> io::Result<Vec<u64>> {
     Ok(hashes)
 }
 
+/// A run in some layers: the position of its layer among their databases or their volumes, and its number in a database.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Run {
+    OfDatabase(usize, u32),
+    OfVolume(usize),
+}
+
 /// Walks through the places under one hash, newest first.
 pub(crate) struct Hashed<'a> {
     core: &'a OrderCore,
     /// Letter and hash.
     prefix: Key,
-    /// The number of runs whose filters were asked.
-    asked: u32,
+    /// The layers to which the other fields refer.
+    layers: Option<Arc<Layers>>,
+    /// For each database, the number of runs whose filters were asked.
+    asked: Vec<u32>,
     /// For each run that may have more, its place that was read last.
-    last: BinaryHeap<(Place, u32)>,
+    last: BinaryHeap<(Place, Run)>,
 }
 
 impl<'a> Hashed<'a> {
     pub(crate) fn new(core: &'a OrderCore, prefix: Key) -> Self {
-        Self { core, prefix, asked: 0, last: BinaryHeap::new() }
+        Self { core, prefix, layers: None, asked: Vec::new(), last: BinaryHeap::new() }
     }
 
     /// The newest place before `end`, which must not grow from call to call. Asks the runs last, because a set may become one meanwhile.
     pub(crate) fn before(&mut self, end: Place) -> io::Result<Option<Place>> {
-        let (items, from, to) = (&self.core.items, with_place(&self.prefix, FIRST), with_place(&self.prefix, end));
-        let outside = self.core.last_in(&from, &to)?.map(|(key, _)| place_of(&key)).transpose()?;
-        let new = self.asked..items.runs.count();
-        self.asked = new.end;
-        self.last.extend(items.runs.with(&self.prefix, new).into_iter().map(|run| (END, run)));
+        let (from, to) = (with_place(&self.prefix, FIRST), with_place(&self.prefix, end));
+        if from >= to {
+            return Ok(None);
+        }
+        let unwritten = self.core.memtable().last_in(&from, &to);
+        let layers = self.layers.clone().filter(|_| planted::is(Planted::ReaderKeepsLayers)).unwrap_or_else(|| self.core.layers());
+        let outside = last_of([unwritten, layers.last_in(&from, &to)?]).map(|(key, _)| place_of(&key)).transpose()?;
+        self.ask_filters(&layers, &from, &to);
         while let Some(&(_, run)) = self.last.peek().filter(|(place, _)| *place >= end) {
             self.last.pop();
-            if let Some((key, _)) = packs::last_in(&items.engine, &run_key(run, &from), &run_key(run, &to))? {
+            let found = match run {
+                Run::OfDatabase(at, run) => layers
+                    .databases()
+                    .nth(at)
+                    .map(|items| items.health.judge(packs::last_in(&items.engine, &run_key(run, &from), &run_key(run, &to)))),
+                Run::OfVolume(at) => layers
+                    .all_volumes()
+                    .nth(at)
+                    .map(|volume| volume.health.judge(packs::last_in(volume, &run_key(ONLY_RUN, &from), &run_key(ONLY_RUN, &to)))),
+            };
+            if let Some((key, _)) = found.transpose()?.flatten() {
                 self.last.push((place_of(&key)?, run));
             }
         }
         Ok(outside.max(self.last.peek().map(|(place, _)| *place)))
+    }
+
+    /// Adds the runs that are new to it and may have the hash. With other layers it begins anew.
+    fn ask_filters(&mut self, layers: &Arc<Layers>, from: &[u8], to: &[u8]) {
+        if self.layers.replace(Arc::clone(layers)).is_none_or(|before| !Arc::ptr_eq(&before, layers)) {
+            self.asked = layers.databases().map(|_| 0).collect();
+            let volumes = layers.all_volumes().enumerate().filter(|(_, volume)| volume.may_have(from, to));
+            self.last = volumes.map(|(at, _)| (END, Run::OfVolume(at))).collect();
+        }
+        for (at, (items, asked)) in layers.databases().zip(&mut self.asked).enumerate() {
+            let new = *asked..items.runs.count();
+            *asked = new.end;
+            self.last.extend(items.runs.with(&self.prefix, new).into_iter().map(|run| (END, Run::OfDatabase(at, run))));
+        }
     }
 }

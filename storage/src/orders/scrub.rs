@@ -1,4 +1,5 @@
-//! Rewrites the order log of a stopped node without the texts of erased orders.
+//! Rewrites the order log of a stopped node without the texts of erased orders. From level 12 on it takes the steps of a
+//! [running node](super::scrub_live). The rest of this file is for lower levels.
 //!
 //! sled keeps overwritten bytes in its file, so the items are copied into a new database: pages masked, keys with a hash of an erased text
 //! dropped, everything else as it is. So the copy has the same gaps and the same end. Packs and filters are made anew, because the key of a pack
@@ -24,12 +25,13 @@ use super::keys::{ALL_FILTERS, ALL_ITEMS, ALL_PACKS, ALL_PAGES, ALL_RUNS, Put, S
 use super::listing::order_at;
 use super::order_log::OrderLog;
 use super::packs::{Cutter, unpack};
+use super::page_writer::write_round;
 use super::runs::hashes_of;
 use crate::Syncer;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{self, File};
 use crate::disk::frame::damaged;
-use crate::limits::{ORDER_BATCH_BYTES, SCRUB_SPARE_BYTES};
+use crate::limits::{ORDER_BATCH_BYTES, SCRUB_COPY_PERCENT, SCRUB_SPARE_BYTES};
 use crate::planted::{self, Planted};
 
 const ORDERS: &str = "orders";
@@ -89,6 +91,9 @@ pub(crate) fn scrub(
     progress: &mut dyn FnMut(ScrubStep),
 ) -> io::Result<ScrubbedOrders> {
     orders.appended_index().map_or(Ok(()), |last| orders.sync_through(last))?;
+    if orders.core().form.may_seal() {
+        return scrub_volumes(data, &orders, index, progress);
+    }
     refuse_without_room(files::free_bytes(data), orders.size_on_disk()?)?;
     let copy = Engine::open(&data.join(COPY), Arc::clone(syncer))?;
     let (written, pages) = fill(orders.core(), &copy, index, progress)?;
@@ -101,14 +106,37 @@ pub(crate) fn scrub(
     drop(copy);
     check(&Engine::open(&data.join(COPY), Arc::clone(syncer))?, written, progress)?;
     sync_tree(&data.join(COPY))?;
-    let removed = set_aside_in(data);
-    removed.iter().try_for_each(|name| remove(&data.join(name)))?;
+    let removed = remove_set_aside(data)?;
     exchange(data)?;
     Ok(ScrubbedOrders { pages, removed })
 }
 
+fn scrub_volumes(data: &Path, orders: &OrderLog, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<ScrubbedOrders> {
+    let (core, mut reported) = (orders.core(), 0);
+    orders.request_scrub(&core.erased(), index);
+    while orders.scrubbed_index() < index {
+        if !core.seal()? && orders.scrubbed_index() < index {
+            return Err(io::Error::other("the order log ends before the last erasure"));
+        }
+        let handled = core.sealer().handled_bytes;
+        progress(ScrubStep::Copied(usize::try_from(handled - std::mem::replace(&mut reported, handled)).unwrap_or(usize::MAX)));
+    }
+    // What it has set aside may be the last copy of some history.
+    if core.sealer().has_met_damage {
+        return Err(damaged("it found damage: start the node, wait until `holdfast status` shows no gap or accept it, and scrub again"));
+    }
+    write_round(core)?;
+    core.packer().items.engine.sync()?;
+    Ok(ScrubbedOrders { pages: core.sealer().masked_pages, removed: remove_set_aside(data)? })
+}
+
+fn remove_set_aside(data: &Path) -> io::Result<Vec<String>> {
+    let names = set_aside_in(data);
+    names.iter().try_for_each(|name| remove(&data.join(name))).map(|()| names)
+}
+
 fn refuse_without_room(free_bytes: u64, log_bytes: u64) -> io::Result<()> {
-    let needed = log_bytes.saturating_add(SCRUB_SPARE_BYTES);
+    let needed = (log_bytes / 100).saturating_mul(SCRUB_COPY_PERCENT).saturating_add(SCRUB_SPARE_BYTES);
     if free_bytes >= needed {
         return Ok(());
     }
@@ -118,11 +146,11 @@ fn refuse_without_room(free_bytes: u64, log_bytes: u64) -> io::Result<()> {
 
 /// Writes all items of the copy. Returns their sum, and the number of pages that changed.
 fn fill(from: &OrderCore, copy: &Engine, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<(Sum, u64)> {
-    let _unchanged = from.packer();
-    super::packs::check(&from.items.engine)?;
+    let packer = from.packer();
+    super::packs::check(&packer.items.engine)?;
     let mut copy = Filling { engine: copy, batch: Batch::default(), sum: Sum::default(), progress };
     let (erased, mut cutter, mut pages) = (from.erased(), Cutter::new(from.form.sizes.pack_bytes), 0);
-    for item in from.items.engine.range(ALL_ITEMS.0, ALL_ITEMS.1) {
+    for item in packer.items.engine.range(ALL_ITEMS.0, ALL_ITEMS.1) {
         let (stored, value) = item?;
         if stored.starts_with(ALL_PACKS.0) {
             unpack(&stored, &value, |key, value| {
@@ -140,7 +168,7 @@ fn fill(from: &OrderCore, copy: &Engine, index: LogIndex, progress: &mut dyn FnM
     cutter.cut();
     copy.put(cutter.full)?;
     copy.apply()?;
-    for run in 0..from.items.runs.count() {
+    for run in 0..packer.items.runs.count() {
         copy.put(Filter::of(&hashes_of(copy.engine, run)?).puts(run))?;
     }
     let (key, value) = meta_item(SCRUBBED_KEY, &index);
@@ -238,9 +266,9 @@ mod tests {
 
     #[test]
     fn the_copy_needs_the_room_of_the_original_and_some_more() {
-        refuse_without_room((100 << 20) + SCRUB_SPARE_BYTES, 100 << 20).unwrap();
+        refuse_without_room((125 << 20) + SCRUB_SPARE_BYTES, 100 << 20).unwrap();
         let error = refuse_without_room(100 << 20, 100 << 20).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
-        assert_eq!(error.to_string(), "100 MiB are free, but a copy of the order log needs 164 MiB");
+        assert_eq!(error.to_string(), "100 MiB are free, but a copy of the order log needs 189 MiB");
     }
 }

@@ -12,7 +12,7 @@ impl OrderCore {
     /// All statuses of a group. Reads memory first: the writer drops an item from memory only when the database has it.
     fn statuses_of(&self, group: OrderRef) -> io::Result<ByOrder> {
         let mut statuses = ByOrder::new();
-        for (order, status) in self.unwritten_statuses(group)?.into_iter().chain(stored(&self.items, group)?) {
+        for (order, status) in self.unwritten_statuses(group)?.into_iter().chain(stored(&self.layers(), group)?) {
             put_newest(&mut statuses, order, status);
         }
         Ok(statuses)

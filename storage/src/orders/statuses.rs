@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::engine::Slice;
 use super::items::Items;
 use super::keys::{ALL_CHANGES, ALL_STATUSES, Put, changes_range, group_in, status_in, statuses_key, statuses_range};
+use super::layers::Layers;
 use super::place::Place;
 use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::STATUS_GROUP;
@@ -88,14 +89,14 @@ pub(crate) fn read(key: &[u8], value: &[u8], statuses: &mut ByOrder) -> io::Resu
 }
 
 /// Visits every written status of a group, in no order.
-pub(crate) fn each_of(items: &Items, group: OrderRef, mut visit: impl FnMut(OrderRef, StatusV1)) -> io::Result<()> {
+pub(crate) fn each_of(layers: &Layers, group: OrderRef, mut visit: impl FnMut(OrderRef, StatusV1)) -> io::Result<()> {
     let (from, to) = changes_range(group);
-    items.each_in(&from, &to, |key, _| status_in(key).map(|(order, status)| visit(order, status)))?;
-    if planted::is(Planted::PackHidesOldStatus) && items.first_in(&from, &to)?.is_some() {
+    layers.each_in(&from, &to, |key, _| status_in(key).map(|(order, status)| visit(order, status)))?;
+    if planted::is(Planted::PackHidesOldStatus) && layers.first_in(&from, &to)?.is_some() {
         return Ok(());
     }
     let (from, to) = statuses_range(group);
-    items.each_in(&from, &to, |key, value| {
+    layers.each_in(&from, &to, |key, value| {
         let mut round = ByOrder::new();
         read(key, value, &mut round)?;
         for (order, status) in round {
@@ -106,9 +107,9 @@ pub(crate) fn each_of(items: &Items, group: OrderRef, mut visit: impl FnMut(Orde
 }
 
 /// The newest written statuses of a group.
-pub(crate) fn stored(items: &Items, group: OrderRef) -> io::Result<ByOrder> {
+pub(crate) fn stored(layers: &Layers, group: OrderRef) -> io::Result<ByOrder> {
     let mut statuses = ByOrder::new();
-    each_of(items, group, |order, status| put_newest(&mut statuses, order, status))?;
+    each_of(layers, group, |order, status| put_newest(&mut statuses, order, status))?;
     Ok(statuses)
 }
 
@@ -173,10 +174,10 @@ mod tests {
                 }
                 engine.apply(batch).unwrap();
             }
-            let items = Items::new(engine);
+            let items = Arc::new(Items::new(engine, 0));
             check(&items).unwrap();
             let groups: BTreeSet<_> = model.keys().map(|order| group_of(*order)).collect();
-            let found: ByOrder = groups.into_iter().flat_map(|group| stored(&items, group).unwrap()).collect();
+            let found: ByOrder = groups.into_iter().flat_map(|group| stored(&Layers::of(Arc::clone(&items)), group).unwrap()).collect();
             prop_assert_eq!(found, model);
         }
     }

@@ -1,21 +1,45 @@
-//! Starts the thread that writes an order log. A simulation starts a task instead.
+//! Starts the threads that write and seal an order log. A simulation starts a task instead.
 
 #[cfg(feature = "simulation")]
-pub(crate) use crate::simulated::start_page_writer;
+pub(crate) use crate::simulated::start_order_workers;
 
 #[cfg(not(feature = "simulation"))]
-pub(crate) use threaded::start_page_writer;
+pub(crate) use threaded::start_order_workers;
 
 #[cfg(not(feature = "simulation"))]
 mod threaded {
-    use std::{io, sync::Arc, thread::JoinHandle};
+    use std::sync::{Arc, PoisonError};
+    use std::thread::{Builder, JoinHandle};
+    use std::{io, time::Duration};
 
+    use crate::limits::{SEAL_LOOK_MS, SEAL_RETRY_MS};
     use crate::orders::core::OrderCore;
     use crate::orders::page_writer::run_until_closed;
+    use crate::platform::lower_priority;
 
-    /// The handle is optional because a simulation has no thread to join.
-    pub(crate) fn start_page_writer(core: &Arc<OrderCore>) -> io::Result<Option<JoinHandle<()>>> {
-        let core = Arc::clone(core);
-        std::thread::Builder::new().name("order-writer".into()).spawn(move || run_until_closed(&core)).map(Some)
+    /// A simulation has no threads to join.
+    pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinHandle<()>>> {
+        let start = |name: &str, run: fn(&OrderCore)| {
+            let core = Arc::clone(core);
+            Builder::new().name(name.into()).spawn(move || {
+                lower_priority();
+                run(&core);
+                core.memtable().workers -= 1;
+                core.progress.notify_all();
+            })
+        };
+        core.memtable().workers = 2;
+        Ok(vec![start("order-writer", run_until_closed)?, start("order-sealer", seal_until_closed)?])
+    }
+
+    fn seal_until_closed(core: &OrderCore) {
+        let mut pause_ms = SEAL_LOOK_MS;
+        loop {
+            let waited = core.closing.wait_timeout_while(core.memtable(), Duration::from_millis(pause_ms), |memtable| !memtable.is_closed);
+            if waited.unwrap_or_else(PoisonError::into_inner).0.is_closed {
+                return;
+            }
+            pause_ms = core.seal().map_or(SEAL_RETRY_MS, |has_worked| if has_worked { 0 } else { SEAL_LOOK_MS });
+        }
     }
 }

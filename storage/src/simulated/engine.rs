@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use crate::Syncer;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{DirBuilder, File, OpenOptions, read};
+use crate::disk::watchdog::Progress;
 
 /// Bytes from the engine.
 pub(crate) type Slice = Vec<u8>;
@@ -36,8 +37,8 @@ pub(crate) struct EngineFault;
 
 impl EngineFault {
     #[allow(clippy::unnecessary_wraps, clippy::unused_self, reason = "the signature of the other engine")]
-    pub(crate) fn check(&self) -> io::Result<u64> {
-        Ok(0)
+    pub(crate) fn check(&self) -> io::Result<Progress> {
+        Ok(Progress::default())
     }
 }
 
@@ -86,6 +87,10 @@ impl Engine {
         file.sync_all()?;
         sync_dir(dir)?;
         Ok(Self { file, syncer, state: Arc::new(Mutex::new(State { map, end })) })
+    }
+
+    pub(crate) fn open_closed(dir: &Path, syncer: Arc<dyn Syncer>) -> io::Result<Self> {
+        Self::open(dir, syncer)
     }
 
     pub(crate) fn apply(&self, batch: Batch) -> io::Result<()> {

@@ -17,7 +17,7 @@ use std::time::Duration;
 pub use disk::Broken;
 pub use files::{File, Metadata};
 pub use planted::{Planted, plant};
-pub(crate) use writers::{Bell, round, start_log_writer, start_page_writer};
+pub(crate) use writers::{Bell, round, start_log_writer, start_order_workers};
 
 use disk::MemoryDisk;
 use rand::distr::{Distribution, StandardUniform};

@@ -113,14 +113,14 @@ fn spoil(job: Job) -> Job {
     }
 }
 
-/// Starts the writer of an order log. There is no thread to join.
+/// Starts the writer of an order log, which also takes the sealer's steps. There is no thread to join.
 #[allow(clippy::unnecessary_wraps, reason = "the signature of the other one")]
-pub(crate) fn start_page_writer(core: &Arc<OrderCore>) -> io::Result<Option<JoinHandle<()>>> {
+pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinHandle<()>>> {
     let core = Arc::clone(core);
     tokio::spawn(async move {
-        let (gathering, mut waited, mut is_packing) = (Duration::from_millis(ORDER_GATHER_MS), Duration::ZERO, false);
+        let (gathering, mut waited, mut is_busy) = (Duration::from_millis(ORDER_GATHER_MS), Duration::ZERO, false);
         while !core.memtable().is_closed && core.poison.reason().is_none() {
-            if !is_packing && !core.memtable().is_dirty() {
+            if !is_busy && !core.memtable().is_dirty() {
                 core.filled.rung().await;
             }
             tokio::time::sleep(gathering).await;
@@ -129,18 +129,14 @@ pub(crate) fn start_page_writer(core: &Arc<OrderCore>) -> io::Result<Option<Join
                 waited = Duration::ZERO;
                 round(&core);
             }
-            is_packing = poison_on_error(&core, core.packer().pack_slice(&core));
+            is_busy = core.poison_on_failure(core.packer().pack_slice(&core)).unwrap_or_default();
+            is_busy |= core.seal().unwrap_or(true);
         }
     });
-    Ok(None)
+    Ok(Vec::new())
 }
 
-/// Writes the gathered items, and syncs them if a caller waits for that. Called where a thread would wait for the writer.
+/// Writes the unwritten items, and syncs them if a caller waits for that. Called where a thread would wait for the writer.
 pub(crate) fn round(core: &OrderCore) {
-    let gathered = core.memtable().gather();
-    poison_on_error(core, write_round(core, &gathered));
-}
-
-fn poison_on_error<T: Default>(core: &OrderCore, written: io::Result<T>) -> T {
-    written.inspect_err(|error| core.poison.raise("the order log could not be written", error)).unwrap_or_default()
+    core.poison_on_failure(write_round(core)).ok();
 }

@@ -46,6 +46,8 @@ pub const QUICK: Definition = Definition {
                 "holdfast_node_cli::sku::import::tests::a_wide_row_or_a_long_cell",
                 "holdfast_storage::log::damage_tests::",
                 "holdfast_storage::orders::marked_pages::tests::a_walk_finds_each_page_once",
+                "holdfast_storage::orders::sealing_tests::a_power_cut",
+                "holdfast_storage::orders::sealing_tests::damage::",
                 "inventory::against_the_model::a_snapshot_and_the_rest",
                 "inventory::changes::bounds::the_fullest_entry",
                 "inventory::changes::model::",

@@ -141,8 +141,13 @@ fn a_capacity_that_fills_up_is_found_once() {
 fn a_fix_assumes_neither_the_round_of_a_rotation_nor_the_place_of_a_directory() {
     let rotation = found(Verdict::Fault, |case| facts(case).accepts_other_secret = true).concat();
     assert!(rotation.contains("the new secret in `cluster.secret_file`, and only then remove"), "{rotation}");
-    let scrub = found(Verdict::Fault, |case| facts(case).orders_unscrubbed = true).concat();
-    assert!(scrub.contains("`holdfast scrub --data DIR`"), "{scrub}");
+    for (level, fix) in [(11, "`holdfast scrub --data DIR`"), (12, "it cleans that within a day")] {
+        let scrub = found(Verdict::Fault, |case| {
+            case.look.cluster.level = level;
+            facts(case).orders_unscrubbed = true;
+        });
+        assert!(scrub.concat().contains(fix), "{scrub:?}");
+    }
 }
 
 #[test]

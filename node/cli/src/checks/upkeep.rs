@@ -48,10 +48,12 @@ pub(super) fn scrub(look: &Look) -> Vec<Finding> {
     }
     let finding = |dirty: Unscrubbed| {
         let node = dirty.node;
-        let fix = if dirty.orders {
+        let fix = if dirty.orders && look.cluster.level < Level::CHAINS.0 {
             "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
         } else {
-            format!("it cleans that within a day, or at once after `systemctl restart holdfast@{node}`")
+            format!(
+                "it cleans that within a day, or at once after `systemctl restart holdfast@{node}`; remove what it has set aside as damaged"
+            )
         };
         Finding::fault(format!("node {node}: an erased buyer's texts can still be read in its {}", dirty.parts()), fix)
     };

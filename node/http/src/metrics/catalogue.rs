@@ -156,7 +156,7 @@ metrics! {
     ERASED_ORDERS = "holdfast_erased_orders", Gauge, "",
         "Orders whose buyer was erased.";
     UNSCRUBBED = "holdfast_unscrubbed_seconds", Gauge, "part",
-        "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the part `log`, and `holdfast scrub` the part `orders`.";
+        "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the parts `log` and `orders`. Below level 12, `orders` needs `holdfast scrub`.";
     LAST_BACKUP = "holdfast_last_backup_timestamp_seconds", Gauge, "",
         "When a node of the cluster last sent a whole backup, in seconds since 1970. 0 if none is recorded, as below level 9.";
     TIME_ERROR = "holdfast_time_error_seconds", Gauge, "",

@@ -262,6 +262,10 @@ fn incomplete<P: Port>(app: &App<P>, order: OrderRef, known: Option<Status>) -> 
 pub(crate) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> std::io::Result<T> + Send + 'static) -> Result<T, Reply> {
     match holdfast_raft::blocking(read).await {
         Ok(Ok(read)) => Ok(read),
+        Ok(Err(error)) if holdfast_storage::is_damage(&error) => Err(Reply::new(
+            ProblemType::Stale,
+            "This node's copy of that history is damaged. Ask another node, or repeat the request later.",
+        )),
         Ok(Err(error)) => {
             tracing::error!(%error, "the order log cannot be read");
             Err(Reply::new(

@@ -11,7 +11,7 @@ use holdfast_inventory::{Level, NodeId};
 use holdfast_node_http::port::{Condition, Heard};
 use holdfast_node_process::locks::read;
 use holdfast_raft::{BadLink, LinkFault, RaftNode};
-use holdfast_storage::set_aside_in;
+use holdfast_storage::{set_aside_in, why_set_aside};
 use tokio::time::timeout;
 
 use super::Runtime;
@@ -68,8 +68,11 @@ impl Runtime {
         let set_aside = self.set_aside().await;
         if let Some(first) = set_aside.first() {
             let more = if set_aside.len() > 1 { format!(" and {} more", set_aside.len() - 1) } else { String::new() };
+            let (data, name) = (self.config.data.clone(), first.clone());
+            let why = holdfast_raft::blocking(move || why_set_aside(&data, &name)).await.ok().flatten();
+            let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
             alarms.push(format!(
-                "a start found damage and set {first}{more} aside: check the disk, then remove that from the data directory"
+                "this node found damage and set {first}{more} aside{why}: check the disk, then remove that from the data directory"
             ));
         }
         alarms
@@ -82,7 +85,7 @@ impl Runtime {
         raft.bad_links().into_iter().filter(is_alarm).map(|link| link.to_string()).collect()
     }
 
-    /// What starts have set aside in the data directory.
+    /// What was set aside in the data directory.
     pub(super) async fn set_aside(&self) -> Vec<String> {
         let data = self.config.data.clone();
         holdfast_raft::blocking(move || set_aside_in(&data)).await.unwrap_or_default()

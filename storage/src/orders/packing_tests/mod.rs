@@ -2,7 +2,7 @@
 //!
 //! The tests take the writer's steps themselves, with tiny packs and sets.
 
-mod story;
+pub(super) mod story;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,11 +21,11 @@ use super::page_writer::write_round;
 use super::pages::puts_of;
 use super::status_reader::StatusReader;
 use crate::disk::lock::DirLock;
-use crate::limits::{ORDER_GATHER_MS, Packing};
+use crate::limits::{ORDER_GATHER_MS, PACKING, Packing};
 use crate::{ClusterId, DataDir, DataSync, Disk, OpenMode, OrderLog, Query, Roster, Syncer};
 
 const TINY: Packing =
-    Packing { pack_bytes: 200, round_bytes: 1_000, round_ms: 60_000, set_keys: 30, set_page_bytes: 1 << 20, slice_keys: 20 };
+    Packing { pack_bytes: 200, round_bytes: 1_000, round_ms: 60_000, set_keys: 30, set_page_bytes: 1 << 20, slice_keys: 20, ..PACKING };
 /// The last entry before the level rises.
 const PLAIN_THROUGH: u64 = 8;
 /// The entries that a snapshot skips.
@@ -56,8 +56,7 @@ impl Rig {
     }
 
     fn round(&self) {
-        let gathered = self.core.memtable().gather();
-        write_round(&self.core, &gathered).unwrap();
+        write_round(&self.core).unwrap();
     }
 
     fn slice(&self) -> bool {
@@ -94,7 +93,7 @@ impl Rig {
     /// The keys of all items, also of those in packs.
     fn stored_keys(core: &OrderCore) -> Vec<Vec<u8>> {
         let mut keys = Vec::new();
-        for (key, value) in core.items.engine.range(ALL_ITEMS.0, ALL_ITEMS.1).map(Result::unwrap) {
+        for (key, value) in core.layers().open.engine.range(ALL_ITEMS.0, ALL_ITEMS.1).map(Result::unwrap) {
             let mut add = |key: &[u8], _: &[u8]| {
                 keys.push(key.to_vec());
                 Ok(())
@@ -117,7 +116,7 @@ impl Rig {
                     copies += 1;
                     Ok(())
                 };
-                self.core.items.each_in(&key, &[&key[..], &[0]].concat(), count).unwrap();
+                self.core.layers().open.each_in(&key, &[&key[..], &[0]].concat(), count).unwrap();
                 assert!(copies > 0, "a key of entry {index} is lost");
             }
             for (order, change) in puts.statuses {
@@ -149,7 +148,7 @@ fn reads_equal_those_of_plain_items_also_while_keys_are_packed() {
         }
     }
     let letters: BTreeSet<u8> = Rig::stored_keys(&packed.core).iter().map(|key| key[0]).collect();
-    assert!(b"EFKLMNOPRSTU".iter().all(|letter| letters.contains(letter)) && packed.core.items.runs.count() > 3, "{letters:?}");
+    assert!(b"EFKLMNOPRSTU".iter().all(|letter| letters.contains(letter)) && packed.core.layers().open.runs.count() > 3, "{letters:?}");
 }
 
 #[test]
@@ -157,16 +156,16 @@ fn a_crash_behind_any_batch_leaves_a_whole_log_that_goes_on() {
     let story = Story::new(2);
     let (plain, first, mut left) = (Rig::plain(&story), Rig::new(), Rig::new());
     first.tell(&story, &plain);
-    let batches: Vec<Batch> = first.core.items.engine.applied.lock().unwrap().clone();
+    let batches: Vec<Batch> = first.core.layers().open.engine.applied.lock().unwrap().clone();
     for batch in &batches {
-        left.core.items.engine.apply(batch.clone()).unwrap();
+        left.core.layers().open.engine.apply(batch.clone()).unwrap();
         left = left.restarted();
         left.assert_whole(&story);
     }
     let expected = story.reads(&plain.log(), ENTRIES);
     for survivors in (0..batches.len()).rev().step_by(13) {
         let left = Rig::new();
-        batches[..survivors].iter().for_each(|batch| left.core.items.engine.apply(batch.clone()).unwrap());
+        batches[..survivors].iter().for_each(|batch| left.core.layers().open.engine.apply(batch.clone()).unwrap());
         let left = left.restarted();
         left.tell(&story, &plain);
         left.assert_whole(&story);
@@ -184,7 +183,7 @@ fn a_scrub_leaves_no_hash_of_an_erased_text_in_a_pack_or_a_filter() {
     let traces = |core: &OrderCore| {
         let in_runs: Vec<_> = Rig::stored_keys(core).into_iter().filter(|key| key.starts_with(ALL_RUNS.0)).collect();
         let in_packs = hashes.iter().filter(|hash| in_runs.iter().any(|key| key[RUN_BYTES..].starts_with(hash))).count();
-        (in_packs, hashes.iter().filter(|hash| !core.items.runs.with(hash, 0..core.items.runs.count()).is_empty()).count())
+        (in_packs, hashes.iter().filter(|hash| !core.layers().open.runs.with(hash, 0..core.layers().open.runs.count()).is_empty()).count())
     };
     assert_eq!(traces(&rig.core), (8, 8));
     let (log, Rig { core, root }) = (rig.log(), rig);
@@ -207,7 +206,7 @@ fn packs_are_written_only_once_the_identity_has_their_level() {
     let (story, root) = (Story::new(4), tempfile::tempdir().unwrap());
     let open = || DataDir::open(root.path(), OpenMode::Create).unwrap();
     let has_packed = |log: &OrderLog, index: u64| {
-        let packs = || log.core().items.engine.range(ALL_PACKS.0, ALL_PACKS.1).count();
+        let packs = || log.core().layers().open.engine.range(ALL_PACKS.0, ALL_PACKS.1).count();
         let before = packs();
         story.append(log, index);
         log.sync_through(LogIndex(index)).unwrap();

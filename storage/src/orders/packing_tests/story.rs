@@ -10,12 +10,12 @@ use rand::{RngExt, SeedableRng};
 use crate::limits::{LIST_MAX, MAX_SINGLE_MARKS};
 use crate::{BuyerChain, OrderLog, Query};
 
-pub(super) const ENTRIES: u64 = 36;
+pub(in crate::orders) const ENTRIES: u64 = 36;
 const BUYERS: usize = 5;
 const SKUS: u32 = 3;
 
 /// The events of entries 1 to [`ENTRIES`].
-pub(super) struct Story {
+pub(in crate::orders) struct Story {
     entries: Vec<Vec<Event>>,
 }
 
@@ -28,11 +28,11 @@ struct Teller {
 }
 
 /// Also the reference of the buyer's orders.
-pub(super) fn name(buyer: usize) -> String {
+pub(in crate::orders) fn name(buyer: usize) -> String {
     format!("buyer-{buyer}")
 }
 
-pub(super) fn hash(buyer: usize) -> BuyerHash {
+pub(in crate::orders) fn hash(buyer: usize) -> BuyerHash {
     BuyerHash(u128::from(!reference_hash(&name(buyer))) << 64 | 7)
 }
 
@@ -79,7 +79,7 @@ fn lines(skus: std::ops::Range<u32>) -> Lines {
 }
 
 impl Story {
-    pub(super) fn new(seed: u64) -> Self {
+    pub(in crate::orders) fn new(seed: u64) -> Self {
         let mut teller = Teller { chance: SmallRng::seed_from_u64(seed), heads: [None; BUYERS], held: Vec::new(), confirmed: Vec::new() };
         let entry = |index: u64| {
             let at = |position: usize| OrderRef { index: LogIndex(index), position: position.try_into().unwrap() };
@@ -92,16 +92,16 @@ impl Story {
         Self { entries: (1..=ENTRIES).map(entry).collect() }
     }
 
-    pub(super) fn events(&self, index: u64) -> &[Event] {
+    pub(in crate::orders) fn events(&self, index: u64) -> &[Event] {
         &self.entries[usize::try_from(index).unwrap() - 1]
     }
 
-    pub(super) fn append(&self, log: &OrderLog, index: u64) {
+    pub(in crate::orders) fn append(&self, log: &OrderLog, index: u64) {
         log.append(LogIndex(index), Stamp(index), self.events(index)).unwrap();
     }
 
     /// The orders of a buyer, oldest first.
-    pub(super) fn orders_of(&self, buyer: usize) -> Vec<OrderRef> {
+    pub(in crate::orders) fn orders_of(&self, buyer: usize) -> Vec<OrderRef> {
         let own = |event: &Event| match &event.kind {
             EventKind::Accepted { order, .. } if *order.buyer == *name(buyer) => Some(order.at),
             _ => None,
@@ -120,7 +120,7 @@ impl Story {
     }
 
     /// Every kind of read of a log that ends with the entry `last`.
-    pub(super) fn reads(&self, log: &OrderLog, last: u64) -> Vec<String> {
+    pub(in crate::orders) fn reads(&self, log: &OrderLog, last: u64) -> Vec<String> {
         let all = Query { limit: LIST_MAX, ..Query::default() };
         let chain = |buyer| BuyerChain { hash: hash(buyer), name: name(buyer), head: self.head(buyer, last) };
         let by_buyer = (0..BUYERS).map(|buyer| Query { buyer: Some(chain(buyer)), ..all.clone() });

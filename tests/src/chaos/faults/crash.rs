@@ -53,13 +53,13 @@ pub(super) async fn kill(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     Ok(Made::fired(variant, format!("{who} gone for {away:.1?}")))
 }
 
-/// Crashes a node at a named point of the code after some passes: one node, or any node if only the leader passes there.
+/// Crashes a node at a named point of the code after some passes: one node, or any node if only the leader passes there or nodes seldom do.
 pub(super) async fn at_a_point(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     let point = Point::ALL[random.random_range(0..Point::ALL.len())].name();
     let (leader, leads) = site.leader_or_any(random).await;
     let one = site.any(random);
     let mut armed = match point {
-        "vote" | "grant" | "reclaim" | "expire" => site.ids(),
+        "vote" | "grant" | "reclaim" | "expire" | "rotate" | "seal" | "sealed" => site.ids(),
         _ => vec![one],
     };
     // Votes and closed sessions need a stopped node.

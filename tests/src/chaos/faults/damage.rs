@@ -1,5 +1,5 @@
 //! F17: damaged files. A node must refuse to start if any byte is wrong in data that it may not lose. Without its newest snapshot it may
-//! serve or refuse.
+//! serve or refuse. With a damaged volume of history it must serve, and get that history back.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -9,12 +9,13 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 
 use crate::chaos::fault::Made;
-use crate::chaos::limits::LEFT_WITHIN;
+use crate::chaos::limits::{LEFT_WITHIN, VERIFIED_WITHIN};
 use crate::chaos::site::Site;
 use crate::cluster::left_with;
 use crate::files::copy_dir;
 use crate::limits::LOG_TAIL_LINES;
 use crate::process::tail;
+use crate::{command_line, wait};
 
 const EXIT_DISK: i32 = 3;
 
@@ -26,6 +27,11 @@ const GROUP_HEADER_BYTES: usize = 20;
 pub(super) async fn damage(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     let id = site.any(random);
     site.kill(id).await?;
+    let volumes = files(&site.cluster.data(id).join("orders"), "volume")?;
+    // A second fault could leave no node with the history.
+    if volumes.len() > 1 && site.cluster.up().len() + 1 == site.ids().len() && random.random() {
+        return damage_history(site, id, &volumes, random).await;
+    }
     let (data, intact, damaged) = (site.cluster.data(id), site.note("intact"), site.note("damaged"));
     copy_dir(&data, &intact)?;
     let snapshot = newest_snapshot(&data)?.filter(|_| random.random_range(0..4) == 0);
@@ -49,6 +55,27 @@ pub(super) async fn damage(site: &mut Site, random: &mut StdRng) -> Result<Made>
     code.and_then(|code| left_with(code, EXIT_DISK)).with_context(|| format!("node {id}, {told}:\n{said}"))?;
     ensure!(said.lines().last().is_some_and(|line| line.starts_with("error: ")), "the last line of the log is not the reason:\n{said}");
     Ok(Made::fired(variant, format!("{told} of node {id}: it left with code {EXIT_DISK}")))
+}
+
+/// Flips a bit among the pages of a volume, and takes backups, which read all pages, until one succeeds.
+async fn damage_history(site: &mut Site, id: u64, volumes: &[PathBuf], random: &mut StdRng) -> Result<Made> {
+    let (data, volume) = (site.cluster.data(id), &volumes[random.random_range(0..volumes.len())]);
+    // Pages come first in the file.
+    let told = flip(volume, std::fs::read(volume)?, random.random_range(0..32), random)?;
+    site.cluster.spawn(id)?;
+    site.cluster.ready(id).await.with_context(|| format!("node {id} does not start with {told}"))?;
+    let read_all = async || {
+        let mut backup =
+            command_line::holdfast(&site.cluster.options().program, &["backup", "--admin", &format!("http://{}", site.cluster.admin(id))]);
+        let file = site.note("read-all.backup");
+        drop(std::fs::remove_file(&file));
+        command_line::succeed(backup.arg("--out").arg(file), VERIFIED_WITHIN).await.ok().filter(|_| !volume.exists())
+    };
+    wait::until("the repair of a volume", VERIFIED_WITHIN, read_all).await.with_context(|| format!("I20: node {id}, {told}"))?;
+    for name in holdfast_storage::set_aside_in(&data).iter().filter(|name| name.starts_with("orders")) {
+        std::fs::remove_dir_all(data.join(name))?;
+    }
+    Ok(Made::fired("volume", format!("{told} of node {id}: it has that history again")))
 }
 
 /// Starts a node that may do without what it lost; false if it left instead.

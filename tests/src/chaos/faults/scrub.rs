@@ -1,4 +1,5 @@
 //! F40: a stopped node is scrubbed after an erasure. Before the scrub that completes, one may be killed and one may lose its power.
+//! From level 12 on the running node may have been faster.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,7 +20,7 @@ use crate::chaos::traces;
 use crate::process::{Process, Signal};
 use crate::{command_line, operator, wait};
 
-/// The directory of the order log. The running node cleans all others.
+/// The directory of the order log. The running node cleans all others first.
 const ORDERS: &str = "orders";
 
 /// Between two searches of a running node's files.
@@ -49,7 +50,9 @@ pub(super) async fn scrub(site: &mut Site, recorder: &Recorder, random: &mut Std
     let left = traces::files_with(&data, &erased).await?;
     ensure!(left.is_empty(), "I5: erased names are left in {left:?}");
     site.verify(id).await.context("after the scrub")?;
+    let by_itself = had == 0 && !erased.is_empty() && data.join(ORDERS).join("catalog").exists();
     let variant = match (was_killed, was_cut) {
+        _ if by_itself => "by the running node",
         (false, false) => "undisturbed",
         (true, false) => "killed",
         (false, true) => "with a power cut",
@@ -58,7 +61,7 @@ pub(super) async fn scrub(site: &mut Site, recorder: &Recorder, random: &mut Std
     let names = erased.len();
     let told =
         format!("node {id}: log clean after {cleaned:.1?}; {had} files had one of {names} names, and none after {took:.1?}; {variant}");
-    Ok(if had > 0 { Made::fired(variant, told) } else { Made::not_run(told) })
+    Ok(if had > 0 || by_itself { Made::fired(variant, told) } else { Made::not_run(told) })
 }
 
 fn command(site: &Site, id: u64) -> Command {
@@ -110,7 +113,8 @@ async fn strike(site: &Site, id: u64, cuts_power: bool, random: &mut StdRng) -> 
 }
 
 fn directories(data: &Path) -> Result<BTreeSet<PathBuf>> {
-    Ok(std::fs::read_dir(data)?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir()).collect())
+    let entries = std::fs::read_dir(data)?.chain(std::fs::read_dir(data.join(ORDERS)).into_iter().flatten());
+    Ok(entries.flatten().map(|entry| entry.path()).filter(|path| path.is_dir()).collect())
 }
 
 async fn power_on(site: &Site, id: u64) -> Result<()> {

@@ -1,0 +1,72 @@
+//! Damage in history. A read that meets it fails, and the node goes on: the stock does not depend on history.
+//!
+//! The read marks the layer, and the [sealer](super::sealer) then writes that layer anew. Pages that it cannot read become a missing range.
+
+use std::io;
+use std::sync::{Mutex, OnceLock, PoisonError};
+
+use rustix::io::Errno;
+
+use super::place::Missing;
+
+/// What is known to be wrong with one layer.
+#[derive(Default)]
+pub(crate) struct Health {
+    damage: OnceLock<String>,
+    lost: Mutex<Vec<Missing>>,
+}
+
+/// An error that has marked its layer.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct Marked(io::Error);
+
+/// Whether a read of the order log failed because history is damaged. The store then still works; after any other error it is poisoned.
+pub fn is_damage(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof) || Errno::from_io_error(error) == Some(Errno::IO)
+}
+
+/// Whether a layer was marked for this error.
+pub(crate) fn is_marked(error: &io::Error) -> bool {
+    error.get_ref().is_some_and(<dyn std::error::Error + Send + Sync>::is::<Marked>)
+}
+
+impl Health {
+    /// Marks the layer if a read of it found damage.
+    pub(crate) fn judge<T>(&self, read: io::Result<T>) -> io::Result<T> {
+        read.map_err(|error| {
+            if !is_damage(&error) {
+                return error;
+            }
+            self.mark(&error);
+            io::Error::new(io::ErrorKind::InvalidData, Marked(error))
+        })
+    }
+
+    pub(crate) fn mark(&self, error: &io::Error) {
+        if self.damage.set(error.to_string()).is_ok() {
+            tracing::error!(%error, "alarm: history is damaged; reads of it fail until it is repaired");
+        }
+    }
+
+    /// The first error that was found.
+    pub(crate) fn damage(&self) -> Option<&str> {
+        self.damage.get().map(String::as_str)
+    }
+
+    /// The ranges that the sealer could not read.
+    pub(crate) fn lost(&self) -> Vec<Missing> {
+        self.lost.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn lose(&self, range: Missing) {
+        self.lost.lock().unwrap_or_else(PoisonError::into_inner).push(range);
+    }
+}
+
+/// Says for an operator what is damaged in `name`, and which history that has cost.
+pub(crate) fn describe(name: &str, error: &str, lost: &[Missing]) -> String {
+    let ranges: Vec<String> = lost.iter().map(|range| format!("{} to {}", range.from.0, range.through)).collect();
+    let cost = if ranges.is_empty() { String::new() } else { format!(", and lost the history from index {}", ranges.join(" and from ")) };
+    format!("{name} is damaged ({error}){cost}")
+}

@@ -1,0 +1,113 @@
+//! The written history, as readers see it: the open database, closed ones, and volumes. A value never changes; the sealer publishes a new one.
+//!
+//! **Take the layers after reading the memtable.** An item leaves the memtable when the open database has it, and older layers may lack that
+//! database.
+//!
+//! **A layer that has lost pages stays** until peers have refilled them, or until the node stops, and fails the reads that meet its damage.
+//! Callers look for missing ranges *before* they read. Without the layer, one that looked just before the loss could overlook a cancel.
+
+use std::io;
+use std::sync::Arc;
+
+use super::health::Health;
+use super::items::{Items, first_of, last_of};
+use super::keys::{Put, is_packed};
+use super::packs;
+use super::place::{Missing, Span};
+use super::volume::Volume;
+
+#[derive(Clone)]
+pub(crate) struct Layers {
+    /// The database that the writer writes.
+    pub(crate) open: Arc<Items>,
+    /// Oldest first.
+    pub(crate) closed: Vec<Closed>,
+    /// In the order of their spans, which do not overlap.
+    pub(crate) volumes: Vec<Arc<Volume>>,
+    /// Volumes that have lost pages. The catalog names them no more.
+    pub(crate) damaged: Vec<Arc<Volume>>,
+    /// The ranges that were lost since the last rotation. The open database records them as missing, but damage can cut its end off.
+    pub(crate) lost: Vec<Missing>,
+    /// The damaged layers that were dropped last, each with what was wrong. Their files are set aside, and never removed.
+    pub(crate) discarded: Vec<(u64, String)>,
+}
+
+/// A database that waits to be sealed.
+#[derive(Clone)]
+pub(crate) struct Closed {
+    pub(crate) items: Arc<Items>,
+    /// What it has that no other layer has. Without any, it has lost pages, and the catalog names it no more.
+    pub(crate) spans: Vec<Span>,
+    /// Its size on disk.
+    pub(crate) bytes: u64,
+    /// The size of the volumes that were made of it.
+    pub(crate) sealed_bytes: u64,
+}
+
+impl Layers {
+    pub(crate) fn of(open: Arc<Items>) -> Self {
+        Self { open, closed: Vec::new(), volumes: Vec::new(), damaged: Vec::new(), lost: Vec::new(), discarded: Vec::new() }
+    }
+
+    pub(crate) fn databases(&self) -> impl Iterator<Item = &Items> {
+        [&*self.open].into_iter().chain(self.closed.iter().map(|closed| &*closed.items))
+    }
+
+    pub(crate) fn all_volumes(&self) -> impl DoubleEndedIterator<Item = &Volume> {
+        self.volumes.iter().chain(&self.damaged).map(|volume| &**volume)
+    }
+
+    /// The spans of all layers but the open database, which has the rest of history.
+    pub(crate) fn spans(&self) -> impl Iterator<Item = Span> {
+        let closed = self.closed.iter().flat_map(|closed| closed.spans.iter().cloned());
+        self.volumes.iter().map(|volume| volume.span.clone()).chain(closed)
+    }
+
+    /// The number of each layer, and whether it is a volume.
+    pub(crate) fn health(&self) -> impl Iterator<Item = ((u64, bool), &Health)> {
+        let databases = self.databases().map(|items| ((items.number, false), &items.health));
+        databases.chain(self.all_volumes().map(|volume| ((volume.number, true), &volume.health)))
+    }
+
+    /// The first item in `from..to`, outside the runs. Each find narrows the range, so that later volumes are not read.
+    pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
+        let mut found = None;
+        for items in self.databases() {
+            found = first_of([found, items.health.judge(items.first_in(from, to))?]);
+        }
+        for volume in self.all_volumes().filter(|_| is_packed(from)) {
+            if volume.may_have(from, found.as_ref().map_or(to, |(key, _)| key)) {
+                found = first_of([found, volume.health.judge(packs::first_in(volume, from, to))?]);
+            }
+        }
+        Ok(found)
+    }
+
+    /// The last item in `from..to`, outside the runs.
+    pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
+        let mut found = None;
+        for items in self.databases() {
+            found = last_of([found, items.health.judge(items.last_in(from, to))?]);
+        }
+        for volume in self.all_volumes().rev().filter(|_| is_packed(from)) {
+            if volume.may_have(found.as_ref().map_or(from, |(key, _)| key), to) {
+                found = last_of([found, volume.health.judge(packs::last_in(volume, from, to))?]);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Visits every copy of every item in `from..to`, in no order. The range has one [topic](super::volume::topic_of) at most, and no hash.
+    pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
+        for items in self.databases() {
+            items.health.judge(items.each_in(from, to, &mut visit))?;
+        }
+        let mut volumes = self.all_volumes().filter(|volume| volume.may_have(from, to));
+        volumes.try_for_each(|volume| volume.health.judge(packs::each_in(volume, from, to, &mut visit)))
+    }
+
+    pub(crate) fn size_on_disk(&self) -> io::Result<u64> {
+        let closed = self.closed.iter().filter(|closed| !closed.spans.is_empty()).map(|closed| closed.bytes);
+        Ok(self.open.engine.size_on_disk()? + closed.chain(self.volumes.iter().map(|volume| volume.bytes)).sum::<u64>())
+    }
+}

@@ -1,0 +1,85 @@
+//! Removes the texts of erased orders from the files of a running order log, from level 12 on. It needs the room of one volume.
+//!
+//! 1. Wait until the log has all entries up to the erasure. What arrives later is masked before it is stored.
+//! 2. Write the memtable, and rotate.
+//! 3. Wait until all closed databases are sealed. Sealing masks.
+//! 4. Read each older volume, and reseal it if masking changes a page. None can be skipped: later events also name an erased order.
+//! 5. When all removals are durable, store `MC`.
+//!
+//! After a restart the node asks again, and the scrub begins anew.
+
+use std::borrow::Cow;
+use std::io;
+use std::sync::Arc;
+
+use holdfast_inventory::LogIndex;
+
+use super::aside;
+use super::core::OrderCore;
+use super::erased::masked_page;
+use super::health::is_damage;
+use super::keys::{SCRUBBED_KEY, meta_item};
+use super::page_writer::write_round;
+use super::seal::Source;
+use super::sealer::{Sealer, remove_leftovers};
+use crate::planted::{self, Planted};
+
+/// A scrub that has rotated.
+pub(crate) struct Scrub {
+    /// It covers the erasures up to this entry.
+    index: LogIndex,
+    /// The numbers of the volumes that it has still to read.
+    unread: Vec<u64>,
+}
+
+impl Sealer {
+    /// Steps 1 and 2, if a scrub is wanted and none runs. Returns whether it began one.
+    pub(crate) fn begin_scrub(&mut self, core: &OrderCore) -> io::Result<bool> {
+        let memtable = core.memtable();
+        let index = memtable.scrub_wanted;
+        let is_due = self.scrub.is_none() && index > memtable.scrubbed && memtable.appended >= Some(index);
+        drop(memtable);
+        if !is_due || aside::is_unjudged(&core.dir) {
+            return Ok(false);
+        }
+        core.poison_on_failure(write_round(core))?;
+        if self.rotate(core)? {
+            self.scrub = Some(Scrub { index, unread: core.layers().volumes.iter().map(|volume| volume.number).collect() });
+        }
+        Ok(self.scrub.is_some())
+    }
+
+    /// Step 4 for one volume, or step 5. No database may be closed. Returns false if no scrub runs.
+    pub(crate) fn go_on_scrubbing(&mut self, core: &OrderCore) -> io::Result<bool> {
+        let Some(scrub) = &self.scrub else { return Ok(false) };
+        let Some(&number) = scrub.unread.last() else {
+            let index = scrub.index;
+            if !planted::is(Planted::ScrubbedBeforeRemoval) {
+                remove_leftovers(core)?;
+            }
+            let mut memtable = core.memtable();
+            memtable.put(meta_item(SCRUBBED_KEY, &index));
+            (memtable.scrubbed, self.scrub) = (index, None);
+            core.filled.notify_one();
+            tracing::info!(index = index.0, "the order log has no text that was erased up to this index");
+            return Ok(true);
+        };
+        // One that is gone was resealed meanwhile.
+        if let Some(volume) = core.layers().volumes.iter().find(|volume| volume.number == number) {
+            let (erased, mut is_changed) = (core.erased(), false);
+            let read = Source::Volumes(vec![Arc::clone(volume)]).each_page(&volume.span, |key, value| {
+                is_changed |= matches!(masked_page(key, value, &erased)?.1, Cow::Owned(_));
+                core.refuse_if_closed()
+            });
+            self.handled_bytes += volume.bytes;
+            let is_skipped = planted::is(Planted::ScrubSkipsLaterVolumes) && volume.span.start.0.0 > 0;
+            match volume.health.judge(read) {
+                Err(error) if !is_damage(&error) => return Err(error),
+                Ok(()) if !is_changed || is_skipped => {}
+                _ => self.reseal(core, std::slice::from_ref(volume))?,
+            }
+        }
+        self.scrub.as_mut().and_then(|scrub| scrub.unread.pop());
+        Ok(true)
+    }
+}

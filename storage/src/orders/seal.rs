@@ -1,0 +1,111 @@
+//! Copies the pages of a span into a new volume, masked, and finds the end of damage that is in its way.
+
+use std::io;
+use std::sync::Arc;
+
+use holdfast_inventory::LogIndex;
+
+use super::core::OrderCore;
+use super::erased::masked_page;
+use super::health::is_damage;
+use super::items::Items;
+use super::keys::page_key;
+use super::packs;
+use super::pages::Page;
+use super::place::{Missing, Place, Span};
+use super::volume::Volume;
+use super::volume_writer::VolumeWriter;
+
+/// Where the pages come from.
+pub(crate) enum Source {
+    Database(Arc<Items>),
+    /// Neighbours, in order.
+    Volumes(Vec<Arc<Volume>>),
+}
+
+/// What became of the begin of a span.
+pub(crate) struct Piece {
+    /// None if the first page is damaged.
+    pub(crate) volume: Option<Arc<Volume>>,
+    /// The entries behind the volume that cannot be read, and the error.
+    pub(crate) lost: Option<(Missing, io::Error)>,
+    /// Where the rest of the span begins.
+    pub(crate) end: Place,
+    /// The number of pages that masking changed.
+    pub(crate) masked_pages: u64,
+}
+
+/// Why a copy ends before its span, unless the source fails.
+enum Halt {
+    FullBefore(Place),
+    NotWritten(io::Error),
+}
+
+impl Source {
+    /// Visits the pages that begin in a span, in order.
+    pub(crate) fn each_page(&self, span: &Span, mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
+        let (from, to) = (page_key(span.start), page_key(span.end));
+        match self {
+            Self::Database(items) => items.each_in_order(&from, &to, visit),
+            Self::Volumes(volumes) => volumes.iter().try_for_each(|volume| packs::each_in(&**volume, &from, &to, &mut visit)),
+        }
+    }
+
+    /// Seals as much of a span as fits into the volume `number`.
+    pub(crate) fn seal(&self, core: &OrderCore, span: &Span, number: u64) -> io::Result<Piece> {
+        let (mut writer, erased) = (VolumeWriter::create(core, number)?, core.erased());
+        let (mut halt, mut entry, mut masked_pages) = (None, Vec::new(), 0);
+        let push = |writer: &mut VolumeWriter<'_>, entry: &mut Vec<(Page, Vec<u8>)>| {
+            entry.drain(..).try_for_each(|(page, value)| writer.push(&page, &value))
+        };
+        // A volume gets whole entries: a peer that refills the rest of one may have cut it into other pages.
+        let read = self.each_page(span, |key, stored| {
+            let (page, value) = masked_page(key, stored, &erased)?;
+            if entry.first().is_some_and(|(first, _): &(Page, _)| first.first.0 < page.first.0) {
+                halt = push(&mut writer, &mut entry).err().map(Halt::NotWritten);
+                // Volumes are not cut again: small ones would be merged and cut for ever.
+                if writer.is_full() && matches!(self, Self::Database(_)) {
+                    halt.get_or_insert(Halt::FullBefore((page.first.0, 0)));
+                }
+            }
+            if halt.is_some() {
+                return Err(io::ErrorKind::Interrupted.into());
+            }
+            masked_pages += u64::from(*value != *stored);
+            entry.push((page, value.into_owned()));
+            Ok(())
+        });
+        let (copied, end, lost) = match (halt, read) {
+            (Some(Halt::FullBefore(next)), _) => (next, next, None),
+            (None, Ok(())) => push(&mut writer, &mut entry).map(|()| (span.end, span.end, None))?,
+            (None, Err(error)) if is_damage(&error) => {
+                // The damaged page may belong to the entry of the last good one.
+                let begin = entry.first().map_or(span.start, |(page, _)| span.start.max((page.first.0, 0)));
+                let end = self.readable_behind(begin.0, span.end);
+                (begin, end, Some((Missing::around(&(begin..end)), error)))
+            }
+            (Some(Halt::NotWritten(error)), _) | (None, Err(error)) => return Err(error),
+        };
+        let volume = (span.start < copied).then(|| writer.finish(span.start..copied)).transpose()?.map(Arc::new);
+        Ok(Piece { volume, lost, end, masked_pages })
+    }
+
+    /// The first entry behind `bad` whose next page can be read, or else `end`. Doubles its steps, and then bisects the last one.
+    fn readable_behind(&self, bad: LogIndex, end: Place) -> Place {
+        let is_readable = |index: u64| {
+            let first = |key: &[u8], value: &[u8]| Page::read_raw(key, value).and(Err(io::ErrorKind::Interrupted.into()));
+            let from = (LogIndex(index), 0);
+            from >= end || !self.each_page(&(from..end), first).is_err_and(|error| is_damage(&error))
+        };
+        let (mut bad, mut step) = (bad.0, 1);
+        while !is_readable(bad + step) {
+            (bad, step) = (bad + step, 2 * step);
+        }
+        let mut good = bad + step;
+        while good - bad > 1 {
+            let middle = bad.midpoint(good);
+            *if is_readable(middle) { &mut good } else { &mut bad } = middle;
+        }
+        end.min((LogIndex(good), 0))
+    }
+}

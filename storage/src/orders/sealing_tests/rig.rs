@@ -1,0 +1,190 @@
+//! An order log without threads, and a disk that keeps what a power cut would leave at each sync.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, OnceLock};
+
+use holdfast_inventory::LogIndex;
+use tempfile::TempDir;
+
+use crate::disk::lock::DirLock;
+use crate::limits::{PACKING, Packing};
+use crate::orders::core::OrderCore;
+use crate::orders::packer::Form;
+use crate::orders::packing_tests::story::{ENTRIES, Story};
+use crate::orders::page_writer::write_round;
+use crate::{Disk, OrderLog, Syncer};
+
+/// No database is ever large enough, so the tests rotate.
+const TINY: Packing =
+    Packing { pack_bytes: 400, set_keys: 30, slice_keys: 20, volume_bytes: 1 << 30, volume_keys: 50, merged_bytes: 2_500, ..PACKING };
+/// The entries that a snapshot skips.
+const GAP: std::ops::RangeInclusive<u64> = 13..=21;
+
+pub(super) struct Rig {
+    pub(super) core: Arc<OrderCore>,
+    pub(super) root: TempDir,
+}
+
+/// Copies the order log before each sync. A volume keeps only its synced bytes.
+#[derive(Default)]
+pub(super) struct Cuts {
+    orders: OnceLock<PathBuf>,
+    /// Lengths by inode.
+    synced: Mutex<BTreeMap<u64, u64>>,
+    left: Mutex<Vec<TempDir>>,
+}
+
+impl Cuts {
+    pub(super) fn take(&self) -> Vec<TempDir> {
+        std::mem::take(&mut self.left.lock().unwrap())
+    }
+}
+
+impl Syncer for Cuts {
+    fn sync(&self, file: &File) -> io::Result<()> {
+        let (orders, root, mut synced) = (self.orders.get().unwrap(), tempfile::tempdir()?, self.synced.lock().unwrap());
+        for (from, to) in copy(orders, &root.path().join("orders")) {
+            if from.extension().is_some_and(|kind| kind == "volume") {
+                File::options().write(true).open(to)?.set_len(synced.get(&from.metadata()?.ino()).copied().unwrap_or(0))?;
+            }
+        }
+        self.left.lock().unwrap().push(root);
+        synced.insert(file.metadata()?.ino(), file.metadata()?.len());
+        Ok(())
+    }
+}
+
+fn files_in(dir: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    entries.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
+}
+
+/// Returns each file and its copy.
+pub(super) fn copy(from: &Path, to: &Path) -> Vec<(PathBuf, PathBuf)> {
+    let one = |file: PathBuf| {
+        let target = to.join(file.strip_prefix(from).unwrap());
+        fs::create_dir_all(target.parent().unwrap()).and_then(|()| fs::copy(&file, &target)).unwrap();
+        (file, target)
+    };
+    files_in(from).into_iter().map(one).collect()
+}
+
+impl Rig {
+    /// Below level 11.
+    pub(super) fn new() -> Self {
+        Self::open(tempfile::tempdir().unwrap(), &Disk::default())
+    }
+
+    pub(super) fn on(cuts: &Arc<Cuts>) -> Self {
+        let root = tempfile::tempdir().unwrap();
+        cuts.orders.set(root.path().join("orders")).unwrap();
+        Self::open(root, &Disk { syncer: cuts.clone(), ..Disk::default() })
+    }
+
+    /// At level 12.
+    pub(super) fn in_dir(root: TempDir) -> Self {
+        let rig = Self::open(root, &Disk::default());
+        rig.raise();
+        rig
+    }
+
+    fn open(root: TempDir, disk: &Disk) -> Self {
+        let lock = Arc::new(DirLock::take(root.path()).unwrap());
+        Self { core: Arc::new(OrderCore::open(&root.path().join("orders"), disk, Form::of(TINY), lock).unwrap()), root }
+    }
+
+    /// A log with the whole story, in plain items.
+    pub(super) fn plain(story: &Story) -> Self {
+        let rig = Self::new();
+        (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
+        rig.round();
+        rig
+    }
+
+    pub(super) fn closed(self) -> TempDir {
+        self.root
+    }
+
+    pub(super) fn restarted(self) -> Self {
+        Self::in_dir(self.closed())
+    }
+
+    pub(super) fn raise(&self) {
+        self.core.form.allow_packs();
+        self.core.form.allow_volumes();
+    }
+
+    pub(super) fn log(&self) -> OrderLog {
+        OrderLog::of(&self.core)
+    }
+
+    pub(super) fn round(&self) {
+        write_round(&self.core).unwrap();
+        self.core.packer().pack_slice(&self.core).unwrap();
+    }
+
+    pub(super) fn rotate(&self) {
+        assert!(self.core.sealer().rotate(&self.core).unwrap());
+    }
+
+    pub(super) fn seal(&self) -> bool {
+        self.core.seal().unwrap()
+    }
+
+    pub(super) fn seal_all(&self) {
+        while self.seal() {}
+    }
+
+    /// Fetches one small block of the first missing range. Returns false if there is none.
+    pub(super) fn fetch(&self, peer: &Rig) -> bool {
+        let Some(gap) = self.log().missing().first().copied() else { return false };
+        self.log().install(&peer.log().pages(gap.from, gap.through, 700).unwrap().unwrap()).unwrap();
+        true
+    }
+
+    /// Writes and seals what the log lacks of the story. It skips the gap, and fetches it from `peer` among the last entries.
+    pub(super) fn tell(&self, story: &Story, peer: &Rig) {
+        for step in (1..=ENTRIES).filter(|index| !GAP.contains(index)) {
+            if step > 5 {
+                self.raise();
+            }
+            story.append(&self.log(), step);
+            if step > 26 {
+                self.fetch(peer);
+            }
+            if step % 2 == 0 {
+                self.round();
+            }
+            if [11, 24, 29, 33].contains(&step) {
+                self.rotate();
+            }
+            self.seal();
+        }
+        while self.fetch(peer) {}
+        self.round();
+        self.seal_all();
+    }
+
+    /// What the log claims to have is there.
+    pub(super) fn assert_whole(&self, story: &Story) {
+        for index in 1..=self.log().appended_index().unwrap_or_default().0 {
+            let events = self.log().events_of(LogIndex(index)).unwrap();
+            assert!(events.is_none_or(|events| events == story.events(index)), "entry {index} is lost");
+        }
+        self.log().check().unwrap();
+    }
+
+    /// The entries of `orders/`.
+    pub(super) fn names(&self) -> Vec<PathBuf> {
+        fs::read_dir(&self.core.dir).unwrap().map(|entry| entry.unwrap().path()).collect()
+    }
+
+    pub(super) fn files_with(&self, text: &[u8]) -> Vec<PathBuf> {
+        let has = |file: &PathBuf| fs::read(file).unwrap().windows(text.len()).any(|bytes| bytes == text);
+        files_in(self.root.path()).into_iter().filter(has).collect()
+    }
+}

@@ -1,0 +1,144 @@
+//! Writes a [volume](super::volume) from its pages, and checks one against its pages.
+
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::PathBuf;
+
+use super::catalog::volume_path;
+use super::core::OrderCore;
+use super::filter::Filter;
+use super::key_set::Key;
+use super::keys::{ALL_ITEMS, ALL_PAGES, RUN_BYTES, is_hashed, page_key, run_key, sku_key, status_key};
+use super::packs::{self, Cutter, Packs};
+use super::pages::{Page, Puts, derive};
+use super::place::Span;
+use super::volume::{ONLY_RUN, Volume, add_row, entry_of_order, topic_of, trailer_of};
+use crate::disk::durable_file::sync_dir;
+use crate::disk::files::{self, File, OpenOptions};
+use crate::disk::frame::damaged;
+use crate::limits::{SNAPSHOT_SPARE_BYTES, VOLUME_SYNC_BYTES};
+use crate::planted::{self, Planted};
+
+/// A volume while it is written. The catalog does not name its file yet, so a start removes it.
+pub(crate) struct VolumeWriter<'a> {
+    core: &'a OrderCore,
+    number: u64,
+    path: PathBuf,
+    file: File,
+    cutter: Cutter,
+    /// The packs that the file lacks.
+    unwritten: Vec<u8>,
+    /// The end of the last pack.
+    bytes: u64,
+    table: Vec<u8>,
+    keys: Keys,
+}
+
+/// The keys that follow from pages.
+#[derive(Default)]
+struct Keys(Vec<Key>);
+
+impl Keys {
+    fn add(&mut self, page: &Page) {
+        let mut puts = Puts::default();
+        derive(page.first, page.stamp, &page.events, &mut puts);
+        self.0.extend(puts.keys.iter().map(|key| if is_hashed(key) { run_key(ONLY_RUN, key) } else { *key }));
+        self.0.extend(puts.statuses.into_iter().map(|(order, status)| status_key(order, status)));
+        self.0.extend(puts.marks.iter().flat_map(|(page, skus)| skus.iter().map(|sku| Key::joined(&[&sku_key(*sku, *page)]))));
+    }
+
+    /// The keys in order, and their filter.
+    fn finish(self, span: &Span) -> (Vec<Key>, Filter) {
+        let Self(mut keys) = self;
+        keys.sort_unstable();
+        keys.dedup();
+        // A reader of the volume's own orders does not ask the filter.
+        let is_asked =
+            |key: &&Key| entry_of_order(key).is_none_or(|entry| entry < span.start.0.0 && !planted::is(Planted::FilterOmitsOlder));
+        let topic = |key: &Key| topic_of(if key[0] == b'U' { &key[RUN_BYTES..] } else { key });
+        let mut topics: Vec<u64> = keys.iter().filter(is_asked).filter_map(topic).collect();
+        topics.dedup();
+        (keys, Filter::of(&topics))
+    }
+}
+
+impl<'a> VolumeWriter<'a> {
+    pub(crate) fn create(core: &'a OrderCore, number: u64) -> io::Result<Self> {
+        let path = volume_path(&core.dir, number);
+        let file = OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(&path)?;
+        let cutter = Cutter::new(core.form.sizes.pack_bytes);
+        Ok(Self { core, number, path, file, cutter, unwritten: Vec::new(), bytes: 0, table: Vec::new(), keys: Keys::default() })
+    }
+
+    /// Whether it should take no more pages.
+    pub(crate) fn is_full(&self) -> bool {
+        self.bytes >= self.core.form.sizes.volume_bytes || self.keys.0.len() >= self.core.form.sizes.volume_keys
+    }
+
+    /// Adds the next page.
+    pub(crate) fn push(&mut self, page: &Page, value: &[u8]) -> io::Result<()> {
+        self.keys.add(page);
+        self.cutter.push(&page_key(page.first), value);
+        self.take_packs()
+    }
+
+    /// Adds keys, table and filter. Order: sync the file, read it back, sync the directory.
+    pub(crate) fn finish(mut self, span: Span) -> io::Result<Volume> {
+        let (keys, filter) = std::mem::take(&mut self.keys).finish(&span);
+        for key in keys {
+            self.cutter.push(&key, &[]);
+            self.take_packs()?;
+        }
+        self.cutter.cut();
+        self.take_packs()?;
+        for part in [&self.table[..], filter.bytes(), &trailer_of(self.number, &self.table, filter.bytes())] {
+            self.unwritten.extend_from_slice(part);
+        }
+        self.write()?;
+        let volume = Volume::open(&self.path, self.number, span)?;
+        packs::check(&volume)?;
+        sync_dir(&self.core.dir).map(|()| volume)
+    }
+
+    fn take_packs(&mut self) -> io::Result<()> {
+        for (key, value) in self.cutter.full.drain(..) {
+            self.bytes += value.len() as u64;
+            add_row(&mut self.table, &key, u32::try_from(self.bytes).map_err(|_| io::Error::other("a volume would have over 4 GiB"))?);
+            self.unwritten.extend_from_slice(&value);
+        }
+        if self.unwritten.len() >= VOLUME_SYNC_BYTES { self.write() } else { Ok(()) }
+    }
+
+    /// Syncs each piece: one large sync at the end would hold up the syncs of the Raft log.
+    fn write(&mut self) -> io::Result<()> {
+        self.core.refuse_if_closed()?;
+        if files::free_bytes(&self.core.dir) < SNAPSHOT_SPARE_BYTES + self.unwritten.len() as u64 {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
+        self.file.write_all(&self.unwritten)?;
+        self.unwritten.clear();
+        if planted::is(Planted::VolumeNotSynced) { Ok(()) } else { self.core.syncer.sync(&self.file) }
+    }
+}
+
+impl Volume {
+    /// Fails unless it has exactly the keys and the filter that follow from its pages, and no page outside its span.
+    pub(crate) fn check(&self) -> io::Result<()> {
+        packs::check(self)?;
+        let mut keys = Keys::default();
+        packs::each_in(self, ALL_PAGES.0, ALL_PAGES.1, |key, value| {
+            let page = Page::read_raw(key, value)?;
+            keys.add(&page);
+            if self.span.contains(&page.first) { Ok(()) } else { Err(damaged("a volume has a page outside its span")) }
+        })?;
+        let (keys, filter) = keys.finish(&self.span);
+        let (mut keys, differs) = (keys.iter(), || damaged("the keys of a volume do not fit its pages"));
+        for pack in self.packs(ALL_ITEMS.0, ALL_ITEMS.1) {
+            let (pack, value) = pack?;
+            packs::unpack(&pack, &value, |key, _| {
+                if key.starts_with(ALL_PAGES.0) || keys.next().is_some_and(|next| **next == *key) { Ok(()) } else { Err(differs()) }
+            })?;
+        }
+        if keys.next().is_none() && filter == self.filter { Ok(()) } else { Err(differs()) }
+    }
+}
