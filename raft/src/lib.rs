@@ -29,7 +29,7 @@
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
 //! | `replay`, `scrub`, `readmit` | checks a stopped node's directory; removes erased texts from its order log; overrules its refusal |
-//! | `backup` | backup files, and the directories of a new cluster from one |
+//! | `backup` | backup files and log files, and the directories of a new cluster from them |
 //! | `retention`, `machine`, `ahead` | how much log is kept; applying entries; hashing their orders before that |
 //! | `elections` | when a node starts an election, and why there is no leader |
 //! | `network` | the client side of peer connections |
@@ -37,7 +37,7 @@
 //! | `server` | the server side of peer connections |
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
 //! | `tenure` | how long this node has led |
-//! | `node`, `watcher` | the [`RaftNode`] handle; the leader and the first command |
+//! | `node`, `weak_node`, `watcher` | the [`RaftNode`] handle, and that of its tasks; the leader and the first command |
 //! | `changes` | changes of members and of the leader: the operators' calls, the steward that carries them out, and a leader that is stuck |
 //! | `start` | the order of a start |
 //! | `fuzz`, `simulated` | promises about arbitrary bytes; the network of a simulation; in no build of the product |
@@ -100,6 +100,7 @@ mod threads;
 mod trim;
 mod types;
 mod watcher;
+mod weak_node;
 mod wire;
 
 pub use ahead::HASH_TIME;

@@ -351,11 +351,20 @@ const _: () = assert!(MAX_ENTRY_BYTES + APPEND_BYTES < MAX_FRAME_BYTES && MAX_CA
 const _: () = assert!(holdfast_inventory::MAX_PLAN_BYTES < APPEND_BYTES && APPEND_BYTES < MAX_ENTRY_BYTES);
 const _: () = assert!(MAX_FRAME_BYTES < holdfast_inventory::codec::MAX_DECODED_BYTES);
 
-/// Bytes of order pages in one part of a backup.
+/// Bytes of order pages in one part of a backup, and of entries in one part of a log file.
 pub const BACKUP_PAGES_BYTES: usize = 256 << 10;
 
 /// Longest part of a backup. The longest order page fits.
 pub const BACKUP_PART_BYTES: u32 = 4 << 20;
+
+/// Longest part of a log file. The longest entry fits.
+pub const BACKUP_LOG_PART_BYTES: u32 = 12 << 20;
+
+/// Longest time for which an applied entry is kept for a continuous backup. That delays a cleaning after an erasure by as much.
+pub const BACKUP_HOLD_MS: u64 = 600_000;
+
+/// Most continuous backups that a node keeps entries for.
+pub const BACKUP_READERS: usize = 16;
 
 /// A restore raises the log index by at least this much, whatever the clock says.
 pub const RESTORE_LEAP_ENTRIES: u64 = 1_000_000_000;

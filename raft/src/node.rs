@@ -16,7 +16,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -33,6 +33,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::alarm::Alarm;
+use crate::backup::LogSource;
 use crate::cleanliness::{Cleaning, Cleanliness};
 use crate::elections::{Starvation, Voters};
 use crate::entry_ages::EntryAges;
@@ -54,21 +55,13 @@ use crate::{
 #[derive(Clone)]
 pub struct RaftNode(pub(crate) Arc<Handle>);
 
-/// A handle that does not keep the node running.
-pub(crate) struct WeakNode(Weak<Handle>);
-
-impl WeakNode {
-    pub(crate) fn upgrade(&self) -> Option<RaftNode> {
-        self.0.upgrade().map(RaftNode)
-    }
-}
-
 pub(crate) struct Handle {
     pub(crate) own: NodeId,
     pub(crate) identity: Identity,
     pub(crate) consensus: Consensus,
     pub(crate) inventory: Arc<RwLock<Inventory>>,
     pub(crate) orders: OrderLog,
+    pub(crate) log_source: LogSource,
     pub(crate) cleaning: Arc<Cleaning>,
     pub(crate) calls: Arc<Calls>,
     pub(crate) waiting: Waiting,
@@ -116,10 +109,6 @@ impl RaftNode {
 
     pub(crate) fn new(handle: Handle) -> Self {
         Self(Arc::new(handle))
-    }
-
-    pub(crate) fn downgrade(&self) -> WeakNode {
-        WeakNode(Arc::downgrade(&self.0))
     }
 
     /// Stops `task` with the node.
@@ -259,6 +248,11 @@ impl RaftNode {
     /// The order log. Its calls block.
     pub fn orders(&self) -> &OrderLog {
         &self.0.orders
+    }
+
+    /// The Raft log, for continuous backups.
+    pub fn log_source(&self) -> &LogSource {
+        &self.0.log_source
     }
 
     /// Whether this node's files still have texts that were erased. Does not block.

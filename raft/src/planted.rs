@@ -39,6 +39,12 @@ pub enum Planted {
     WaitWithoutBound,
     /// A leader that commits nothing stays, unless a majority has bad links to it.
     KeepStuckLeader,
+    /// A log file has entries that the node has not applied.
+    ShipUncommitted,
+    /// A restore goes on behind a missing log file.
+    SkipMissingFile,
+    /// A restore accepts a file of another cluster.
+    AcceptOtherCluster,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

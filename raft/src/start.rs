@@ -19,6 +19,7 @@ use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::alarm::Alarm;
+use crate::backup::LogSource;
 use crate::blocking::blocking;
 use crate::changes::keep::{self, Keeper};
 use crate::changes::{NodeMembers, steward, stuck};
@@ -110,7 +111,8 @@ async fn start(
     let calls = Arc::new(Calls::new(spares.clone()));
     let (starvation, tenure) = (Starvation::default(), Arc::new(Tenure::default()));
     let (leader, mut tasks) = spawn_tasks(&config, &consensus, &replica, &calls, &pings, spares, starvation.clone());
-    let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers };
+    let log_source = LogSource::new(replica.log.store().clone());
+    let trimmer = Trimmer { consensus: consensus.clone(), replica: replica.clone(), transfers, log_source: log_source.clone() };
     tasks.push(AbortOnDropHandle::new(tokio::spawn(trimmer.run(Cleaner::open(data.clone(), replica.clone())))));
     tasks.push(AbortOnDropHandle::new(tokio::spawn(record_level(data.clone(), levels.watch(), replica.alarm.clone()))));
     let recorded = strangers::record(data.clone(), succession, host.gate.strangers.watch(), replica.alarm.clone());
@@ -127,6 +129,7 @@ async fn start(
         consensus,
         inventory: replica.inventory,
         orders: replica.orders,
+        log_source,
         cleaning: replica.cleaning,
         calls,
         waiting,

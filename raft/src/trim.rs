@@ -11,15 +11,18 @@
 //! It also makes the snapshots and the purge that `clean` needs after an erasure.
 //!
 //! A new member may receive the log from its first entry on, without a snapshot. What it still lacks is kept too, as long as it makes progress.
+//! So is what a continuous backup lacks, for a bounded time (`backup::source`).
 //!
 //! A snapshot is listed only when the order log is durable up to it, so no purged entry is missing there.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use holdfast_inventory::LogIndex;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, timeout};
 
+use crate::backup::LogSource;
 use crate::clean::{Cleaner, Need};
 use crate::limits;
 use crate::machine::Consensus;
@@ -34,12 +37,13 @@ pub(crate) struct Trimmer {
     pub(crate) consensus: Consensus,
     pub(crate) replica: Replica,
     pub(crate) transfers: Transfers,
+    pub(crate) log_source: LogSource,
 }
 
 /// Numbers of entries, counted from the first of the log.
 struct Progress {
     applied: u64,
-    /// Those that every member has which is catching up by a snapshot; none if no member is.
+    /// Those that every member which is catching up has, and every continuous backup; none if the log is kept for none of them.
     least: Option<u64>,
     /// Those in the newest snapshot, and its size.
     newest: u64,
@@ -112,8 +116,11 @@ impl Trimmer {
         let membership = metrics.membership_config.membership();
         let has_log = membership.non_write_voter_ids().filter_map(|learner| Some((learner, acknowledged(learner)?))).collect();
         let purged = self.replica.log.store().bounds().purged.map_or(0, |(purged, _)| purged + 1);
-        let least = [self.transfers.least(acknowledged, newest), learners.least(&has_log, purged, newest)].into_iter().flatten().min();
-        Progress { applied: entries(&metrics.last_applied), least, newest, newest_bytes }
+        let applied = entries(&metrics.last_applied);
+        let backed_up = self.log_source.least(LogIndex(applied)).map(|least| least.0).filter(|least| *least < newest);
+        let least =
+            [self.transfers.least(acknowledged, newest), learners.least(&has_log, purged, newest), backed_up].into_iter().flatten().min();
+        Progress { applied, least, newest, newest_bytes }
     }
 
     /// The last entry to purge, as the log counts; none if there is nothing to purge.

@@ -3,17 +3,21 @@
 //! `HFBACKUP` and the version (1) are followed by parts: the manifest, chunks of the state's snapshot, blocks of order pages, and the end. A
 //! part is its kind (1), its length (4), its body, and a CRC-32 (4) of all kinds, lengths and bodies so far. So a part that is missing, repeated
 //! or moved is noticed like a changed one.
+//!
+//! A log file begins with `HFBAKLOG`, and has other parts: its head, blocks of entries, and the end.
 
 use std::io::{self, Read};
+use std::path::{Path, PathBuf};
 
 use crc32fast::Hasher;
 use holdfast_inventory::Level;
-use holdfast_storage::OpenError;
+use holdfast_storage::{ClusterId, OpenError};
 use thiserror::Error;
 
-use crate::limits::BACKUP_PART_BYTES;
+use crate::limits::{BACKUP_LOG_PART_BYTES, BACKUP_PART_BYTES};
 
 const MAGIC: [u8; 8] = *b"HFBACKUP";
+const LOG_MAGIC: [u8; 8] = *b"HFBAKLOG";
 const VERSION: u8 = 1;
 
 /// Why a backup was not read or not restored.
@@ -39,6 +43,24 @@ pub enum BackupError {
         /// What is wrong.
         reason: String,
     },
+    /// A file of a folder has another index than its name.
+    #[error("it was renamed: its name is not that of its entries")]
+    Renamed,
+    /// Entries do not belong to the state before them.
+    #[error("its entries do not give the digest that the cluster had: restore an earlier time with --until")]
+    Diverged,
+    /// A folder has no base.
+    #[error("it has no file base-INDEX")]
+    NoBase,
+    /// All its bases are too new.
+    #[error("its oldest base is later than that time")]
+    NoBaseBefore,
+    /// It has these two files.
+    #[error("{} is of cluster {}, but {} of cluster {}: move one cluster's files away", .0[0].1.display(), .0[0].0, .0[1].1.display(), .0[1].0)]
+    TwoClusters(Box<[(ClusterId, PathBuf); 2]>),
+    /// The fault of one of its files.
+    #[error("{}: {}", .0.display(), .1)]
+    File(PathBuf, Box<Self>),
     /// Order ids have no room for the index of the new cluster.
     #[error("its log index is too high to be raised: check the clock of this machine")]
     IndexTooHigh,
@@ -50,13 +72,31 @@ pub enum BackupError {
     Open(#[from] OpenError),
 }
 
-/// The kinds of parts, in the order of the file.
+impl BackupError {
+    /// Whether the file's bytes are at fault, and not the disk or this build.
+    pub fn is_damage(&self) -> bool {
+        matches!(self, Self::NotABackup | Self::Cut(_) | Self::Damaged { .. } | Self::Renamed)
+    }
+
+    pub(super) fn of(self, file: &Path) -> Self {
+        Self::File(file.to_owned(), Box::new(self))
+    }
+}
+
+/// The kinds of parts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Manifest = 1,
     State = 2,
     Pages = 3,
     End = 4,
+    LogHead = 5,
+    Entries = 6,
+}
+
+/// The longest part of a kind.
+fn most_bytes(kind: u8) -> u32 {
+    if kind == Kind::Entries as u8 { BACKUP_LOG_PART_BYTES } else { BACKUP_PART_BYTES }
 }
 
 /// Makes the bytes of one part after the other.
@@ -65,9 +105,13 @@ pub(super) struct PartWriter(Hasher);
 
 impl PartWriter {
     pub(super) fn part(&mut self, kind: Kind, body: &[u8]) -> io::Result<Vec<u8>> {
-        let length = u32::try_from(body.len()).ok().filter(|length| *length <= BACKUP_PART_BYTES);
+        let length = u32::try_from(body.len()).ok().filter(|length| *length <= most_bytes(kind as u8));
         let length = length.ok_or_else(|| io::Error::other("a part of the backup is over its length limit"))?;
-        let mut bytes = if kind == Kind::Manifest { [&MAGIC[..], &[VERSION]].concat() } else { Vec::new() };
+        let mut bytes = match kind {
+            Kind::Manifest => [&MAGIC[..], &[VERSION]].concat(),
+            Kind::LogHead => [&LOG_MAGIC[..], &[VERSION]].concat(),
+            _ => Vec::new(),
+        };
         for piece in [&[kind as u8][..], &length.to_le_bytes(), body] {
             self.0.update(piece);
             bytes.extend_from_slice(piece);
@@ -82,13 +126,21 @@ pub(super) struct PartReader<R> {
     file: R,
     sum: Hasher,
     read_bytes: u64,
-    last: Option<Kind>,
+    may_follow: &'static [Kind],
 }
 
 impl<R: Read> PartReader<R> {
     pub(super) fn open(file: R) -> Result<Self, BackupError> {
-        let mut reader = Self { file, sum: Hasher::new(), read_bytes: 0, last: None };
-        for expected in MAGIC {
+        Self::begin(file, MAGIC, &[Kind::Manifest])
+    }
+
+    pub(super) fn open_log(file: R) -> Result<Self, BackupError> {
+        Self::begin(file, LOG_MAGIC, &[Kind::LogHead])
+    }
+
+    fn begin(file: R, magic: [u8; 8], may_follow: &'static [Kind]) -> Result<Self, BackupError> {
+        let mut reader = Self { file, sum: Hasher::new(), read_bytes: 0, may_follow };
+        for expected in magic {
             if reader.array()? != [expected] {
                 return Err(BackupError::NotABackup);
             }
@@ -99,11 +151,11 @@ impl<R: Read> PartReader<R> {
         }
     }
 
-    /// The next part. The first is the manifest, and nothing follows the end.
+    /// The next part. The first is the manifest or the head, and nothing follows the end.
     pub(super) fn part(&mut self) -> Result<(Kind, Vec<u8>), BackupError> {
         let head @ [kind, length @ ..] = self.array::<5>()?;
         let length = u32::from_le_bytes(length);
-        if length > BACKUP_PART_BYTES {
+        if length > most_bytes(kind) {
             return Err(self.damaged("a part is too long"));
         }
         let body = self.bytes(length.into())?;
@@ -112,18 +164,18 @@ impl<R: Read> PartReader<R> {
         if u32::from_le_bytes(self.array()?) != self.sum.clone().finalize() {
             return Err(self.damaged("a checksum is wrong"));
         }
-        let may_follow: &[Kind] = match self.last {
-            None => &[Kind::Manifest],
-            Some(Kind::Manifest) => &[Kind::State],
-            Some(Kind::State) => &[Kind::State, Kind::Pages, Kind::End],
-            Some(Kind::Pages) => &[Kind::Pages, Kind::End],
-            Some(Kind::End) => &[],
-        };
-        let kind = may_follow.iter().copied().find(|known| *known as u8 == kind).ok_or_else(|| self.damaged("a part is out of order"))?;
+        let kind =
+            self.may_follow.iter().copied().find(|known| *known as u8 == kind).ok_or_else(|| self.damaged("a part is out of order"))?;
         if kind == Kind::End && self.file.read(&mut [0])? > 0 {
             return Err(self.damaged("bytes follow its end"));
         }
-        self.last = Some(kind);
+        self.may_follow = match kind {
+            Kind::Manifest => &[Kind::State],
+            Kind::State => &[Kind::State, Kind::Pages, Kind::End],
+            Kind::Pages => &[Kind::Pages, Kind::End],
+            Kind::LogHead | Kind::Entries => &[Kind::Entries, Kind::End],
+            Kind::End => &[],
+        };
         Ok((kind, body))
     }
 

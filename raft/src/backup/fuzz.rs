@@ -4,9 +4,10 @@ use holdfast_inventory::codec;
 use holdfast_storage::PageBlock;
 
 use super::file::{Kind, PartReader, PartWriter};
-use super::{Backup, Manifest};
+use super::{Backup, LogHead, Manifest};
 
-/// A file is refused, or both readers find the same manifest, and its state is the one that the manifest names.
+/// A file is refused, or both readers find the same manifest, and its state is the one that the manifest names. A log file is refused, or has
+/// the entries that it names.
 ///
 /// The file is also tried with correct checksums, because otherwise almost nothing would pass them.
 pub(crate) fn backup_file(bytes: &[u8]) {
@@ -15,6 +16,7 @@ pub(crate) fn backup_file(bytes: &[u8]) {
             assert_eq!((state.last_index(), state.digest()), (manifest.index, manifest.digest));
             assert_eq!(Manifest::of_whole(file).ok(), Some(manifest));
         }
+        assert!(!LogHead::of_whole(file).is_ok_and(|head| head.after > head.through));
         let Ok(mut parts) = PartReader::open(file) else { continue };
         while let Ok((kind, body)) = parts.part() {
             if let (Kind::Pages, Ok(block)) = (kind, codec::decode::<PageBlock>(&body)) {
@@ -34,7 +36,9 @@ fn resealed(bytes: &[u8]) -> Vec<u8> {
     let (mut writer, mut file) = (PartWriter::default(), Vec::new());
     let mut rest = bytes.get(b"HFBACKUP\x01".len()..).unwrap_or_default();
     while let Some((&[kind, ref length @ ..], after)) = rest.split_first_chunk::<5>()
-        && let Some(kind) = [Kind::Manifest, Kind::State, Kind::Pages, Kind::End].into_iter().find(|known| *known as u8 == kind)
+        && let Some(kind) = [Kind::Manifest, Kind::State, Kind::Pages, Kind::End, Kind::LogHead, Kind::Entries]
+            .into_iter()
+            .find(|known| *known as u8 == kind)
         && let Some((body, after)) = after.split_at_checked(u32::from_le_bytes(*length) as usize)
     {
         file.extend(writer.part(kind, body).unwrap_or_default());

@@ -1,8 +1,9 @@
 //! Reads a backup file to its end, and checks it.
 
 use std::io::Read;
+use std::path::PathBuf;
 
-use holdfast_inventory::{Inventory, SnapshotReader, codec};
+use holdfast_inventory::{Inventory, LogIndex, SnapshotReader, codec};
 
 use super::file::{Kind, PartReader};
 use super::{BackupError, Manifest};
@@ -15,6 +16,10 @@ pub struct Backup {
     pub state: Inventory,
     /// Recognises the file when it is read again.
     pub(super) sum: u32,
+    /// The last entry in that file.
+    pub(super) base: LogIndex,
+    /// The log files with the entries after it.
+    pub(super) logs: Vec<PathBuf>,
 }
 
 impl Backup {
@@ -29,14 +34,14 @@ impl Backup {
             match parts.part()? {
                 (Kind::State, chunk) => snapshot.push(&chunk).map_err(|error| parts.damaged(error))?,
                 (Kind::End, _) => break,
-                (Kind::Manifest | Kind::Pages, _) => {}
+                _ => {}
             }
         }
         let state = snapshot.finish().map_err(|error| parts.damaged(error))?;
         if (state.last_index(), state.digest(), state.level()) != (manifest.index, manifest.digest, manifest.level) {
             return Err(parts.damaged("its state is not the one that it names"));
         }
-        Ok(Self { manifest, state, sum: parts.sum() })
+        Ok(Self { base: manifest.index, manifest, state, sum: parts.sum(), logs: Vec::new() })
     }
 }
 
@@ -49,7 +54,7 @@ impl Manifest {
     }
 }
 
-fn open<R: Read>(file: R) -> Result<(PartReader<R>, Manifest), BackupError> {
+pub(super) fn open<R: Read>(file: R) -> Result<(PartReader<R>, Manifest), BackupError> {
     let mut parts = PartReader::open(file)?;
     let (_, body) = parts.part()?;
     let manifest = codec::decode(&body).map_err(|error| parts.damaged(error))?;

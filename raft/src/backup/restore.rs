@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::mpsc;
 
-use holdfast_inventory::{FirstMember, Inventory, LogIndex, Millis, NodeId, Stamp, codec};
+use holdfast_inventory::{FirstMember, Inventory, LogIndex, Millis, NodeId, SnapshotReader, Stamp, codec};
 use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Roster, Succession};
 
 use super::file::{Kind, PartReader};
@@ -65,9 +65,9 @@ pub struct Restored {
 }
 
 impl Backup {
-    /// Fills the directories of `new`. `file` is the backup again, from its first byte. Everything is durable when this returns; after an error
+    /// Fills the directories of `new`. `file` is the backup or the base again, from its first byte. Everything is durable when this returns; after an error
     /// the directories must be discarded. Blocks.
-    pub fn restore(self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
+    pub fn restore(mut self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
         let index = self.index_after_leap(new)?;
         let roster = self.found(new)?;
         let histories = new.founders.iter().map(|founder| founder.data.orders()).collect::<Result<Vec<_>, _>>()?;
@@ -120,19 +120,29 @@ impl Backup {
     }
 
     /// Fills each order log up to `through`. The entries of the leap have no events: if they counted as missing, nodes would search for them.
-    fn copy_history(&self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
+    fn copy_history(&mut self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
         let install_all = |block: &PageBlock| histories.iter().try_for_each(|orders| install(orders, block));
         histories.iter().try_for_each(|orders| orders.erase_as_of(self.state.erased(), self.manifest.index))?;
-        histories.iter().try_for_each(|orders| orders.jump_to(through))?;
-        let mut parts = PartReader::open(file)?;
+        histories.iter().try_for_each(|orders| orders.jump_to(self.base))?;
+        let has_logs = !self.logs.is_empty();
+        if has_logs {
+            // The replay makes it again, and two states may not fit into memory.
+            self.state = Inventory::new();
+        }
+        let (mut parts, mut base) = (PartReader::open(file)?, SnapshotReader::new());
         loop {
             match parts.part()? {
+                (Kind::State, chunk) if has_logs => base.push(&chunk).map_err(|error| parts.damaged(error))?,
                 (Kind::Pages, body) => install_all(&codec::decode(&body).map_err(|error| parts.damaged(error))?)?,
                 (Kind::End, _) if parts.sum() == self.sum => break,
                 (Kind::End, _) => return Err(parts.damaged("it changed while it was read")),
-                (Kind::Manifest | Kind::State, _) => {}
+                _ => {}
             }
         }
+        if has_logs {
+            self.state = self.replay(base.finish().map_err(|error| parts.damaged(error))?, histories)?;
+        }
+        histories.iter().try_for_each(|orders| orders.jump_to(through))?;
         Ok(install_all(&PageBlock { from: (LogIndex(self.manifest.index.0 + 1), 0), next: None, through, pages: Vec::new() })?)
     }
 }

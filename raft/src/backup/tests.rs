@@ -12,7 +12,7 @@ use crate::{History, PeerNode, replay};
 
 const NOW: Stamp = Stamp(1_000);
 
-fn directory(root: &TempDir, name: &str) -> DataDir {
+pub(super) fn directory(root: &TempDir, name: &str) -> DataDir {
     DataDir::open(&root.path().join(name), OpenMode::Create).unwrap()
 }
 
@@ -36,7 +36,7 @@ fn small_file() -> Vec<u8> {
     file_of(&state, &events)
 }
 
-fn new_cluster(root: &TempDir, nodes: &[u64], now: Stamp) -> NewCluster {
+pub(super) fn new_cluster(root: &TempDir, nodes: &[u64], now: Stamp) -> NewCluster {
     let founder = |node: &u64| Founder { node: NodeId(*node), member: PeerNode::default(), data: directory(root, &node.to_string()) };
     NewCluster {
         name: "new".into(),

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
 use crate::members::{Dialer, Gate, Known, Purpose, join};
-use crate::node::WeakNode;
+use crate::weak_node::WeakNode;
 use crate::wire::{JoinRequest, MemberRequest};
 use crate::{LeaderView, MemberError, RaftNode, limits};
 

@@ -14,8 +14,8 @@ use openraft::{EntryPayload, Precondition};
 use tokio::sync::watch;
 
 use crate::members::Known;
-use crate::node::WeakNode;
 use crate::types::{Membership, StoredMembership, to_state_membership};
+use crate::weak_node::WeakNode;
 use crate::{LeaderView, MemberError, PeerNode, RaftNode, limits};
 
 /// Runs until the node stops.

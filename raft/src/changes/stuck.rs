@@ -16,8 +16,8 @@ use std::time::Duration;
 use holdfast_inventory::{LogIndex, NodeId};
 use tokio::time::sleep;
 
-use crate::node::WeakNode;
 use crate::planted::{self, Planted};
+use crate::weak_node::WeakNode;
 use crate::{MemberStatus, RaftStatus, Timing, limits};
 
 /// Adds up the planned time between looks, so that a pause of this process does not count.

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::Purpose;
-use crate::node::WeakNode;
+use crate::weak_node::WeakNode;
 use crate::{LeaderView, ProposeError, RaftNode, chance, limits};
 
 /// Founds the cluster whenever this node leads one that is not founded, at level `most` or below. Holds no strong handle while it waits, so

@@ -1,0 +1,136 @@
+//! A log file: committed entries that follow a backup, and the digest of the state after them.
+
+use std::io::{self, Read};
+
+use holdfast_inventory::{Level, LogIndex, NodeId, Stamp, codec};
+use holdfast_storage::{ClusterId, LogStore};
+use serde::{Deserialize, Serialize};
+
+use super::BackupError;
+use super::file::{Kind, PartReader, PartWriter};
+use crate::limits::BACKUP_PAGES_BYTES;
+use crate::log::to_entry;
+use crate::mirror::EntryV1;
+use crate::types::{LogEntry, log_index};
+
+/// The first part of a log file. Written as it is: another field needs another version of the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogHead {
+    /// The cluster that it was made of.
+    pub cluster: ClusterId,
+    /// The node that it was made of.
+    pub node: NodeId,
+    /// The entry before its first one.
+    pub after: LogIndex,
+    /// Its last entry. The file has none if this is `after`.
+    pub through: LogIndex,
+    /// Cluster time at that entry.
+    pub clock: Stamp,
+    /// The level of the cluster at that entry.
+    pub level: Level,
+    /// Digest of the state at that entry.
+    pub digest: u128,
+}
+
+impl LogHead {
+    /// The head of a file whose checksums are all right, and which has exactly the entries that it names. Needs little memory. Blocks.
+    pub fn of_whole(file: impl Read) -> Result<Self, BackupError> {
+        let mut reader = LogReader::open(file)?;
+        while reader.entries()?.is_some() {}
+        Ok(reader.head)
+    }
+}
+
+/// The bytes of a log file. Each step may block on the disk. Nothing follows an error.
+pub struct LogChunks {
+    head: LogHead,
+    log: LogStore,
+    parts: PartWriter,
+    next: Next,
+}
+
+enum Next {
+    Head,
+    After(LogIndex),
+    Nothing,
+}
+
+impl LogChunks {
+    pub(super) fn new(head: LogHead, log: LogStore) -> Self {
+        Self { head, log, parts: PartWriter::default(), next: Next::Head }
+    }
+
+    /// What the file will say about itself.
+    pub fn head(&self) -> &LogHead {
+        &self.head
+    }
+
+    fn step(&mut self) -> io::Result<Option<Vec<u8>>> {
+        let (kind, body, next) = match std::mem::replace(&mut self.next, Next::Nothing) {
+            Next::Head => (Kind::LogHead, codec::encode(&self.head), Next::After(self.head.after)),
+            Next::After(last) if last >= self.head.through => (Kind::End, Vec::new(), Next::Nothing),
+            Next::After(last) => {
+                let entries = self.entries_after(last)?;
+                (Kind::Entries, codec::encode(&entries), Next::After(LogIndex(last.0 + entries.len() as u64)))
+            }
+            Next::Nothing => return Ok(None),
+        };
+        let bytes = self.parts.part(kind, &body)?;
+        self.next = next;
+        Ok(Some(bytes))
+    }
+
+    /// At least one entry. The log counts from 0, so the entry after `last` has that number there.
+    fn entries_after(&self, last: LogIndex) -> io::Result<Vec<EntryV1>> {
+        let records = self.log.read(last.0, self.head.through.0, BACKUP_PAGES_BYTES)?;
+        if records.first().is_none_or(|first| first.index != last.0) {
+            return Err(io::Error::other(format!("the Raft log no longer has the entries after index {last}")));
+        }
+        records.into_iter().map(|record| Ok(EntryV1::from(&to_entry(record)?))).collect()
+    }
+}
+
+impl Iterator for LogChunks {
+    type Item = io::Result<Vec<u8>>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.step().transpose()
+    }
+}
+
+/// Reads and checks the entries of a log file.
+pub(super) struct LogReader<R> {
+    pub(super) head: LogHead,
+    parts: PartReader<R>,
+    last: LogIndex,
+}
+
+impl<R: Read> LogReader<R> {
+    pub(super) fn open(file: R) -> Result<Self, BackupError> {
+        let mut parts = PartReader::open_log(file)?;
+        let (_, body) = parts.part()?;
+        let head: LogHead = codec::decode(&body).map_err(|error| parts.damaged(error))?;
+        Ok(Self { head, parts, last: head.after })
+    }
+
+    /// The next entries, without a gap; none at the end.
+    pub(super) fn entries(&mut self) -> Result<Option<Vec<LogEntry>>, BackupError> {
+        let (kind, body) = self.parts.part()?;
+        if kind == Kind::End {
+            return if self.last == self.head.through { Ok(None) } else { Err(self.damaged("it ends with another entry than it names")) };
+        }
+        let entries: Vec<EntryV1> = codec::decode(&body).map_err(|error| self.damaged(error))?;
+        let entries: Vec<LogEntry> = entries.into_iter().map(LogEntry::from).collect();
+        for entry in &entries {
+            if entry.log_id.index() != self.last.0 || self.last >= self.head.through {
+                return Err(self.damaged("an entry is out of order"));
+            }
+            self.last = log_index(&entry.log_id);
+        }
+        Ok(Some(entries))
+    }
+
+    pub(super) fn damaged(&self, reason: impl std::fmt::Display) -> BackupError {
+        self.parts.damaged(reason)
+    }
+}

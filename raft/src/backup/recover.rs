@@ -1,0 +1,150 @@
+//! Makes one backup of a folder: the newest base that fits, and the entries of the log files after it.
+//!
+//! A file's checksums are checked before any of its entries is applied, so a damaged file leaves the state whole. The digest is compared at the
+//! end of every file, also if the wanted time lies within it.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+
+use holdfast_inventory::{Applied, Entry, Inventory, LogIndex, Stamp};
+use holdfast_storage::OrderLog;
+
+use super::folder::open;
+use super::log_file::LogReader;
+use super::{Backup, BackupError, Folder, Manifest, read};
+use crate::planted::{self, Planted};
+use crate::types::{log_index, to_state_entry};
+
+/// What a folder has.
+pub struct Recovered {
+    /// The state after the last entry that was applied.
+    pub backup: Backup,
+    /// The base that it began with, which [`Backup::restore`] reads again.
+    pub base: PathBuf,
+    /// The files that could not be used, each with the reason.
+    pub refused: Vec<BackupError>,
+    /// Why the backup may lack orders that are wanted.
+    pub shortfall: Option<Shortfall>,
+}
+
+/// Why a folder's backup ends too early.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shortfall {
+    /// The next entry is in no sound file, although the folder goes on up to this index.
+    Gap(LogIndex),
+    /// The folder has no entry after the wanted time, so there may be more before it.
+    EndsBefore(Stamp),
+}
+
+impl Folder {
+    /// The backup with all entries up to the cluster time `until`, or with all. Needs as much memory as the state took on a node. Blocks.
+    pub fn recover(&self, until: Option<Stamp>) -> Result<Recovered, BackupError> {
+        self.cluster()?;
+        let mut refused = Vec::new();
+        let Some((base, mut backup)) = self.fitting_base(until, &mut refused) else {
+            let none = if self.bases.is_empty() { BackupError::NoBase } else { BackupError::NoBaseBefore };
+            return Err(refused.into_iter().next().unwrap_or(none));
+        };
+        for span in &self.logs {
+            let (path, last) = (self.log(*span), backup.manifest.index);
+            if span.after > last && !planted::is(Planted::SkipMissingFile) {
+                break;
+            } else if span.through <= last {
+                continue;
+            }
+            if let Err(error) = self.check_log(*span) {
+                refused.push(error.of(&path));
+            } else if backup.advance(&path, until).map_err(|error| error.of(&path))? {
+                return Ok(Recovered { backup, base, refused, shortfall: None });
+            }
+        }
+        let end = self.last_logged().max(self.newest_base()).filter(|end| *end > backup.manifest.index);
+        Ok(Recovered { backup, base, refused, shortfall: end.map(Shortfall::Gap).or(until.map(Shortfall::EndsBefore)) })
+    }
+
+    /// The newest sound base that is not later than `until`.
+    fn fitting_base(&self, until: Option<Stamp>, refused: &mut Vec<BackupError>) -> Option<(PathBuf, Backup)> {
+        let read = |path: &Path| -> Result<Option<Backup>, BackupError> {
+            let (_, manifest) = read::open(open(path)?)?;
+            if until.is_some_and(|until| manifest.clock > until) { Ok(None) } else { Backup::read(open(path)?).map(Some) }
+        };
+        self.bases.iter().rev().map(|index| self.base(*index)).find_map(|path| match read(&path) {
+            Ok(backup) => backup.map(|backup| (path, backup)),
+            Err(error) => {
+                refused.push(error.of(&path));
+                None
+            }
+        })
+    }
+}
+
+impl Backup {
+    /// The log files whose entries it has after those of its base.
+    pub fn logs(&self) -> &[PathBuf] {
+        &self.logs
+    }
+
+    /// Applies the entries of a log file up to `until`. Returns whether a later entry follows them.
+    fn advance(&mut self, path: &Path, until: Option<Stamp>) -> Result<bool, BackupError> {
+        let (mut reader, began) = (LogReader::open(open(path)?)?, self.state.last_index());
+        if !reader.head.level.is_known() {
+            return Err(BackupError::Level(reader.head.level));
+        }
+        let mut wanted = None;
+        while let Some(entries) = reader.entries()? {
+            for entry in entries.iter().filter(|entry| log_index(&entry.log_id) > began) {
+                let change = to_state_entry(entry).map_err(|error| reader.damaged(error))?;
+                if wanted.is_none() && matches!(&change, Entry::Command(stamp, _) if until.is_some_and(|until| *stamp > until)) {
+                    if self.state.last_index() == began {
+                        return Ok(true);
+                    }
+                    wanted = Some(self.state.clone());
+                }
+                apply(&mut self.state, log_index(&entry.log_id), &change)?;
+            }
+        }
+        if self.state.digest() != reader.head.digest {
+            return Err(BackupError::Diverged);
+        }
+        let is_reached = wanted.is_some();
+        if let Some(wanted) = wanted {
+            self.state = wanted;
+        }
+        let (state, head) = (&self.state, reader.head);
+        let (index, clock, level, digest) = (state.last_index(), state.clock(), state.level(), state.digest());
+        self.manifest = Manifest { node: head.node, index, clock, level, digest, log_end: None, ..self.manifest.clone() };
+        self.logs.push(path.to_owned());
+        Ok(is_reached)
+    }
+
+    /// Applies the same entries again to the state of the base, and appends their events to each order log. They would not fit into memory.
+    pub(super) fn replay(&self, mut state: Inventory, histories: &[OrderLog]) -> Result<Inventory, BackupError> {
+        for path in &self.logs {
+            replay_file(&mut state, path, self.manifest.index, histories).map_err(|error| error.of(path))?;
+        }
+        if (state.last_index(), state.digest()) == (self.manifest.index, self.manifest.digest) {
+            Ok(state)
+        } else {
+            Err(BackupError::Diverged)
+        }
+    }
+}
+
+fn replay_file(state: &mut Inventory, path: &Path, through: LogIndex, histories: &[OrderLog]) -> Result<(), BackupError> {
+    let (mut reader, wanted) = (LogReader::open(open(path)?)?, LogIndex(state.last_index().0 + 1)..=through);
+    while let Some(entries) = reader.entries()? {
+        for entry in entries.iter().filter(|entry| wanted.contains(&log_index(&entry.log_id))) {
+            let change = to_state_entry(entry).map_err(|error| reader.damaged(error))?;
+            let applied = apply(state, log_index(&entry.log_id), &change)?;
+            for orders in histories {
+                orders.wait_for_room()?;
+                orders.append(applied.index, applied.stamp, &applied.events)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn apply(state: &mut Inventory, index: LogIndex, change: &Entry<'_>) -> Result<Applied, BackupError> {
+    catch_unwind(AssertUnwindSafe(|| state.apply(index, change))).map_err(|_| BackupError::Diverged)
+}

@@ -1,0 +1,132 @@
+//! A node's Raft log as the source of log files, and the entries that are kept for their readers.
+//!
+//! A reader tells every node where it is, so that it can go on at another one. No reader can hold the log up for long: whatever it says, an entry
+//! is kept for [`BACKUP_HOLD_MS`] after it was applied, and no longer. Nothing of this is stored, because readers repeat it.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use holdfast_inventory::{Inventory, LogIndex, NodeId};
+use holdfast_storage::{ClusterId, LogStore};
+use tokio::time::Instant;
+
+use super::{LogChunks, LogHead};
+use crate::limits::{BACKUP_HOLD_MS, BACKUP_READERS};
+use crate::planted::{self, Planted};
+use crate::stores::last_purged;
+
+const HOLD: Duration = Duration::from_millis(BACKUP_HOLD_MS);
+
+/// The log of a node, for continuous backups. A cheap handle.
+#[derive(Clone)]
+pub struct LogSource {
+    log: LogStore,
+    readers: Arc<Mutex<Readers>>,
+}
+
+#[derive(Default)]
+struct Readers {
+    /// The last entry that each has, and until when it counts.
+    known: BTreeMap<u32, (LogIndex, Instant)>,
+    /// What this node had applied at moments of the last [`HOLD`], oldest first.
+    applied: VecDeque<(Instant, LogIndex)>,
+    /// What it had applied before those.
+    overdue: LogIndex,
+}
+
+impl LogSource {
+    /// A source without readers.
+    pub fn new(log: LogStore) -> Self {
+        Self { log, readers: Arc::default() }
+    }
+
+    /// Whether no entry after `index` is purged.
+    pub fn has_after(&self, index: LogIndex) -> bool {
+        last_purged(&self.log) <= index
+    }
+
+    /// Keeps the entries after `index` for a reader, in place of those that it has asked for before.
+    pub fn hold(&self, reader: u32, index: LogIndex, time: Duration) {
+        self.readers().hold(reader, index, Instant::now() + time.min(HOLD));
+    }
+
+    /// A log file of the entries after `index` that `state` has applied. Only those are certainly committed.
+    pub fn file(&self, cluster: ClusterId, node: NodeId, state: &Inventory, index: LogIndex) -> LogChunks {
+        let mut through = state.last_index();
+        if planted::is(Planted::ShipUncommitted) {
+            through = self.log.bounds().last.map_or(through, |(last, _)| LogIndex(last + 1));
+        }
+        let head = LogHead { cluster, node, after: index, through, clock: state.clock(), level: state.level(), digest: state.digest() };
+        LogChunks::new(head, self.log.clone())
+    }
+
+    /// The last entry that every reader has for which the log is kept; none if there is no such reader. Call it about once a second.
+    pub(crate) fn least(&self, applied: LogIndex) -> Option<LogIndex> {
+        let purged = last_purged(&self.log);
+        self.readers().least(applied, purged, Instant::now())
+    }
+
+    fn readers(&self) -> MutexGuard<'_, Readers> {
+        self.readers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Readers {
+    fn hold(&mut self, reader: u32, index: LogIndex, until: Instant) {
+        self.known.insert(reader, (index, until));
+        if self.known.len() > BACKUP_READERS
+            && let Some(first) = self.known.iter().min_by_key(|(_, (_, until))| *until).map(|(reader, _)| *reader)
+        {
+            self.known.remove(&first);
+        }
+    }
+
+    fn least(&mut self, applied: LogIndex, purged: LogIndex, now: Instant) -> Option<LogIndex> {
+        self.applied.push_back((now, applied));
+        while let Some((_, index)) = self.applied.front().filter(|(at, _)| now.duration_since(*at) >= HOLD) {
+            self.overdue = *index;
+            self.applied.pop_front();
+        }
+        let lost = self.overdue.max(purged);
+        self.known.retain(|_, (index, until)| *index >= lost && now < *until);
+        self.known.values().map(|(index, _)| *index).min()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOTHING: LogIndex = LogIndex(0);
+
+    #[test]
+    fn the_log_is_kept_for_the_slowest_reader_until_its_time_is_over_or_it_lacks_a_purged_entry() {
+        let (mut readers, start, applied) = (Readers::default(), Instant::now(), LogIndex(100));
+        readers.hold(1, LogIndex(10), start + HOLD / 4);
+        readers.hold(2, LogIndex(5), start + HOLD / 2);
+        assert_eq!(readers.least(applied, NOTHING, start), Some(LogIndex(5)));
+        readers.hold(2, LogIndex(20), start + HOLD / 2);
+        assert_eq!(readers.least(applied, NOTHING, start), Some(LogIndex(10)));
+        assert_eq!(readers.least(applied, LogIndex(20), start + HOLD / 4), Some(LogIndex(20)));
+        assert_eq!(readers.least(applied, LogIndex(21), start + HOLD / 4), None);
+    }
+
+    #[test]
+    fn no_entry_is_kept_beyond_the_bound_however_a_reader_renews_or_creeps_or_changes_its_id() {
+        let (mut readers, start) = (Readers::default(), Instant::now());
+        for step in 0..30 {
+            let (now, index) = (start + HOLD / 10 * step, LogIndex(step.into()));
+            readers.hold(step, index, now + HOLD);
+            let least = readers.least(LogIndex(100 * u64::from(step + 1)), NOTHING, now);
+            assert_eq!(least.is_some(), step < 10, "at step {step}");
+        }
+    }
+
+    #[test]
+    fn the_number_of_readers_is_bounded() {
+        let (mut readers, start) = (Readers::default(), Instant::now());
+        (1..=100).for_each(|reader| readers.hold(reader, NOTHING, start + Duration::from_secs(reader.into())));
+        assert!(readers.known.len() == BACKUP_READERS && readers.known.contains_key(&100));
+    }
+}
