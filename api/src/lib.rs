@@ -28,7 +28,7 @@
 //! | `erasure` | erasing a buyer |
 //! | `gap` | gaps in the history of orders |
 //! | `compat` | released types that have a successor |
-//! | `backup` | the query of a backup |
+//! | `backup` | the calls of backups |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
 //! | `role`, `caller` | the roles of keys; who asks, and what a buyer has |
 //! | `order_limits` | how much callers may order |

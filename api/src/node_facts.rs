@@ -45,7 +45,7 @@ pub struct NodeFacts {
     pub max_orders: u64,
     /// The newest level that its build knows.
     pub newest_level: u16,
-    /// Cluster time at which any node last sent a whole backup. Recorded from level 9 on.
+    /// Cluster time at which the cluster last recorded a whole backup. Recorded from level 9 on.
     pub last_backup_at: Option<Time>,
     /// Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them.
     pub log_unscrubbed: bool,

@@ -106,6 +106,14 @@ pub const LEADER: &str = "/v1/cluster/leader";
 pub const LIMITS: &str = "/v1/limits";
 /// Take a backup.
 pub const BACKUP: &str = "/v1/backup";
+/// Take a backup that counts only with its receipt.
+pub const BACKUP_BASE: &str = "/v1/backup/base";
+/// Take the entries that follow a backup.
+pub const BACKUP_LOG: &str = "/v1/backup/log";
+/// Ask a node to keep those entries.
+pub const BACKUP_READER: &str = "/v1/backup/reader";
+/// Report that a backup is stored.
+pub const BACKUP_RECEIPTS: &str = "/v1/backup/receipts";
 /// Who may ask: the mode and the keys.
 pub const ACCESS: &str = "/v1/access";
 /// Create a key.

@@ -1,7 +1,7 @@
-//! Downloads a backup.
+//! Downloads backups, and reports those that are stored.
 
 use bytes::Bytes;
-use holdfast_api::{BackupQuery, paths};
+use holdfast_api::{BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupSource, paths};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use tokio::time::{timeout, timeout_at};
@@ -9,7 +9,7 @@ use tokio::time::{timeout, timeout_at};
 use crate::call::{Call, give_up, read_problem};
 use crate::endpoints::Listener;
 use crate::events::{OpenError, read_refusal};
-use crate::fate::Fate;
+use crate::fate::{Effect, Fate};
 use crate::limits::BACKUP_SILENCE;
 use crate::pace::Pace;
 use crate::transport::Fault;
@@ -23,9 +23,33 @@ pub struct BackupStream {
 }
 
 impl Client {
-    /// Begins a backup at the first node that can give one. It has every order that was acknowledged before this call.
+    /// Begins a backup at the first node that can give one. It has every order that was acknowledged before this call. The cluster records it
+    /// when it is sent.
     pub async fn backup(&self, query: BackupQuery) -> Result<BackupStream, ClientError> {
-        let target = format!("{}{}", paths::BACKUP, if query.may_lack_orders { "?may_lack_orders=true" } else { "" });
+        self.download(with_query(paths::BACKUP, query)).await
+    }
+
+    /// Begins the same file, which the cluster records only with [its receipt](Self::record_backup). Nodes before 0.5.0 answer `not-found`.
+    pub async fn backup_base(&self, query: BackupQuery) -> Result<BackupStream, ClientError> {
+        self.download(with_query(paths::BACKUP_BASE, query)).await
+    }
+
+    /// Begins a log file at the first node that still has its entries. It ends after every order that was acknowledged before this call.
+    pub async fn backup_log(&self, query: BackupLogQuery) -> Result<BackupStream, ClientError> {
+        self.download(format!("{}?after={}", paths::BACKUP_LOG, query.after.unwrap_or(0))).await
+    }
+
+    /// Asks one node to keep the entries that a continuous backup lacks. Give each node a client of its own, and ask them all.
+    pub async fn hold_backup_log(&self, reader: &BackupReader) -> Result<BackupSource, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::BACKUP_READER.to_owned()).with_body(reader)?).await
+    }
+
+    /// Reports that a backup is stored and checked. A repeated call has no further effect.
+    pub async fn record_backup(&self, receipt: &BackupReceipt) -> Result<BackupRecorded, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::BACKUP_RECEIPTS.to_owned()).with_body(receipt)?).await
+    }
+
+    async fn download(&self, target: String) -> Result<BackupStream, ClientError> {
         let mut call = Call::read(Listener::Admin, target);
         call.request.method = http::Method::POST;
         call.request.authorization.clone_from(&self.authorization);
@@ -58,6 +82,10 @@ impl Client {
             }
         }
     }
+}
+
+fn with_query(path: &str, query: BackupQuery) -> String {
+    format!("{path}{}", if query.may_lack_orders { "?may_lack_orders=true" } else { "" })
 }
 
 impl BackupStream {

@@ -1,5 +1,6 @@
-//! Limits of `init`, `dev`, `restore` and `verify --data`.
+//! Limits of `init`, `dev`, `backup`, `restore` and `verify --data`.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Free space that `verify --data` needs beyond the size of the data, because opening a database writes to it.
@@ -8,8 +9,26 @@ pub(crate) const VERIFY_SPARE_BYTES: u64 = 32 << 20;
 /// A restored data directory is expected to take this many times the size of the backup.
 pub(crate) const RESTORE_ROOM_FACTOR: u64 = 2;
 
+/// The same for log files, whose entries have neither ids nor keys of lists.
+pub(crate) const RESTORE_LOG_ROOM_FACTOR: u64 = 6;
+
 /// Room for the empty stores of a restored data directory.
 pub(crate) const RESTORE_SPARE_BYTES: u64 = 8 << 20;
+
+/// Bases that a continuous backup keeps.
+pub(crate) const FOLLOW_BASES: usize = 2;
+/// The times between two of its log files that may be chosen. `doctor` and the alert allow five minutes.
+pub(crate) const FOLLOW_EVERY: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_mins(2);
+/// It asks the nodes to keep the entries that it lacks for so many of those times.
+pub(crate) const FOLLOW_KEPT_ROUNDS: u32 = 20;
+/// Longest time between two bases below level 12, where there are no log files.
+pub(crate) const FOLLOW_ONLY_BASE_EVERY: Duration = Duration::from_hours(1);
+/// Longest wait for a node's answer to begin.
+pub(crate) const FOLLOW_ATTEMPT: Duration = Duration::from_secs(5);
+/// Longest pause after a log file has failed.
+pub(crate) const FOLLOW_RETRY: Duration = Duration::from_secs(5);
+/// Longest pause after a base has failed.
+pub(crate) const FOLLOW_BASE_BACKOFF: Duration = Duration::from_mins(15);
 
 /// Default number of nodes of `holdfast dev`.
 pub(crate) const DEV_NODES: u64 = 3;

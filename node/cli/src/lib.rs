@@ -43,7 +43,7 @@ pub mod sku;
 mod spreadsheet;
 mod status;
 pub mod upload;
-mod values;
+pub mod values;
 pub mod verify;
 pub mod webhook;
 pub mod whole_file;

@@ -25,12 +25,13 @@ pub(crate) fn read_key(text: &str) -> Result<IdempotencyKey, String> {
     IdempotencyKey::new(text).map_err(|error| error.to_string())
 }
 
-pub(crate) fn read_time(text: &str) -> Result<Time, String> {
+/// Reads a moment, such as `2027-03-14T19:30:00Z`.
+pub fn read_time(text: &str) -> Result<Time, String> {
     Time::read(text).map_err(|error| error.to_string())
 }
 
 /// Reads a time such as `500ms`, `90s`, `1h30m` or `7d`. A day has 24 hours.
-pub(crate) fn read_duration(text: &str) -> Result<Duration, String> {
+pub fn read_duration(text: &str) -> Result<Duration, String> {
     // `10:00` could be hours or minutes.
     let span = SpanParser::new().parse_span(text).ok().filter(|_| !text.contains(':'));
     let duration = span.and_then(|span| Duration::try_from(span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?).ok());

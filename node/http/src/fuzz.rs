@@ -169,6 +169,8 @@ pub fn request_body(body: &[u8]) {
         check::<api::PatchSettings>,
         check::<api::RetireSku>,
         check::<api::EraseBuyer>,
+        check::<api::BackupReader>,
+        check::<api::BackupReceipt>,
     ];
     for check in checks {
         check(body);
@@ -195,6 +197,7 @@ pub fn query(bytes: &[u8]) {
         check::<api::JourneyQuery>,
         check::<api::MapQuery>,
         check::<api::BackupQuery>,
+        check::<api::BackupLogQuery>,
         check::<api::EventQuery>,
         check::<api::OrderSearch>,
         check::<api::OverviewQuery>,

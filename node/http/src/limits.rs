@@ -140,6 +140,8 @@ pub const PREFLIGHT_KEPT: Duration = Duration::from_hours(2);
 pub const MAX_HELD_SHOWN: usize = 20;
 /// Most backups that a node sends at a time.
 pub const MAX_BACKUPS: usize = 1;
+/// Most log files of continuous backups that it sends at a time.
+pub const MAX_BACKUP_LOGS: usize = 4;
 /// The end of a backup waits this long for the cluster to record it.
 pub const BACKUP_NOTED_WITHIN: Duration = Duration::from_secs(1);
 /// An availability is not cached if it says that a sale opens within this time: a cache would keep buyers waiting past the opening.

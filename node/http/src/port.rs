@@ -15,6 +15,7 @@ use holdfast_inventory::{
     Applied, Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp,
     Standing, Who,
 };
+use holdfast_raft::backup::LogSource;
 use holdfast_raft::{Cleanliness, MemberError, RecordList};
 use holdfast_storage::{Missing, OrderLog};
 use serde::{Deserialize, Serialize};
@@ -52,6 +53,9 @@ pub trait Port: Send + Sync + 'static {
 
     /// The order log. Reads may access the disk, so handlers call them on a blocking thread.
     fn orders(&self) -> &OrderLog;
+
+    /// The Raft log, for continuous backups.
+    fn log_source(&self) -> &LogSource;
 
     /// This node's estimate of cluster time.
     fn time(&self) -> ClusterTime;

@@ -1,7 +1,6 @@
 //! `holdfast restore`: makes the data directories of a new cluster from a backup. It talks to no node, and changes no existing directory.
 
-use std::fs::{self, File};
-use std::io::{BufReader, Read};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -10,7 +9,6 @@ use holdfast_api::Time;
 use holdfast_inventory::{Millis, NodeId, Stamp};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
-use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::whole_file::{UNFINISHED, folder_of, sync_folder};
 use holdfast_node_server::config::Config;
 use holdfast_node_server::disk_space::free_bytes;
@@ -24,17 +22,20 @@ use tempfile::TempDir;
 use super::keys::Keys;
 use super::lines::Lines;
 use super::seats::Seats;
+use super::source::{Source, Wanted, open};
 use super::summary::Summary;
 use crate::failure::of_node;
 use crate::init::successors;
-use crate::limits::{RESTORE_ROOM_FACTOR, RESTORE_SPARE_BYTES};
+use crate::limits::RESTORE_SPARE_BYTES;
 
 /// Make the data directories of a new cluster from a backup. The old cluster must never sell again.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
-    /// The backup.
-    #[arg(value_name = "FILE")]
+    /// The backup: a file, or the folder of `holdfast backup --follow`.
+    #[arg(value_name = "BACKUP")]
     file: PathBuf,
+    #[command(flatten)]
+    wanted: Wanted,
     /// Configuration of the new cluster. Its members may differ from the old ones. All of them vote. In the folder of
     /// `holdfast init`, a member that was replaced gives way to its successor.
     #[arg(long, value_name = "FILE", default_value = "cluster.toml")]
@@ -91,21 +92,24 @@ impl RestoreArgs {
     pub(crate) fn json(&self) -> bool {
         self.json
     }
+
+    fn source(&self) -> Result<Source, Failure> {
+        Source::read(&self.file, self.wanted)
+    }
 }
 
-/// Checks the configuration and the whole file before it writes anything. Blocks.
+/// Checks the configuration and the whole backup before it writes anything. Blocks.
 pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     let Some(out) = args.out.as_deref().filter(|_| !args.check) else {
-        return Summary::of(&args.file, &read(&args.file)?.manifest)?.show(args.json);
+        return args.source()?.summary.show(args.json);
     };
     let mut config = Config::load(&args.config).map_err(of_node)?;
     refuse_members(&config, out)?;
-    let backup = read(&args.file)?;
+    let Source { backup, base, summary, room_bytes } = args.source()?;
     let supersedes = args.supersede.map(|old| predecessor(old, &backup, &config)).transpose()?;
     let member_notes = successors::put_in(&args.config, &mut config.members, backup.state.member_records());
     refuse_members(&config, out)?;
-    refuse_small_disk(&args.file, &config, out)?;
-    let summary = Summary::of(&args.file, &backup.manifest)?;
+    refuse_small_disk(room_bytes, &config, out)?;
     let now = Stamp(SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or(u64::MAX)));
     let access = Keys::restored(&backup.state, &config, now)?;
     let (lines, seats) = (Lines::of(&backup.state), Seats::of(&backup.state));
@@ -123,7 +127,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         reset_time,
         supersedes,
     };
-    let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&args.file, "restoring")?, &new(founders)))
+    let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&base, "restoring")?, &new(founders)))
         .map_err(|error| Failure::Failed(format!("cannot restore {} into {}: {error}", args.file.display(), out.display())))?;
     let directories = config.members.iter().map(|member| directory(out, member.id).display().to_string()).collect();
     let report = Report {
@@ -160,22 +164,6 @@ fn directory(parent: &Path, node: NodeId) -> PathBuf {
     parent.join(format!("node-{node}"))
 }
 
-/// Shows how much of the file is read, until the reader is dropped.
-fn open(file: &Path, what: &'static str) -> Result<impl Read + use<>, BackupError> {
-    // It is read twice, which a pipe does not allow.
-    if !file.metadata()?.is_file() {
-        return Err(std::io::Error::other("it is not a regular file").into());
-    }
-    Ok(BufReader::new(Progress::of_bytes(what, Some(file.metadata()?.len())).into_reader(File::open(file)?)))
-}
-
-fn read(file: &Path) -> Result<Backup, Failure> {
-    open(file, "checking the backup").and_then(Backup::read).map_err(|error| match error {
-        BackupError::Io(error) => Failure::Failed(format!("cannot read {}: {error}", file.display())),
-        error => Failure::Unsound(format!("{} was refused, and nothing was written: {error}", file.display())),
-    })
-}
-
 /// A wrong id or a missing secret would show only when the old cluster sells again.
 fn predecessor(old: ClusterId, backup: &Backup, config: &Config) -> Result<ClusterId, Failure> {
     if old != backup.manifest.cluster {
@@ -199,8 +187,8 @@ fn refuse_members(config: &Config, out: &Path) -> Result<(), Failure> {
     }
 }
 
-fn refuse_small_disk(file: &Path, config: &Config, out: &Path) -> Result<(), Failure> {
-    let needed = (file.metadata()?.len() * RESTORE_ROOM_FACTOR + RESTORE_SPARE_BYTES) * config.members.len() as u64;
+fn refuse_small_disk(room_bytes: u64, config: &Config, out: &Path) -> Result<(), Failure> {
+    let needed = (room_bytes + RESTORE_SPARE_BYTES) * config.members.len() as u64;
     let free = free_bytes(out.ancestors().find(|path| path.exists()).unwrap_or(Path::new(".")));
     if free >= needed {
         return Ok(());

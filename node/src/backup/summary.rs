@@ -8,7 +8,7 @@ use holdfast_node_cli::output;
 use holdfast_raft::backup::{LogEnd, Manifest};
 use serde::Serialize;
 
-/// A backup file.
+/// A backup file, or a base with the log files after it.
 #[derive(Serialize)]
 pub(super) struct Summary {
     file: String,
@@ -22,6 +22,19 @@ pub(super) struct Summary {
     gaps: Vec<[u64; 2]>,
     /// Of a stopped node only.
     log_end: Option<LogEnd>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    folder: Option<FolderSummary>,
+}
+
+/// What the folder of a continuous backup adds to its base.
+#[derive(Serialize)]
+pub(super) struct FolderSummary {
+    pub(super) log_files: usize,
+    pub(super) log_bytes: u64,
+    /// The files that were refused, each with the reason.
+    pub(super) unused: Vec<String>,
+    /// Why it may lack orders that are wanted.
+    pub(super) lacks: Option<String>,
 }
 
 impl Summary {
@@ -36,7 +49,12 @@ impl Summary {
             level: manifest.level.0,
             gaps: manifest.gaps.iter().map(|gap| [gap.from.0.0, gap.through.0]).collect(),
             log_end: manifest.log_end,
+            folder: None,
         })
+    }
+
+    pub(super) fn and_folder(self, folder: FolderSummary) -> Self {
+        Self { folder: Some(folder), ..self }
     }
 
     pub(super) fn show(&self, json: bool) -> Result<(), Failure> {
@@ -54,6 +72,11 @@ impl Summary {
         fields.extend(self.log_end.map(|LogEnd { term, leader, index }| {
             ("log ends", format!("term {term}, leader {leader}, index {index}; the node was stopped, and may lack the newest orders"))
         }));
+        if let Some(FolderSummary { log_files, log_bytes, unused, lacks }) = &self.folder {
+            fields.insert(1, ("replayed", format!("{}, {log_bytes} bytes", output::counted(*log_files as u64, "log file"))));
+            fields.extend(unused.iter().map(|reason| ("not used", reason.clone())));
+            fields.extend(lacks.iter().map(|lacks| ("may lack", format!("LATER ORDERS: {lacks}"))));
+        }
         fields
     }
 }

@@ -962,7 +962,7 @@ export interface OrderFacts {
   ended_at?: Time | null;
   /** When it was confirmed. */
   paid_at?: Time | null;
-  /** The presale in whose hours it was placed, as they are set now. Several that ran at once are joined by ` or `. */
+  /** The presale that admitted it. For an order from below level 12: those in whose hours it was placed, joined by ` or `. */
   presale?: string | null;
   /** Its partial returns, oldest first. */
   returns?: PartialReturn[];

@@ -26,7 +26,8 @@ fn sound() -> Case {
         "digest": { "index": 1, "value": "" }, "level": Level::NEWEST.0, "disk": { "used_bytes": 0, "free_bytes": 1 },
     });
     let mut facts = NodeFacts::default();
-    (facts.access, facts.certificate_ends_at, facts.last_backup_at) = (AccessMode::Keys, Some(Time(NOW + 31 * DAY)), Some(Time(NOW - DAY)));
+    (facts.access, facts.certificate_ends_at, facts.last_backup_at) =
+        (AccessMode::Keys, Some(Time(NOW + 31 * DAY)), Some(Time(NOW - 300_000)));
     (facts.tls_only, facts.has_cluster_secret, facts.peers_encrypted, facts.newest_level) = (true, true, true, Level::NEWEST.0);
     (facts.sync_us, facts.round_trips) = (Some(50_000), vec![RoundTrip::new(2, 50_000), RoundTrip::new(3, 300)]);
     (facts.memory_free_bytes, facts.disk_free_bytes, facts.disk_reserve_bytes) = (Some(470_000_000), 1_210_000_000, 100_000_000);
@@ -95,13 +96,21 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("memory: node 2", |case| facts(case).memory_free_bytes = Some(469_999_999)),
         ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
         ("settings: node 2", |case| facts(case).differing_settings = vec!["orders.max_orders".into()]),
-        ("backup: the last backup", |case| case.now.0 += DAY / 8),
+        ("backup: the last backup", |case| case.now.0 += 1),
         ("scrub: node 2", |case| facts(case).orders_unscrubbed = true),
         ("tokens: tee: no hold time", |case| skus(case)[0].hold_ttl_ms = 0),
     ];
     for (wanted, plant) in faults {
         let faults = found(Verdict::Fault, plant);
         assert!(faults.len() == 1 && faults[0].starts_with(wanted) && faults[0].contains('`'), "wanted {wanted:?}, got {faults:?}");
+    }
+}
+
+#[test]
+fn below_level_12_hourly_backups_are_enough() {
+    for (later, wanted) in [(DAY / 12, "level"), (DAY / 8, "level backup")] {
+        let faults = found(Verdict::Fault, |case| (case.look.cluster.level, case.now.0) = (Level::CHANGES.0, NOW + later));
+        assert_eq!(checks(&faults), wanted);
     }
 }
 

@@ -8,7 +8,7 @@ use holdfast_inventory::Level;
 use serde::Serialize;
 
 use super::{Finding, Look};
-use crate::limits::DOCTOR_BACKUP_AGE;
+use crate::limits::{DOCTOR_BACKUP_AGE, DOCTOR_BASE_AGE};
 
 /// A node whose files may still have the texts of an erased buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -89,11 +89,15 @@ pub(super) fn backup(look: &Look, now: Time) -> Vec<Finding> {
         let problem = format!("below level {} the cluster does not note its backups", Level::YEARS.0);
         return vec![Finding::unchecked(problem, "look at your backup files, or `holdfast level raise` and take one")];
     }
+    let most = if look.cluster.level < Level::CHAINS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
     let problem = match look.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
         None => return Finding::unknown(look),
         Some(None) => "the cluster knows of no backup, so losing its disks would lose every order".to_owned(),
-        Some(Some(at)) if Duration::from_millis(now.0.saturating_sub(at)) <= DOCTOR_BACKUP_AGE => return Vec::new(),
+        Some(Some(at)) if Duration::from_millis(now.0.saturating_sub(at)) <= most => return Vec::new(),
         Some(Some(at)) => format!("the last backup is of {}, so losing the disks would lose every later order", Time(at)),
     };
-    vec![Finding::fault(problem, "`holdfast backup --out FILE`, at least daily: docs/operating/backup.md")]
+    vec![Finding::fault(
+        problem,
+        "`holdfast backup --out FILE` now, and keep `holdfast backup --follow DIR` running: docs/operating/backup.md",
+    )]
 }

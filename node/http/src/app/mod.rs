@@ -34,7 +34,8 @@ use self::refusals::Refusals;
 use self::reports::Reports;
 use self::sku_names::SkuNames;
 use crate::limits::{
-    LISTS_AT_ONCE, MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS, MAX_PLACE_POLLS,
+    LISTS_AT_ONCE, MAX_BACKUP_LOGS, MAX_BACKUPS, MAX_BATCH_BODY_BYTES, MAX_BODY_BYTES, MAX_BUYER_STREAMS, MAX_EVENT_STREAMS,
+    MAX_PLACE_POLLS,
 };
 use crate::metrics::Metrics;
 use crate::planted::{self, Planted};
@@ -106,6 +107,8 @@ pub(crate) struct App<P> {
     pub(crate) refusals: Refusals,
     /// A permit for each backup that is being sent.
     pub(crate) backups: Arc<Semaphore>,
+    /// The same for log files, which must not wait for a base.
+    pub(crate) backup_logs: Arc<Semaphore>,
     /// Held while an upload is read.
     pub(crate) uploads: Mutex<()>,
     /// Room for requests that wait for a place's turn.
@@ -182,6 +185,7 @@ impl<P: Port> App<P> {
             reports: Reports::default(),
             refusals: Refusals::new(),
             backups: Arc::new(Semaphore::new(MAX_BACKUPS)),
+            backup_logs: Arc::new(Semaphore::new(MAX_BACKUP_LOGS)),
             uploads: Mutex::default(),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
             level_raise: Mutex::default(),

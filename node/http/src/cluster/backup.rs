@@ -1,9 +1,10 @@
-//! `POST /v1/backup`: streams a backup file while the node sells.
+//! `POST /v1/backup` and `POST /v1/backup/base`: stream a backup file while the node sells.
 //!
 //! The next chunk is made when the connection takes it, so a slow reader costs no memory for history. A node gives one backup at a time, because
 //! each keeps a copy of the state alive.
 //!
-//! The cluster records a backup without unaccepted gaps when its last byte is sent, so that `doctor` finds a lack of backups at any node.
+//! The cluster records backups without unaccepted gaps, so that `doctor` finds a lack of them at any node. Only the caller knows whether a file
+//! was stored, so a base counts with its receipt. Older callers send none: their backup counts when its last byte is sent.
 
 use std::io;
 use std::sync::Arc;
@@ -32,18 +33,32 @@ const BUSY: &str = "This node is giving a backup already. Ask another node, or r
 const HAS_GAPS: &str = "This node lacks a part of the history of orders. Ask another node, or repeat when it has fetched that part. If no node \
                         has it, accept the gap with `holdfast history accept`, or allow a backup that may lack orders.";
 
-/// Answers with the file.
+/// Answers with the file, and records it.
 pub(crate) async fn create<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
-    let outcome = begin(&caller, query).await.map(|(chunks, turn, whole)| {
-        let refused = caller.clone().until_refused(&CREATE_BACKUP, head.get(AUTHORIZATION).cloned());
-        let stopping = caller.port.stopping();
-        let broken_off = async move {
-            stopping.run_until_cancelled(refused).await.map_or("the node is stopping", |()| "the caller's key is no longer accepted")
-        };
-        let body = Body::from_stream(bytes(chunks, turn, broken_off, note(caller.clone(), whole)));
-        ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], body).into_response()
-    });
-    caller.respond(outcome)
+    let begun = begin(&caller, query).await;
+    caller.respond(begun.map(|(chunks, turn, whole)| send(&caller, &head, chunks, turn, note(caller.clone(), whole))))
+}
+
+/// Answers with the file.
+pub(crate) async fn base<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
+    let begun = begin(&caller, query).await;
+    caller.respond(begun.map(|(chunks, turn, _)| send(&caller, &head, chunks, turn, async {})))
+}
+
+/// Streams a file, unless the node stops or the caller's key ends.
+pub(super) fn send<P: Port>(
+    caller: &Caller<P>,
+    head: &HeaderMap,
+    chunks: impl Iterator<Item = io::Result<Vec<u8>>> + Send + 'static,
+    turn: OwnedSemaphorePermit,
+    sent: impl Future<Output = ()> + Send + 'static,
+) -> Response {
+    let refused = caller.clone().until_refused(&CREATE_BACKUP, head.get(AUTHORIZATION).cloned());
+    let stopping = caller.port.stopping();
+    let broken_off = async move {
+        stopping.run_until_cancelled(refused).await.map_or("the node is stopping", |()| "the caller's key is no longer accepted")
+    };
+    ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], Body::from_stream(bytes(chunks, turn, broken_off, sent))).into_response()
 }
 
 /// Records the backup of the state at this index. It raises no level, and a failure does not spoil the backup.
@@ -88,7 +103,7 @@ async fn begin<P: Port>(
 /// An early end is an error, which breaks the connection. Otherwise `curl` would take half a file for a whole one. `sent` runs behind
 /// the last chunk.
 fn bytes(
-    chunks: BackupChunks,
+    chunks: impl Iterator<Item = io::Result<Vec<u8>>> + Send + 'static,
     turn: OwnedSemaphorePermit,
     broken_off: impl Future<Output = &'static str> + Send + 'static,
     sent: impl Future<Output = ()> + Send + 'static,

@@ -1,6 +1,7 @@
 //! The endpoints about the cluster and this node.
 
 mod backup;
+mod backup_log;
 mod gaps;
 mod health;
 mod level;
@@ -16,9 +17,9 @@ mod survey;
 pub use settings::params_by_name;
 
 use holdfast_api::{
-    BackupQuery, ClusterHealth, ClusterLevel, ClusterSettings, ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList,
-    OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings, ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery,
-    TransferLeader,
+    BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupSource, ClusterHealth, ClusterLevel, ClusterSettings,
+    ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList, OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings,
+    ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader,
 };
 
 use crate::gate::endpoints;
@@ -79,4 +80,16 @@ endpoints! {
     }
     /// Streams a backup file with everything that was acknowledged before the call.
     CREATE_BACKUP = "createBackup" POST BACKUP => backup::create { may: Backup, query: query::<BackupQuery>(), answer: Answer::Backup }
+    /// Streams the same file, which counts as a backup only with its receipt.
+    CREATE_BACKUP_BASE = "createBackupBase" POST BACKUP_BASE => backup::base { may: Backup, query: query::<BackupQuery>(), answer: Answer::Backup }
+    /// Streams a log file with the committed entries after an index.
+    CREATE_BACKUP_LOG = "createBackupLog" POST BACKUP_LOG => backup_log::log { may: Backup, query: query::<BackupLogQuery>(), answer: Answer::Backup }
+    /// Asks this node to keep the entries that a continuous backup lacks.
+    HOLD_BACKUP_LOG = "holdBackupLog" POST BACKUP_READER => backup_log::reader {
+        may: Backup, body: takes::<BackupReader>(), answer: json::<BackupSource>(),
+    }
+    /// Records that a backup is stored and checked.
+    RECORD_BACKUP = "recordBackup" POST BACKUP_RECEIPTS => backup_log::receipt {
+        may: Backup, body: takes::<BackupReceipt>(), answer: json::<BackupRecorded>(),
+    }
 }

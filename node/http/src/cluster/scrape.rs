@@ -50,9 +50,9 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
         (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().clone(), gone)
     };
-    let (sku_count, erased_orders, last_backup_ms) = {
+    let (sku_count, erased_orders, last_backup_ms, level) = {
         let inventory = caller.port.inventory();
-        (inventory.sku_numbers(), inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0))
+        (inventory.sku_numbers(), inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0), inventory.level().0)
     };
     let now = caller.port.time().now;
     let age = |since: Option<Stamp>| Millis(since.map_or(0, |since| now.0.saturating_sub(since.0)));
@@ -74,6 +74,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         erased_orders,
         unscrubbed: vec![("log", age(view.cleanliness.log.due_since)), ("orders", age(view.cleanliness.orders.due_since))],
         last_backup_ms,
+        level,
         places: records.places,
         plans: records.plans,
         maps: records.maps,

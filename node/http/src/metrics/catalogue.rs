@@ -158,7 +158,9 @@ metrics! {
     UNSCRUBBED = "holdfast_unscrubbed_seconds", Gauge, "part",
         "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the part `log`, and `holdfast scrub` the part `orders`.";
     LAST_BACKUP = "holdfast_last_backup_timestamp_seconds", Gauge, "",
-        "When a node of the cluster last sent a whole backup, in seconds since 1970. 0 if none is recorded, as below level 9.";
+        "When the cluster last recorded a whole backup, in seconds since 1970. 0 if none is recorded, as below level 9.";
+    LEVEL = "holdfast_level", Gauge, "",
+        "The level of the cluster, as this node has applied it.";
     TIME_ERROR = "holdfast_time_error_seconds", Gauge, "",
         "Largest possible error of this node's estimate of cluster time.";
     CLOCK_OFFSET = "holdfast_clock_offset_seconds", Gauge, "member",

@@ -45,6 +45,8 @@ pub struct Scrape {
     pub unscrubbed: Vec<(&'static str, Millis)>,
     /// See [`c::LAST_BACKUP`].
     pub last_backup_ms: u64,
+    /// See [`c::LEVEL`].
+    pub level: u16,
     /// See [`c::PLACES`].
     pub places: u64,
     /// See [`c::PLANS`].
@@ -222,6 +224,7 @@ impl Scrape {
             line(page, format_args!("{}{{part=\"{part}\"}} {}", c::UNSCRUBBED.name, seconds(*age)));
         }
         single(page, &c::LAST_BACKUP, self.last_backup_ms / 1_000);
+        single(page, &c::LEVEL, self.level);
     }
 
     fn render_skus(&self, page: &mut String) {

@@ -2,15 +2,48 @@
 
 use axum::body::Body;
 use holdfast_inventory::{Level, LogIndex};
-use holdfast_raft::backup::Backup;
+use holdfast_raft::backup::{Backup, LogHead};
 use http::Request;
 use http_body_util::BodyExt;
+use serde_json::{Value, json as value};
 
-use super::{Shop, one};
+use super::{Shop, json, one};
 use crate::port::Port;
 
 fn backup(query: &str) -> Request<Body> {
     Request::post(format!("/v1/backup{query}")).body(Body::empty()).unwrap()
+}
+
+fn receipt(mut body: Value) -> Request<Body> {
+    body.as_object_mut().unwrap().entry("cluster_id").or_insert(format!("{:032x}", 9).into());
+    json("POST", "/v1/backup/receipts", &[], &body.to_string())
+}
+
+#[tokio::test]
+async fn a_base_counts_only_with_a_receipt_that_fits() {
+    let shop = Shop::selling(10);
+    let last = || shop.node.inventory().last_backup().map(|backup| backup.index.0);
+    assert_eq!(shop.admin(receipt(value!({ "index": 1 }))).await.body["recorded"], false);
+    assert_eq!(shop.node.inventory().level(), Level::RELEASED);
+    shop.node.raise(Level::YEARS, None);
+    let index = shop.node.inventory().last_index().0;
+    assert_eq!(shop.admin(backup("/base")).await.status, 200);
+    for wrong in [value!({ "index": index + 1 }), value!({ "index": index, "cluster_id": format!("{:032x}", 8) })] {
+        assert_eq!(shop.admin(receipt(wrong)).await.problem(), "malformed");
+    }
+    assert_eq!(shop.admin(receipt(value!({ "index": index, "gaps": [{ "from": 1, "through": 2 }] }))).await.body["recorded"], false);
+    assert_eq!(last(), None);
+    assert_eq!(shop.admin(receipt(value!({ "index": index }))).await.body["recorded"], true);
+    assert_eq!(last(), Some(index));
+}
+
+#[tokio::test]
+async fn log_files_do_not_wait_for_a_base_and_have_no_future() {
+    let shop = Shop::selling(10);
+    let (_base, index) = (shop.raw(backup("/base")).await, shop.node.inventory().last_index().0);
+    let file = shop.raw(backup(&format!("/log?after={index}"))).await.into_body().collect().await.unwrap().to_bytes();
+    assert_eq!(LogHead::of_whole(&file[..]).unwrap().digest, shop.node.inventory().digest());
+    assert_eq!(shop.admin(backup(&format!("/log?after={}", index + 1))).await.problem(), "malformed");
 }
 
 #[tokio::test]

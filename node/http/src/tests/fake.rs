@@ -13,6 +13,7 @@ use holdfast_inventory::{
     SessionId, SettingsPatch, SkuName, Stamp, Who,
 };
 use holdfast_raft::MemberError;
+use holdfast_raft::backup::LogSource;
 use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -23,6 +24,8 @@ use crate::throttle::Meter;
 pub(crate) struct Fake {
     inventory: RwLock<Inventory>,
     orders: OrderLog,
+    /// Has no entries.
+    log_source: LogSource,
     applied: watch::Sender<LogIndex>,
     policy: watch::Sender<u64>,
     seq: AtomicU64,
@@ -85,6 +88,7 @@ impl Fake {
         let fake = Self {
             inventory: RwLock::new(Inventory::new()),
             orders,
+            log_source: LogSource::new(data.log().unwrap()),
             applied: watch::Sender::new(LogIndex(0)),
             policy: watch::Sender::new(0),
             seq: AtomicU64::new(0),

@@ -9,6 +9,7 @@ use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, Me
 use holdfast_node_http::port::{Answered, ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
+use holdfast_raft::backup::LogSource;
 use holdfast_raft::{MemberError, RecordList};
 use holdfast_storage::OrderLog;
 use tokio::sync::{oneshot, watch};
@@ -101,6 +102,10 @@ impl Port for Serving {
 
     fn orders(&self) -> &OrderLog {
         self.raft.orders()
+    }
+
+    fn log_source(&self) -> &LogSource {
+        self.raft.log_source()
     }
 
     fn time(&self) -> ClusterTime {

@@ -862,7 +862,7 @@ class OrderFacts(Model):
     paid_at: datetime | None = None
     """When it was confirmed."""
     presale: str | None = None
-    """The presale in whose hours it was placed, as they are set now. Several that ran at once are joined by ` or `."""
+    """The presale that admitted it. For an order from below level 12: those in whose hours it was placed, joined by ` or `."""
     returns: list[PartialReturn] = field(default_factory=list)
     """Its partial returns, oldest first."""
 

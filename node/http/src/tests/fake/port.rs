@@ -9,6 +9,7 @@ use holdfast_inventory::{
     Addresses, Ask, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord, Millis,
     NodeId, RecordChange, Stamp, Standing, Who,
 };
+use holdfast_raft::backup::LogSource;
 use holdfast_raft::{Cleanliness, MemberError, RecordList, RecordStatus};
 use holdfast_storage::OrderLog;
 use tokio::sync::watch;
@@ -68,6 +69,10 @@ impl Port for Arc<Fake> {
 
     fn orders(&self) -> &OrderLog {
         &self.orders
+    }
+
+    fn log_source(&self) -> &LogSource {
+        &self.log_source
     }
 
     fn time(&self) -> ClusterTime {

@@ -1,0 +1,100 @@
+//! The calls of a continuous backup: it says where it is, takes the entries after that, and reports what it has stored. None raises the level.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::{BackupLogQuery, BackupReader, BackupReceipt, BackupRecorded, BackupSource, HistoryGap, ProblemType};
+use holdfast_inventory::{Command, Gap, Level, LogIndex, OperatorCommand, Who};
+use holdfast_storage::ClusterId;
+use http::{HeaderMap, StatusCode};
+
+use super::backup::send;
+use crate::gate::Caller;
+use crate::port::{Port, Unavailable};
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::QueryOf;
+use crate::request::{body, json};
+
+const BUSY: &str = "This node is giving as many log files as it may. Ask another node, or repeat later.";
+const PURGED: &str = "This node no longer has these entries. Ask another node, or take a new base.";
+const FUTURE: &str = "The cluster has not reached this index.";
+
+/// Keeps the entries that a reader lacks.
+pub(crate) async fn reader<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = hold(&caller, request).await;
+    caller.respond(outcome.map(|source| json_answer(StatusCode::OK, &source)))
+}
+
+async fn hold<P: Port>(caller: &Caller<P>, request: Request) -> Result<BackupSource, Reply> {
+    let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let (reader, port): (BackupReader, _) = (json::parse(&bytes)?, &caller.port);
+    caller.seal()?;
+    let (level, applied) = {
+        let state = port.inventory();
+        (state.level(), state.last_index())
+    };
+    let after = reader.after.map_or(applied, LogIndex);
+    if level >= Level::CHAINS {
+        port.log_source().hold(reader.id, after, Duration::from_millis(reader.keep_for_ms));
+    }
+    Ok(BackupSource::new(ClusterId(port.cluster_id()).to_string(), level.0, applied.0, port.log_source().has_after(after)))
+}
+
+/// Answers with a log file.
+pub(crate) async fn log<P: Port>(caller: Caller<P>, query: QueryOf<BackupLogQuery>, head: HeaderMap) -> Response {
+    let outcome = begin(&caller, query, &head).await;
+    caller.respond(outcome)
+}
+
+async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupLogQuery>, head: &HeaderMap) -> Result<Response, Reply> {
+    let (after, port) = (LogIndex(query.get()?.after.unwrap_or(0)), &caller.port);
+    if port.stopping().is_cancelled() {
+        return Err(of_unavailable(Unavailable::Draining));
+    }
+    let turn = Arc::clone(&caller.backup_logs).try_acquire_owned().map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
+    // Otherwise a node that is cut off would give an old end, and its receipt would count as a fresh backup.
+    port.linearize().await.map_err(of_unavailable)?;
+    caller.seal()?;
+    let chunks = port.log_source().file(ClusterId(port.cluster_id()), port.node(), &port.inventory(), after);
+    if after > chunks.head().through {
+        return Err(Reply::malformed_at("query/after", FUTURE));
+    } else if !port.log_source().has_after(after) {
+        return Err(Reply::new(ProblemType::Stale, PURGED));
+    }
+    let by = caller.author();
+    tracing::info!(after = after.0, through = chunks.head().through.0, by = by.as_ref().map(Who::as_str), "giving a log file");
+    Ok(send(caller, head, chunks, turn, async {}))
+}
+
+/// Records a backup.
+pub(crate) async fn receipt<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = record(&caller, request).await;
+    caller.respond(outcome.map(|recorded| json_answer(StatusCode::OK, &BackupRecorded::new(recorded))))
+}
+
+async fn record<P: Port>(caller: &Caller<P>, request: Request) -> Result<bool, Reply> {
+    let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let (receipt, port): (BackupReceipt, _) = (json::parse(&bytes)?, &caller.port);
+    if receipt.cluster_id.parse::<ClusterId>() != Ok(ClusterId(port.cluster_id())) {
+        return Err(Reply::malformed_at("/cluster_id", "The backup is of another cluster."));
+    }
+    port.linearize().await.map_err(of_unavailable)?;
+    let index = LogIndex(receipt.index);
+    {
+        let state = port.inventory();
+        let is_accepted =
+            |gap: &HistoryGap| state.accepted_gaps().since(Gap { from: LogIndex(gap.from), through: LogIndex(gap.through) }).is_some();
+        if index > state.last_index() {
+            return Err(Reply::malformed_at("/index", FUTURE));
+        } else if state.level() < Level::YEARS || !receipt.gaps.iter().all(is_accepted) {
+            return Ok(false);
+        }
+    }
+    // Two log files a minute would bury everything else in the audit log.
+    let author = caller.author().filter(|_| !receipt.of_log);
+    port.operate(Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(author)).await.map_err(of_unavailable)?;
+    Ok(true)
+}

@@ -1,0 +1,60 @@
+//! Downloads a backup from a running cluster, and lets the cluster record it once it is stored.
+
+use holdfast_api::{BackupQuery, BackupReceipt, HistoryGap, ProblemType};
+use holdfast_client::{Client, ClientError};
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::output;
+use holdfast_raft::backup::Manifest;
+
+use super::draft::Draft;
+
+const NEEDS_MAJORITY: &str = "A backup needs a majority of the nodes. If that is lost for good, stop a node that is left, and back it up with \
+                              --data DIR --may-lack-orders";
+
+/// How the cluster learns of a backup.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Recorded {
+    ByReceipt,
+    /// By a node before 0.5.0.
+    WhenSent,
+}
+
+pub(super) async fn download(client: &Client, query: BackupQuery, draft: &Draft) -> Result<Recorded, Failure> {
+    let (begun, recorded) = match client.backup_base(query).await {
+        Err(error) if is_unknown_call(&error) => (client.backup(query).await, Recorded::WhenSent),
+        begun => (begun, Recorded::ByReceipt),
+    };
+    draft.fill(begun.map_err(explained)?).await.map(|()| recorded)
+}
+
+pub(super) fn is_unknown_call(error: &ClientError) -> bool {
+    matches!(error, ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound))
+}
+
+fn explained(error: ClientError) -> Failure {
+    match &error {
+        ClientError::Unavailable { problem, detail } => {
+            let reason = problem.as_ref().map_or(detail.as_str(), |problem| &problem.detail).trim_end_matches('.');
+            // A refusal for a gap has its own advice.
+            let advice = if reason.contains("history accept") { String::new() } else { format!(". {NEEDS_MAJORITY}") };
+            Failure::Failed(format!("no node gave a backup: {reason}{advice}"))
+        }
+        _ => Failure::of_newer_call(error),
+    }
+}
+
+impl Recorded {
+    /// Call it when the file has its name. A failure does not spoil the backup.
+    pub(super) async fn record(self, client: &Client, manifest: &Manifest) {
+        let mut receipt = BackupReceipt::new(manifest.cluster.to_string(), manifest.index.0);
+        receipt.gaps = manifest.gaps.iter().map(|gap| HistoryGap::new(gap.from.0.0, gap.through.0, None)).collect();
+        if self == Self::ByReceipt
+            && let Err(error) = client.record_backup(&receipt).await
+        {
+            output::warning(&format!(
+                "warning: the backup is written, but the cluster may not have recorded it: {}",
+                Failure::from(error).detail()
+            ));
+        }
+    }
+}

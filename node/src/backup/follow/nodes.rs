@@ -1,0 +1,105 @@
+//! Finds the nodes that have the entries which a folder lacks. Every node is asked, so that all keep them and any can take over.
+
+use std::time::Duration;
+
+use holdfast_api::{BackupReader, BackupSource};
+use holdfast_client::{Client, ClientConfig};
+use holdfast_inventory::{Level, LogIndex};
+use holdfast_node_cli::failure::Failure;
+use holdfast_storage::ClusterId;
+use tokio::task::JoinSet;
+
+use crate::backup::download::is_unknown_call;
+use crate::limits::FOLLOW_ATTEMPT;
+
+/// The nodes of the command line.
+pub(super) struct Nodes {
+    /// For all of them, beginning with the one that gives the next base.
+    config: ClientConfig,
+    /// One for each, which does not retry.
+    clients: Vec<Client>,
+    reader: BackupReader,
+    /// That of the folder's files, or else of the first node that has answered.
+    cluster: Option<ClusterId>,
+}
+
+/// Where the next log file comes from.
+pub(super) struct Source {
+    pub(super) after: LogIndex,
+    /// The nodes that have the entries after it. At least one.
+    pub(super) clients: Vec<Client>,
+}
+
+impl Nodes {
+    pub(super) fn new(config: ClientConfig, cluster: Option<ClusterId>, keep_for: Duration) -> Result<Self, Failure> {
+        let config = ClientConfig { api: Vec::new(), attempt_timeout: FOLLOW_ATTEMPT, ..config };
+        let only = |admin: &String| Client::new(ClientConfig { admin: vec![admin.clone()], retry_for: Duration::ZERO, ..config.clone() });
+        let clients = config.admin.iter().map(only).collect::<Result<_, _>>()?;
+        let reader = BackupReader::new(rand::random(), None, keep_for.as_millis().try_into().unwrap_or(u64::MAX));
+        Ok(Self { config, clients, reader, cluster })
+    }
+
+    pub(super) fn cluster(&self) -> Option<ClusterId> {
+        self.cluster
+    }
+
+    /// A client that begins with another node than the one before it: a node with damaged history breaks every base off.
+    pub(super) fn next_client(&mut self) -> Result<Client, Failure> {
+        let client = Client::new(self.config.clone())?;
+        self.config.admin.rotate_left(1);
+        Ok(client)
+    }
+
+    /// The first of `positions` whose next entries a node still has, or else the newest entry. None below level 12.
+    pub(super) async fn source(&mut self, positions: &[LogIndex]) -> Result<Option<Source>, Failure> {
+        for position in positions.iter().copied().map(Some).chain([None]) {
+            let answers = self.hold(position).await?;
+            if answers.iter().all(|(_, source)| source.level < Level::CHAINS.0) {
+                break;
+            }
+            let newest = answers.iter().map(|(_, source)| LogIndex(source.applied)).max().unwrap_or_default();
+            let clients: Vec<Client> = answers.into_iter().filter(|(_, source)| source.has_entries).map(|(client, _)| client).collect();
+            if !clients.is_empty() {
+                return Ok(Some(Source { after: position.unwrap_or(newest), clients }));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The answers of this cluster's nodes, in the order of the command line. Empty if only nodes before 0.5.0 have answered.
+    async fn hold(&mut self, after: Option<LogIndex>) -> Result<Vec<(Client, BackupSource)>, Failure> {
+        let (mut reader, mut calls) = (self.reader, JoinSet::new());
+        reader.after = after.map(|after| after.0);
+        for (place, client) in self.clients.iter().cloned().enumerate() {
+            calls.spawn(async move { (place, client.hold_backup_log(&reader).await) });
+        }
+        let mut outcomes = calls.join_all().await;
+        outcomes.sort_by_key(|(place, _)| *place);
+        let (mut answers, mut has_older, mut refusal, mut silence) = (Vec::new(), false, None, None);
+        for (place, outcome) in outcomes {
+            match outcome {
+                Ok(source) => match self.admit(&source) {
+                    Ok(()) => answers.push((self.clients[place].clone(), source)),
+                    Err(other) => refusal = Some(other),
+                },
+                Err(error) if is_unknown_call(&error) => has_older = true,
+                Err(error) if error.problem().is_some() => refusal = refusal.or(Some(error.into())),
+                Err(error) => silence = silence.or(Some(error.into())),
+            }
+        }
+        refusal.or(silence).filter(|_| answers.is_empty() && !has_older).map_or(Ok(answers), Err)
+    }
+
+    fn admit(&mut self, source: &BackupSource) -> Result<(), Failure> {
+        let cluster = source.cluster_id.parse().map_err(|_| Failure::Failed("a node has answered without the id of its cluster".into()))?;
+        refuse_other(Some(*self.cluster.get_or_insert(cluster)), cluster)
+    }
+}
+
+/// A restored cluster is another one too. Its files would displace those of the old one, which may be the only good backup.
+pub(super) fn refuse_other(wanted: Option<ClusterId>, found: ClusterId) -> Result<(), Failure> {
+    wanted.filter(|wanted| *wanted != found).map_or(Ok(()), |wanted| {
+        let way_out = "after a restore, move the folder away and start this command again";
+        Err(Failure::Failed(format!("the folder is of cluster {wanted}, but a node is of cluster {found}: {way_out}")))
+    })
+}

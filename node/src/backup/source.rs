@@ -1,0 +1,91 @@
+//! What a restore reads: a backup file, or the folder of a continuous backup.
+
+use std::fs::File;
+use std::io::{self, BufReader, Read};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use holdfast_api::Time;
+use holdfast_inventory::Stamp;
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::progress::Progress;
+use holdfast_node_cli::values::read_time;
+use holdfast_raft::backup::{Backup, BackupError, Folder, Recovered, Shortfall};
+
+use super::summary::{FolderSummary, Summary};
+use crate::limits::{RESTORE_LOG_ROOM_FACTOR, RESTORE_ROOM_FACTOR};
+
+/// How much of a folder is restored.
+#[derive(Clone, Copy, Debug, Args)]
+pub(super) struct Wanted {
+    /// Restore a folder as it was at this cluster time, such as 2027-03-14T19:30:00Z.
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    until: Option<Time>,
+    /// Accept a folder that ends too early, because a file is missing or damaged. The restore goes as far as it can.
+    #[arg(long)]
+    may_lack_orders: bool,
+}
+
+/// A backup that was checked.
+pub(super) struct Source {
+    pub(super) backup: Backup,
+    /// The file with its oldest history.
+    pub(super) base: PathBuf,
+    pub(super) summary: Summary,
+    /// What one data directory is expected to take.
+    pub(super) room_bytes: u64,
+}
+
+impl Source {
+    /// Blocks.
+    pub(super) fn read(path: &Path, Wanted { until, may_lack_orders }: Wanted) -> Result<Self, Failure> {
+        if path.is_dir() {
+            return Self::of_folder(path, until, may_lack_orders);
+        } else if (until.is_some() || may_lack_orders) && path.exists() {
+            return Err(Failure::Usage(
+                "--until and --may-lack-orders need the folder of `holdfast backup --follow`, and not a file".into(),
+            ));
+        }
+        let backup = open(path, "checking the backup").and_then(Backup::read).map_err(|error| refused(path, error))?;
+        let summary = Summary::of(path, &backup.manifest)?;
+        Ok(Self { backup, base: path.to_owned(), summary, room_bytes: path.metadata()?.len() * RESTORE_ROOM_FACTOR })
+    }
+
+    fn of_folder(path: &Path, until: Option<Time>, may_lack_orders: bool) -> Result<Self, Failure> {
+        let progress = Progress::of_time("checking the backup");
+        let recovered = Folder::read(path).map_err(BackupError::from).and_then(|folder| folder.recover(until.map(|until| Stamp(until.0))));
+        drop(progress);
+        let Recovered { backup, base, refused: unused, shortfall } = recovered.map_err(|error| refused(path, error))?;
+        let unused: Vec<String> = unused.iter().map(ToString::to_string).collect();
+        let (index, as_of) = (backup.manifest.index, Time(backup.manifest.clock.0));
+        let lacks = shortfall.map(|shortfall| match shortfall {
+            Shortfall::Gap(end) => format!("no sound file has the entry after index {index}, although the folder goes on to index {end}"),
+            Shortfall::EndsBefore(until) => format!("the folder has no entry after {}", Time(until.0)),
+        });
+        if let Some(lacks) = lacks.as_ref().filter(|_| !may_lack_orders) {
+            let way_out = format!("Fetch the files that are missing, or add --may-lack-orders to restore the cluster as of {as_of}");
+            let reasons = [std::slice::from_ref(lacks), &unused, &[way_out]].concat().join(". ");
+            return Err(Failure::Unsound(format!("{} was refused, and nothing was written: {reasons}", path.display())));
+        }
+        let log_bytes = backup.logs().iter().map(|log| Ok(log.metadata()?.len())).sum::<io::Result<u64>>()?;
+        let room_bytes = base.metadata()?.len() * RESTORE_ROOM_FACTOR + log_bytes * RESTORE_LOG_ROOM_FACTOR;
+        let folder = FolderSummary { log_files: backup.logs().len(), log_bytes, unused, lacks };
+        Ok(Self { summary: Summary::of(&base, &backup.manifest)?.and_folder(folder), backup, base, room_bytes })
+    }
+}
+
+/// Shows how much of the file is read, until the reader is dropped.
+pub(super) fn open(file: &Path, what: &'static str) -> Result<impl Read + use<>, BackupError> {
+    // It is read twice, which a pipe does not allow.
+    if !file.metadata()?.is_file() {
+        return Err(io::Error::other("it is not a regular file").into());
+    }
+    Ok(BufReader::new(Progress::of_bytes(what, Some(file.metadata()?.len())).into_reader(File::open(file)?)))
+}
+
+fn refused(path: &Path, error: BackupError) -> Failure {
+    match error {
+        BackupError::Io(error) => Failure::Failed(format!("cannot read {}: {error}", path.display())),
+        error => Failure::Unsound(format!("{} was refused, and nothing was written: {error}", path.display())),
+    }
+}
