@@ -108,6 +108,36 @@ tests:
           - exp_labels: {severity: ticket, exported_node: "4"}
             exp_annotations: {summary: "Node 4 is 3m 0s behind the leader.", manual: "docs/operating/alerts.md#holdfastmemberlags"}
       - {eval_time: 9m, alertname: HoldfastMemberLags, exp_alerts: []}
+  # A continuous backup stops at minute 0, and goes on at minute 10.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '0x9 600+60x5'}
+      - {series: 'holdfast_level{node="1"}', values: '12x15'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: HoldfastBackupBehind, exp_alerts: []}
+      - eval_time: 8m
+        alertname: HoldfastBackupBehind
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "The continuous backup has stopped: a disaster would lose the newest orders."
+              manual: "docs/operating/alerts.md#holdfastbackupbehind"
+      - {eval_time: 12m, alertname: HoldfastBackupBehind, exp_alerts: []}
+  # At level 11 the last base is three hours old at minute 5. From minute 10 on it is an hour old.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '-10500x9 -3000x5'}
+      - {series: 'holdfast_level{node="1"}', values: '11x15'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: HoldfastBackupBehind, exp_alerts: []}
+      - eval_time: 8m
+        alertname: HoldfastBackupBehind
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "The continuous backup has stopped: a disaster would lose the newest orders."
+              manual: "docs/operating/alerts.md#holdfastbackupbehind"
+      - {eval_time: 12m, alertname: HoldfastBackupBehind, exp_alerts: []}
   # The last backup is 26 hours old at minute 10, and one succeeds at minute 75. Node 2 is behind, and knows only an older one.
   - interval: 1m
     input_series:

@@ -302,6 +302,17 @@ groups:
           summary: "Node {{ $labels.node }} found damaged data at a start."
           manual: docs/operating/alerts.md#holdfastdamagesetaside
 
+      - alert: HoldfastBackupBehind
+        # A continuous backup reports every 30 seconds, and below level 12 once an hour. Below level 9 the cluster records nothing.
+        expr: >-
+          time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 300 and max by (job, cluster) (holdfast_level) >= 12
+          or time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 3 * 3600 and max by (job, cluster) (holdfast_level) >= 9
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "The continuous backup has stopped: a disaster would lose the newest orders."
+          manual: docs/operating/alerts.md#holdfastbackupbehind
+
       - alert: HoldfastBackupStale
         # The time is 0 before the first backup.
         expr: time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 26 * 3600

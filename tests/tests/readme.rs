@@ -14,8 +14,9 @@ use holdfast_tests::{ports, program, skip};
 use regex_lite::{Captures, Regex};
 
 /// Their commands build, install or test the program, or need several machines. The scripts in `tests/deploy` run all but the first.
-const NOT_TYPED: [&str; 5] = [
+const NOT_TYPED: [&str; 6] = [
     "docs/testing.md",
+    "docs/operating/backup-offsite.md",
     "docs/operating/disaster.md",
     "docs/operating/going-live.md",
     "docs/operating/installing.md",

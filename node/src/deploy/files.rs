@@ -57,7 +57,7 @@ impl Cluster<'_> {
             ("prometheus/alerts.yml", include_str!("shipped/alerts.yml").into(), PUBLIC),
             ("prometheus/holdfast.key", format!("{}\n", self.keys.prometheus.reveal()), SECRET),
             ("backup/holdfast-backup.service", include_str!("shipped/holdfast-backup.service").into(), PUBLIC),
-            ("backup/holdfast-backup.timer", include_str!("shipped/holdfast-backup.timer").into(), PUBLIC),
+            ("backup/holdfast-restic.service", include_str!("shipped/holdfast-restic.service").into(), PUBLIC),
             ("backup/backup.env", self.environment("backup", &self.keys.backups), SECRET),
             ("webhook/webhook.env", self.environment("webhook", &self.keys.webhooks), SECRET),
         ];

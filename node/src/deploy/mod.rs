@@ -38,7 +38,7 @@ pub(crate) struct DeployArgs {
 
 #[derive(Debug, Subcommand)]
 enum DeployCommand {
-    /// Write the files of nginx, keepalived, Prometheus, Alertmanager, a backup timer and the webhook sender for a running cluster of
+    /// Write the files of nginx, keepalived, Prometheus, Alertmanager, the continuous backup and the webhook sender for a running cluster of
     /// `holdfast init`, with authority and keys. It also does `holdfast enroll --sync`. Run it again when members have changed.
     All(AllArgs),
     Nginx(NginxArgs),
