@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types the manual from `init` to a restore on other machines, with nginx, Prometheus, the backup timer and a webhook sender.
+"""Types the manual from `init` to a restore on other machines, with nginx, Prometheus, the continuous backup and a webhook sender.
 
 A disk is replaced, the operator's folder is lost, and then every node. Needs what `going_live.py` needs, nginx, prometheus, openssl and curl.
 """
@@ -84,14 +84,13 @@ def surround(checks: Checks, operator: Operator, around: Machine, nodes: dict[in
     until(f"Prometheus to scrape {nodes}", lambda: scraped() == {address(machine): str(node) for machine, node in nodes.items()})
     alerts = {rule["name"] for group in prometheus("rules")["groups"] for rule in group["rules"]}
     until("the time of the backup", lambda: prometheus("query", query="time() - max(holdfast_last_backup_timestamp_seconds) < 600")["result"])
-    has_timer = around.types("systemctl is-active holdfast-backup.timer") == "active"
-    checks.that("HoldfastBackupStale" in alerts and has_timer, f"{when}: Prometheus scrapes {sorted(nodes.values())}, and sees the backup")
+    follows = around.types("systemctl is-active holdfast-backup") == "active"
+    checks.that("HoldfastBackupBehind" in alerts and follows, f"{when}: Prometheus scrapes {sorted(nodes.values())}, and sees the backup")
 
 
-def old_backups_are_deleted(checks: Checks, around: Machine) -> None:
-    around.types("cd /var/lib/holdfast-backups/ && touch -d '8 days ago' old.backup && touch -d '6 days ago' recent.backup")
-    left = around.types("sleep 1 && systemctl start holdfast-backup && ls /var/lib/holdfast-backups/").split()
-    checks.that("old.backup" not in left and "recent.backup" in left, f"backups are kept for a week: {left}")
+def await_backup(operator: Operator, around: Machine, order: Any) -> None:
+    check = f"holdfast restore --check --json {around.root}/var/lib/holdfast-backups"
+    until("the order in the backup", lambda: json.loads(operator.awaits(check))["as_of"] > order["created_at"])
 
 
 def replace_a_disk(operator: Operator, machine: Machine) -> None:
@@ -117,18 +116,19 @@ def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Mach
 
 
 def restore(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
-    write, copy, start, wait = steps("Restore the cluster")
+    write, copy, start, wait, move_folder = steps("Restore the cluster")
     operator.forgets()
     checks.that("shop-web.1 (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
     for node, machine in enumerate(ELSEWHERE, 1):
         operator.types(for_node(copy, node))
         machines[machine].types(for_node(start, node))
     operator.awaits(wait)
+    machines[AROUND].types(move_folder)
 
 
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
-    assert (TOP / PAGE).read_text().count("```console") == 6, "a block of the page is not typed"
+    assert (TOP / PAGE).read_text().count("```console") == 7, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
@@ -139,7 +139,6 @@ def main() -> None:
         surround(checks, operator, around, nodes, "at first")
         around.types(blocks(GOING_LIVE, "Surround it")[3].replace("https://shop.example/hooks", receiver.url))
         until("a webhook", lambda: shop.sells() and receiver.buyers)
-        old_backups_are_deleted(checks, around)
 
         a_node_joins(checks, operator, machines[NEWCOMER])
         operator.types(f"holdfast member drain {NEWCOMER}")
@@ -151,7 +150,7 @@ def main() -> None:
         lose_the_folder(checks, operator, machines, nodes)
         order = shop.sells()
         until("a webhook with the new authority", lambda: order["buyer"] in receiver.buyers)
-        around.types("systemctl start holdfast-backup")
+        await_backup(operator, around, order)
         shutil.copy(site.dir / "cluster/ca.pem", site.dir / "callers.pem")
         for machine in nodes:
             machines[machine].lose()
@@ -160,11 +159,13 @@ def main() -> None:
         restore(checks, operator, machines)
         surround(checks, operator, around, {machine: node for node, machine in enumerate(ELSEWHERE, 1)}, "after the restore")
         checks.that(shop.calls(f"/v1/orders/{order['id']}")["status"] == "confirmed", "the last order before the backup is there")
-        checks.that(shop.sells()["status"] == "confirmed", "the restored cluster sells through nginx, with the old key")
+        order = shop.sells()
+        checks.that(order["status"] == "confirmed", "the restored cluster sells through nginx, with the old key")
+        await_backup(operator, around, order)
         direct = operator.types(f"HOLDFAST_CA=callers.pem HOLDFAST_KEY={shop.key} holdfast buy tee-m --buyer direct")
         checks.that("held" in direct, "and directly, with the callers' ca.pem")
         until("the alert to end", lambda: not prometheus("query", query='ALERTS{severity="page"}')["result"])
-        backup = (site.dir / "shop.backup").read_bytes()
+        backup = b"".join(file.read_bytes() for file in (site.dir / "holdfast-backups").iterdir())
         hidden = [(site.dir / "cluster" / name).read_text().strip() for name in ("cluster.secret", "access.secret")]
         forms = [*map(bytes.fromhex, hidden), *map(str.encode, hidden), shop.key.encode(), b"PRIVATE KEY"]
         checks.that(not any(form in backup for form in forms), "the backup has no secret of the folder")

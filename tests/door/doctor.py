@@ -107,6 +107,8 @@ def from_careless_to_sound(doctor: Doctor) -> None:
 
 def faults_of_nodes(doctor: Doctor) -> None:
     cluster = doctor.cluster
+    # A backup counts for five minutes.
+    doctor.types("backup --out before-faults")
     cluster.kill(2)
     until("a leader", lambda: json.loads(doctor.types("status --json"))["cluster"]["leader"] in (1, 3))
     doctor.finds("a node is down", "nodes voters", "access traffic certificates clocks sync round-trips memory disk settings")
@@ -135,6 +137,7 @@ def faults_of_nodes(doctor: Doctor) -> None:
 
 
 def too_little_room(doctor: Doctor) -> None:
+    doctor.types("backup --out after-faults")
     doctor.finds("a million million orders", "cap memory disk", orders=10**12)
     doctor.types("settings set max_orders=1000 max_orders_per_buyer=10")
     doctor.finds("one order more than the cap", "cap", orders=1001)

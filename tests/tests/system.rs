@@ -31,6 +31,7 @@ mod buyer_limit;
 mod capacities;
 mod changes_cli;
 mod chaos_planted;
+mod continuous_backup;
 mod cut_off_node;
 mod damage;
 mod dev;

@@ -131,6 +131,9 @@ pub const BETWEEN_CERTIFICATES: Range<u64> = 30..170;
 /// Pause between two backups, likewise.
 pub const BETWEEN_BACKUPS: Range<u64> = 70..350;
 
+/// Time between two bases of the continuous backup.
+pub const FOLLOWED_BASE_EVERY: &str = "20s";
+
 /// Backups of a round that are restored.
 pub const RESTORED: usize = 2;
 

@@ -5,9 +5,11 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use rand::seq::SliceRandom;
+use tokio::process::Command;
 use tokio::time::{Instant, sleep};
 
 use super::Routines;
+use super::follower::Follower;
 use crate::chaos::authority::AUTHORITY_FILE;
 use crate::chaos::limits::{BETWEEN_BACKUPS, INSISTED_FOR};
 use crate::chaos::site::Site;
@@ -19,12 +21,12 @@ use crate::nodes::Node;
 #[derive(Debug)]
 pub(super) struct Operator {
     program: PathBuf,
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
     has_tls: bool,
     key: Option<String>,
 }
 
-/// A backup that the command reported as written.
+/// A backup that the command reported as written, or the folder of the continuous one.
 #[derive(Debug)]
 pub(super) struct Taken {
     pub(super) file: PathBuf,
@@ -43,22 +45,30 @@ impl Operator {
 
     /// Asks the nodes in this order.
     pub(super) async fn run(&self, nodes: &[Node], args: &[&str]) -> Result<Said> {
+        command_line::run_within(self.against(nodes, args), INSISTED_FOR).await
+    }
+
+    pub(super) fn against(&self, nodes: &[Node], args: &[&str]) -> Command {
         let scheme = if self.has_tls { "https" } else { "http" };
         let urls = |at: fn(&Node) -> SocketAddr| nodes.iter().map(|node| format!("{scheme}://{}", at(node))).collect::<Vec<_>>().join(",");
         let mut command = command_line::holdfast(&self.program, args);
         command.env("HOLDFAST_API", urls(|node| node.api)).env("HOLDFAST_ADMIN", urls(|node| node.admin));
         command.current_dir(&self.dir).envs(self.key.iter().map(|key| ("HOLDFAST_KEY", key)));
         command.envs(self.has_tls.then_some(("HOLDFAST_CA", AUTHORITY_FILE)));
-        command_line::run_within(command, INSISTED_FOR).await
+        command
     }
 }
 
 pub(super) async fn take(routines: &Routines) -> Result<Vec<Taken>> {
     let (mut taken, mut failure, mut pause) = (Vec::new(), None, 0..1);
+    let mut follower = Follower::start(routines)?;
     loop {
         // After the last fault, a backup that failed must succeed.
         if !routines.crowd.turn(pause).await {
-            let Some((since, said)): &Option<(Instant, Said)> = &failure else { return Ok(taken) };
+            let Some((since, said)): &Option<(Instant, Said)> = &failure else {
+                taken.push(follower.finish(routines).await?);
+                return Ok(taken);
+            };
             ensure!(since.elapsed() < 2 * INSISTED_FOR, "I20: no backup succeeds, although there is no fault: {said:?}");
             sleep(10 * POLL_EVERY).await;
         }
@@ -77,6 +87,7 @@ pub(super) async fn take(routines: &Routines) -> Result<Vec<Taken>> {
             }
             failure = Some((failure.map_or_else(Instant::now, |(since, _)| since), said));
         }
+        follower = follower.renewed(routines).await?;
         pause = BETWEEN_BACKUPS;
     }
 }

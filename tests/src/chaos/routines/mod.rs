@@ -6,6 +6,7 @@
 
 mod backups;
 mod certificates;
+mod follower;
 mod restored_seats;
 mod restores;
 

@@ -31,14 +31,17 @@ use crate::{checks, operator, wait};
 
 pub(super) async fn check(turn: &Turn, site: &Site, crowd: &Crowd, taken: &[Taken], feed: &Feed) -> Result<Vec<Made>> {
     let recorder = &crowd.recorder;
-    // The newest has the most history.
+    // The last is the folder of the continuous backup, which has the most history.
     let older = taken.split_last().map_or(&[][..], |(_, older)| older);
     let chosen: Vec<u64> = older.sample(&mut rand::rng(), RESTORED - 1).chain(taken.last()).map(|backup| backup.began_us).collect();
     let mut made = Vec::new();
     for backup in taken {
         let file = backup.file.to_str().context("a path that is not text")?;
         run_in(site.cluster.dir(), &site.cluster.options().program, &["restore", "--check", file]).await.context("I25")?;
-        traces::ensure_none_in(&backup.file, &recorder.erased_in_state_at(backup.index))?;
+        // Log files keep the texts that are erased later.
+        if backup.file.is_file() {
+            traces::ensure_none_in(&backup.file, &recorder.erased_in_state_at(backup.index))?;
+        }
         let promised = acknowledged_before(&recorder.book().history, backup.began_us);
         let newest = promised.iter().map(|(_, index)| *index).max().unwrap_or(0);
         ensure!(newest <= backup.index, "I25: index {newest} was acknowledged before {backup:?}");
@@ -57,7 +60,7 @@ pub(super) async fn check(turn: &Turn, site: &Site, crowd: &Crowd, taken: &[Take
 }
 
 /// Id and index of each order whose first acknowledgement came before that time.
-fn acknowledged_before(history: &History, until_us: u64) -> Vec<(Name, u64)> {
+pub(super) fn acknowledged_before(history: &History, until_us: u64) -> Vec<(Name, u64)> {
     let calls = history.calls().iter().filter(|call| call.ended_us < until_us && matches!(call.asked, Asked::Order { .. }));
     calls
         .filter_map(|call| if let Heard::Order { id, index, replayed: false, .. } = call.heard { Some((id, index)) } else { None })
