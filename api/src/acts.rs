@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{HistoryGap, Time, whole};
+use crate::{HistoryBegin, HistoryGap, Time, whole};
 
 /// Query of `GET /v1/access/log`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -32,6 +32,9 @@ pub struct ActPage {
     /// The accepted gaps in history that may have taken acts of this page.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<HistoryGap>,
+    /// On the last page: where history begins, if an operator has dropped its oldest part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history_begin: Option<HistoryBegin>,
 }
 
 /// A change that an operator asked for.

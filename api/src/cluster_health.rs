@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{CapacityUse, HistoryGap, LastErasure, NodeFacts, Overview};
+use crate::{CapacityUse, HistoryBegin, HistoryGap, LastErasure, NodeFacts, Overview};
 
 /// Answer to `GET /v1/cluster/health`. The answering node asks every member, and needs no leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -15,6 +15,9 @@ pub struct ClusterHealth {
     pub members: Vec<MemberHealth>,
     /// The history that is lost, oldest first: the accepted gaps, and those that no member can fill, if all have answered.
     pub lost: Vec<HistoryGap>,
+    /// Where history begins, if an operator has dropped its oldest part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history_begin: Option<HistoryBegin>,
     /// What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that refuse buyers.
     #[serde(default)]
     pub alarms: Vec<String>,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{HistoryGap, OrderStatus, Time};
+use crate::{HistoryBegin, HistoryGap, OrderStatus, Time};
 
 /// Query of `GET /v1/exports/orders`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -124,6 +124,9 @@ pub struct ExportPage {
     /// The accepted gaps in history that may have taken orders of this page.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<HistoryGap>,
+    /// Where history begins, if an operator has dropped its oldest part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history_begin: Option<HistoryBegin>,
 }
 
 impl Separator {

@@ -19,6 +19,9 @@ pub struct HistoryGap {
     /// When an operator accepted the loss. Absent until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepted_at: Option<Time>,
+    /// Only in the feed: these entries are not lost, but an operator has dropped all history before this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dropped_before: Option<Time>,
 }
 
 /// Answer to `POST /v1/cluster/gaps`.
@@ -62,8 +65,8 @@ pub struct UnknownOrder {
     pub erased: bool,
 }
 
-/// The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost, or of one later event whose
-/// order was lost in the gap.
+/// The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost or an operator has dropped, or of
+/// one later event whose order was among them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct GapEvent {
@@ -108,7 +111,7 @@ pub enum FeedEvent {
 impl HistoryGap {
     /// The entries `from..=through`.
     pub fn new(from: u64, through: u64, accepted_at: Option<Time>) -> Self {
-        Self { from, through, accepted_at }
+        Self { from, through, accepted_at, dropped_before: None }
     }
 }
 

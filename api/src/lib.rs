@@ -26,7 +26,7 @@
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
 //! | `erasure` | erasing a buyer |
-//! | `gap` | gaps in the history of orders |
+//! | `gap`, `retention` | gaps in the history of orders; dropping its oldest part |
 //! | `compat` | released types that have a successor |
 //! | `backup` | the calls of backups |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
@@ -82,6 +82,7 @@ mod problem_kind;
 mod problem_reference;
 mod problem_type;
 mod report;
+mod retention;
 mod retirement;
 mod role;
 mod sale;
@@ -131,6 +132,7 @@ pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
 pub use report::*;
+pub use retention::*;
 pub use retirement::*;
 pub use role::*;
 pub use sale::*;

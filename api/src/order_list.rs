@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{HistoryGap, LineInfo, OrderInfo, OrderStatus, Time, UnknownOrder, whole};
+use crate::{HistoryBegin, HistoryGap, LineInfo, OrderInfo, OrderStatus, Time, UnknownOrder, whole};
 
 /// An [`OrderSearch`] without `q` and `facts`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -104,6 +104,9 @@ pub struct OrderPage {
     /// The accepted gaps in history that may have taken orders of this page, or changes of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<HistoryGap>,
+    /// On the last page: where history begins, if an operator has dropped its oldest part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history_begin: Option<HistoryBegin>,
     /// The orders of this page whose status is unknown because of these gaps. The parameter `status` does not filter them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unknown: Vec<UnknownOrder>,

@@ -92,6 +92,8 @@ pub const CLUSTER: &str = "/v1/cluster";
 pub const HEALTH: &str = "/v1/cluster/health";
 /// Accept the gaps in history that no member can fill.
 pub const GAPS: &str = "/v1/cluster/gaps";
+/// Drop the oldest history.
+pub const HISTORY_DROP: &str = "/v1/cluster/history/drop";
 /// Read and change the replicated settings.
 pub const SETTINGS: &str = "/v1/cluster/settings";
 /// Raise the level of the cluster.

@@ -49,6 +49,10 @@ pub enum ProblemKind {
     OrderStale,
     /// The order to replace ends a chain that has the most orders allowed.
     ChainTooLong,
+    /// The order was placed before history begins.
+    OrderDropped,
+    /// The history to drop has confirmed orders of SKUs that are not retired.
+    HistoryInUse,
 }
 
 impl ProblemKind {
@@ -58,7 +62,13 @@ impl ProblemKind {
             [Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule, Self::SkuActive, Self::BuyerActive, Self::OrderErased];
         let of_seats = [Self::SeatTaken, Self::NotTogether, Self::UnknownSeat, Self::UnknownStop, Self::UnknownPlan, Self::NoPlan];
         let of_changes = [Self::OrderReplaced, Self::NoWriteOff, Self::StockStale, Self::PlanInUse, Self::OrderStale, Self::ChainTooLong];
-        ProblemType::ALL.into_iter().map(Self::Released).chain(later).chain(of_seats).chain(of_changes)
+        ProblemType::ALL
+            .into_iter()
+            .map(Self::Released)
+            .chain(later)
+            .chain(of_seats)
+            .chain(of_changes)
+            .chain([Self::OrderDropped, Self::HistoryInUse])
     }
 
     /// The type with this URN; `None` if this build does not know it.
@@ -126,6 +136,8 @@ impl ProblemKind {
             Self::PlanInUse => conflict("urn:holdfast:problem:plan-in-use", "The plan is in use"),
             Self::OrderStale => Facts { status: 412, ..conflict("urn:holdfast:problem:order-stale", "The order has changed") },
             Self::ChainTooLong => conflict("urn:holdfast:problem:chain-too-long", "The order was replaced too often"),
+            Self::OrderDropped => Facts { status: 410, ..conflict("urn:holdfast:problem:order-dropped", "The order is no longer kept") },
+            Self::HistoryInUse => conflict("urn:holdfast:problem:history-in-use", "The history has orders that may still be needed"),
         }
     }
 }

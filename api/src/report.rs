@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::is_false;
-use crate::{HistoryGap, Time};
+use crate::{HistoryBegin, HistoryGap, Time};
 
 /// Answer to `GET /v1/skus/{sku}/report`. Each call reads a further part of history: repeat it at the same node until it has the report.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -54,6 +54,9 @@ pub struct SaleReport {
     pub turned_away: TurnedAway,
     /// The accepted gaps in history. The report lacks what happened in them.
     pub gaps: Vec<HistoryGap>,
+    /// Where history begins, if an operator has dropped its oldest part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history_begin: Option<HistoryBegin>,
     /// Why numbers may be too low, for people.
     pub notes: Vec<String>,
 }

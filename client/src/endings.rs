@@ -1,6 +1,6 @@
 //! The two changes that are final, and so have a dry run: retiring a SKU and erasing a buyer.
 
-use holdfast_api::{EraseBuyer, Erasure, RetireSku, Retirement, paths};
+use holdfast_api::{DropHistory, EraseBuyer, Erasure, HistoryDrop, RetireSku, Retirement, paths};
 
 use crate::call::Call;
 use crate::endpoints::Listener;
@@ -19,6 +19,12 @@ impl Client {
     /// line first: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 20 s or more.
     pub async fn erase_buyer(&self, erase: &EraseBuyer) -> Result<Erasure, ClientError> {
         self.answer(&Call::write(Listener::Admin, effect(erase.dry_run), paths::ERASURES.to_owned()).with_body(erase)?).await
+    }
+
+    /// Drops the oldest history for good. A repeated call has no further effect. A node first searches that history for orders that are still
+    /// needed: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 20 s or more.
+    pub async fn drop_history(&self, request: &DropHistory) -> Result<HistoryDrop, ClientError> {
+        self.answer(&Call::write(Listener::Admin, effect(request.dry_run), paths::HISTORY_DROP.to_owned()).with_body(request)?).await
     }
 }
 

@@ -60,8 +60,8 @@ pub(crate) struct Machine {
     level: Level,
     /// The member records that were published last.
     records: Arc<MemberRecords>,
-    /// The number of erased orders that the order log was last given.
-    erased: usize,
+    /// The version of the erased orders that the order log was last given.
+    erased: (LogIndex, usize),
     /// Bytes applied since the last yield, counted as [`limits::APPLY_BYTES`] says.
     applied_bytes: usize,
     /// The state of the newest snapshot, which a start reads while it checks the file.
@@ -72,7 +72,7 @@ impl Machine {
     /// Starts with an empty state. `loaded` saves reading the newest snapshot again when consensus installs it.
     pub(crate) fn new(replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
         let (membership, records) = (StoredMembership::default(), Arc::default());
-        Self { replica, last: None, membership, level: Level::RELEASED, records, erased: 0, applied_bytes: 0, loaded }
+        Self { replica, last: None, membership, level: Level::RELEASED, records, erased: (LogIndex(0), 0), applied_bytes: 0, loaded }
     }
 
     /// Raises the alarm, and returns the error for openraft, which stops on it.
@@ -93,7 +93,7 @@ impl Machine {
             if matches!(change, Entry::Command(_, Command::Bootstrap(_))) {
                 self.replica.log.ahead.follow(&inventory);
             }
-            let erased = inventory.erased().len();
+            let erased = inventory.erased().version();
             if erased != self.erased {
                 self.replica.orders.erase(inventory.erased());
             }
@@ -207,7 +207,7 @@ impl Machine {
             io::Result::Ok(inventory)
         })
         .await??;
-        self.erased = inventory.erased().len();
+        self.erased = inventory.erased().version();
         self.replica.log.ahead.follow(&inventory);
         self.note_level(inventory.level());
         let records = Arc::clone(inventory.member_records());

@@ -117,7 +117,9 @@ impl Shopkeeper {
         for node in 1..=self.plan.nodes {
             actor.insist(&Request::get("/readyz").at(node)).await?;
         }
-        let mut all = open(&[(forgets, Feature::OldOrders), (has_past, Feature::Erasures)]).await?;
+        // In the other runs, the check of each disk can still add up all orders.
+        let mut all = open(&[(forgets && self.seed % 4 < 2, Feature::Archive)]).await?;
+        all.extend(open(&[(forgets, Feature::OldOrders), (has_past, Feature::Erasures)]).await?);
         // Money raises the level at once, so the other half of the runs leave that to their first change.
         let has_changes = self.plan.changes_orders(self.seed);
         all.extend(open(&[(has_changes, Feature::Changes), (has_changes && self.seed.is_multiple_of(2), Feature::Money)]).await?);

@@ -70,6 +70,10 @@ pub enum Planted {
     ScrubbedBeforeRemoval,
     /// A scrub reseals only the first volume.
     ScrubSkipsLaterVolumes,
+    /// A read counts although history was dropped while it ran.
+    BeginReadTooEarly,
+    /// Dropped history stays among the missing ranges, so peers are asked for it.
+    DroppedStaysMissing,
 }
 
 holdfast_inventory::planted_switch!(pub, process, feature = "planted-bugs");

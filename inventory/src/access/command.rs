@@ -10,7 +10,7 @@ use super::words::{of_member, of_params, of_terms, settings};
 use super::{Deed, SetPolicy, Who};
 use crate::{
     AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Label, Level, LineCommand, LogIndex, MemberCommand,
-    MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Version,
+    MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Version,
 };
 
 /// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
@@ -120,6 +120,13 @@ pub enum OperatorCommand {
         /// Its labels.
         labels: Arc<[Label]>,
     },
+    /// Drop the oldest history for good.
+    DropHistory {
+        /// The first entry to keep.
+        index: LogIndex,
+        /// No event to drop is from this cluster time or later.
+        at: Stamp,
+    },
 }
 
 impl OperatorCommand {
@@ -146,6 +153,7 @@ impl OperatorCommand {
             | Self::SetStock(_)
             | Self::RemovePlan { .. }
             | Self::AddLabelledPlan { .. } => Level::CHANGES,
+            Self::DropHistory { .. } => Level::CHAINS,
         }
     }
 
@@ -192,6 +200,7 @@ impl OperatorCommand {
                 Deed::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
             }
             Self::NoteBackup { index } => Deed::new("backup", "", &format!("index={}", index.0)),
+            Self::DropHistory { index, .. } => Deed::new("history drop", "", &format!("before index {}", index.0)),
             Self::AddPlan(rows) => added(rows, &[]),
             Self::AddLabelledPlan { rows, labels } => added(rows, labels),
             Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {

@@ -187,6 +187,8 @@ pub enum Planted {
     ApartFirstFree,
     /// The state keeps nothing of a removed plan.
     ForgetPlanId,
+    /// A cancel at any age is applied although its order was dropped.
+    RecallDropped,
 }
 
 #[cfg(feature = "planted-bugs")]

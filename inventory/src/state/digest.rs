@@ -54,7 +54,7 @@ impl Inventory {
         if matches!(outcome, CommandOutcome::Upkeep(_)) {
             hash.bytes(&codec::encode(&(self.params(), self.latest))).u128(self.erased.pages().sum());
             self.maps.hash_into(&mut hash);
-            self.hash_more_params(&mut hash);
+            self.hash_if_set(&mut hash);
         }
         self.digest = hash.wide();
         if cx.index.0.is_multiple_of(self.params().state_hash_every.max(1)) {
@@ -91,11 +91,15 @@ impl Inventory {
             hash.bytes(&codec::encode(&(&self.slots, self.latest)));
         }
         self.maps.hash_into(&mut hash);
-        self.hash_more_params(&mut hash);
+        self.hash_if_set(&mut hash);
         hash.wide()
     }
 
-    fn hash_more_params(&self, hash: &mut Keyed) {
+    /// The parts that add nothing to a digest until an operator sets them.
+    fn hash_if_set(&self, hash: &mut Keyed) {
+        if let Some(begin) = self.history_begin {
+            hash.bytes(&codec::encode(&begin));
+        }
         if let Some(more) = self.more_params.if_changed() {
             hash.bytes(&codec::encode(&more));
         }

@@ -66,7 +66,8 @@ pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 
 use crate::{
-    AcceptedGaps, BuyerHash, Epoch, Fingerprint, KeyHash, Level, LogIndex, MemberRecords, MoreParams, NodeId, Params, Policy, Secret, Stamp,
+    AcceptedGaps, BuyerHash, Epoch, Fingerprint, HistoryBegin, KeyHash, Level, LogIndex, MemberRecords, MoreParams, NodeId, Params, Policy,
+    Secret, Stamp,
 };
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
@@ -145,6 +146,8 @@ pub struct Inventory {
     presales: Pages<Fingerprint>,
     /// The defaults below [`Level::CHANGES`].
     more_params: MoreParams,
+    /// None below [`Level::CHAINS`].
+    history_begin: Option<HistoryBegin>,
 }
 
 impl Default for Inventory {
@@ -199,6 +202,7 @@ impl Inventory {
             erased_buyers: Pages::new(secret),
             presales: Pages::new(secret),
             more_params: MoreParams::default(),
+            history_begin: None,
         }
     }
 }

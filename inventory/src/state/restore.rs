@@ -36,6 +36,9 @@ impl Inventory {
         for entry in [&mut self.latest.erasure, &mut self.latest.backup].into_iter().flatten() {
             entry.stamp = entry.stamp.before(by);
         }
+        if let Some(begin) = &mut self.history_begin {
+            begin.dropped_at = begin.dropped_at.before(by);
+        }
         for id in (0..self.skus.numbers()).map(SkuId) {
             if let Some(sku) = self.skus.get_mut(id) {
                 sku.stopped = sku.stopped.map(|stopped| stopped.before(by));

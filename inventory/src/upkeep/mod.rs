@@ -1,4 +1,4 @@
-//! The upkeep of a cluster that lives for years: parameters that change, buyers who are erased, backups that are noted.
+//! The upkeep of a cluster that lives for years: parameters that change, erased buyers, recorded backups, dropped history.
 //!
 //! All of this exists from [`Level::YEARS`](crate::Level::YEARS) on. The rules are in `state/commands`.
 //!
@@ -92,6 +92,20 @@ pub enum UpkeepRefusal {
         /// The first such SKU.
         sku: SkuId,
     },
+    /// The history to drop has an order that the state still remembers.
+    #[error("an order of that history can still change")]
+    OrderRemembered,
+}
+
+/// Where history begins, after an operator has dropped its oldest part. The serialized layout is frozen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HistoryBegin {
+    /// The first entry that is kept.
+    pub index: LogIndex,
+    /// Every event from this cluster time on is kept.
+    pub at: Stamp,
+    /// The cluster time of the drop.
+    pub dropped_at: Stamp,
 }
 
 /// An index and a stamp. Written as it is: never add a field.

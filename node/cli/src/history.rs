@@ -1,14 +1,15 @@
-//! `holdfast history`: shows and accepts gaps in the history of orders.
+//! `holdfast history`: shows and accepts gaps in the history of orders, and drops its oldest part.
 
 use clap::{Args, Subcommand};
 use holdfast_api::alarms::in_words;
-use holdfast_client::api::{ClusterHealth, HistoryGap, MemberHealth};
+use holdfast_client::api::{ClusterHealth, DropHistory, HistoryBegin, HistoryDrop, HistoryGap, MemberHealth, Time};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
+use crate::values::read_time;
 
-/// Show gaps in the history of orders, or accept those that no node can fill.
+/// Show gaps in the history of orders, accept those that no node can fill, or drop old history.
 ///
 /// A node fetches missing history from the others by itself. If none has it, lists, export, feed and backup stop at the gap until it is
 /// accepted. Stock and sales do not depend on history.
@@ -24,11 +25,37 @@ enum HistoryCommand {
     Show(Endpoints),
     /// Accept the loss of the history that no node has, for good. Every member must be up.
     Accept(Endpoints),
+    /// Delete the orders, events and audit entries before a date, for good, and free their space. Stock and sold counts stay. Shows what it
+    /// would do until you add --apply.
+    Drop(DropArgs),
+}
+
+#[derive(Debug, Args)]
+struct DropArgs {
+    /// The first day to keep, such as 2025-01-01 (UTC), or an exact time.
+    #[arg(long, value_name = "DATE", value_parser = date_or_time)]
+    before: Time,
+    /// Also drop the confirmed orders of this SKU or sale, although it is not retired. Repeat it for several.
+    #[arg(long)]
+    sku: Vec<String>,
+    /// Also drop the confirmed orders of all SKUs that are not retired.
+    #[arg(long, conflicts_with = "sku")]
+    all_skus: bool,
+    /// Drop the history. This cannot be undone.
+    #[arg(long)]
+    apply: bool,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+fn date_or_time(text: &str) -> Result<Time, String> {
+    read_time(&format!("{text}T00:00:00Z")).or_else(|_| read_time(text))
 }
 
 impl HistoryArgs {
     pub(crate) fn json(&self) -> bool {
-        let (HistoryCommand::Show(endpoints) | HistoryCommand::Accept(endpoints)) = &self.command;
+        let (HistoryCommand::Show(endpoints) | HistoryCommand::Accept(endpoints) | HistoryCommand::Drop(DropArgs { endpoints, .. })) =
+            &self.command;
         endpoints.json
     }
 }
@@ -47,7 +74,48 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<(), Failure> {
                 gaps => output::lines(&gaps.iter().map(lost).collect::<Vec<_>>()),
             }
         }
+        HistoryCommand::Drop(args) => drop_history(args).await,
     }
+}
+
+async fn drop_history(args: &DropArgs) -> Result<(), Failure> {
+    let mut request = DropHistory::new(args.before);
+    (request.skus, request.all_skus, request.dry_run) = (args.sku.clone(), args.all_skus, !args.apply);
+    let dropped = args.endpoints.patient_client()?.drop_history(&request).await;
+    let dropped = dropped.map_err(|error| Failure::of_newer_change(error, "Repeat the command: that drops nothing twice"))?;
+    if args.endpoints.json { output::json(&dropped) } else { output::lines(&drop_report(&dropped)) }
+}
+
+fn drop_report(dropped: &HistoryDrop) -> Vec<String> {
+    let freed = match dropped.freed_bytes / 1_000_000 {
+        0 => String::new(),
+        megabytes => format!(" That frees at least {megabytes} MB on each node."),
+    };
+    let mut lines = vec![match dropped.history_begin {
+        Some(begin) if dropped.changed && dropped.applied => format!("History now begins at {begin}.{freed}"),
+        Some(begin) if dropped.changed => format!("History would begin at {begin}.{freed}"),
+        Some(begin) => format!("There is nothing to drop: history begins at {begin}."),
+        None => "There is nothing to drop.".to_owned(),
+    }];
+    if dropped.is_shortened {
+        lines.push("Some history before your date stays: an order of that time is held, or within its cancel window.".into());
+    }
+    if !dropped.blocking_skus.is_empty() {
+        lines.push(format!("These SKUs are not retired, and have confirmed orders in that history: {}.", dropped.blocking_skus.join(", ")));
+        lines.push(
+            "Only history knows who bought them. Retire them, choose an earlier date, or agree with --sku NAME or --all-skus.".into(),
+        );
+    } else if dropped.changed && dropped.applied {
+        lines.push("The nodes delete it in the background. Older backups and exports keep it.".into());
+    } else if dropped.changed {
+        lines.push("Dropped orders can no longer be read or cancelled. Export what you must keep, and repeat with --apply.".into());
+    }
+    lines
+}
+
+/// The sentence by which a list or an export says that it has reached the begin of history. None if history is whole.
+pub(crate) fn begins(begin: Option<HistoryBegin>) -> Option<String> {
+    begin.map(|begin| format!("History begins at {begin}: everything before was dropped."))
 }
 
 /// The sentence by which a list, an export or a check names the gaps that it has passed. None without any.
@@ -73,7 +141,7 @@ fn show(health: &ClusterHealth) -> Result<(), Failure> {
         [member.id.to_string(), lacks]
     };
     output::table(["NODE", "LACKS"], &health.members.iter().map(row).collect::<Vec<_>>())?;
-    health.lost.iter().try_for_each(|gap| output::line(&lost(gap)))
+    output::lines(&begins(health.history_begin).into_iter().chain(health.lost.iter().map(lost)).collect::<Vec<_>>())
 }
 
 fn lost(gap: &HistoryGap) -> String {

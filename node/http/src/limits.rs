@@ -170,3 +170,6 @@ pub const REFUSAL_PROBES: usize = 8;
 pub const SEARCHED_LISTS: usize = 20;
 /// Longest text of a search, in characters.
 pub const MAX_SEARCH_CHARS: usize = 255;
+
+/// Most SKUs that the preview of a drop of history names as being in its way.
+pub(crate) const MAX_BLOCKING_SKUS: usize = 100;

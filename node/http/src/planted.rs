@@ -28,6 +28,8 @@ pub(crate) enum Planted {
     ReplacedDropsPayment,
     /// A late payment of a replaced order calls for no refund, although the last order of the chain was cancelled.
     KeepAfterCancel,
+    /// A dropped order counts as one that never existed.
+    DroppedIsUnknown,
 }
 
 holdfast_inventory::planted_switch!(pub(crate), thread, all(test, feature = "planted-bugs"));

@@ -150,6 +150,17 @@ fn result(replay: &Replay) -> String {
             let next = "the node fetches the missing part from a peer when it starts";
             without_orders(format!("the order log {ends} but the snapshot is of index {snapshot} ({why}); {next}"))
         }
+        History::Dropped(index) => {
+            let time = replay
+                .inventory
+                .history_begin()
+                .filter(|begin| begin.index == *index)
+                .map(|begin| format!(" ({})", holdfast_api::Time(begin.at.0)));
+            format!(
+                "sound as far as it goes: {units}; history begins at index {index}{}, so its orders are readable but cannot add up to the stock",
+                time.unwrap_or_default()
+            )
+        }
         History::Ahead(index) => without_orders(format!("the order log reaches index {index}, beyond the end of the Raft log")),
     }
 }

@@ -187,6 +187,23 @@ fn gaps_in_the_history_stay_gaps_and_what_lies_between_them_is_kept() {
 }
 
 #[test]
+fn a_backup_has_no_dropped_history_and_names_what_was_dropped_after_its_state() {
+    let (root, (mut state, _, mut events)) = (tempdir().unwrap(), history());
+    let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
+    events.push(apply(&mut state, Command::RaiseWithMembers { to: Level::CHAINS, records }));
+    let (whole, begin) = (state.clone(), state.droppable_before());
+    events.push(apply(&mut state, Command::Operate(Box::new(OperatorCommand::DropHistory { index: begin, at: NOW }))));
+    let new = new_cluster(&root, &[1], NOW);
+    restore(&file_of(&state, &events), &new).unwrap();
+    assert!(matches!(replay(&new.founders[0].data).unwrap().history, History::Dropped(index) if index == begin));
+    let orders = new.founders[0].data.orders().unwrap();
+    assert_eq!((orders.missing(), orders.events_of(LogIndex(begin.0 - 1)).unwrap()), (Vec::new(), None));
+    assert_eq!(orders.events_of(begin).unwrap().unwrap(), events.iter().find(|applied| applied.index == begin).unwrap().events);
+    let late: Vec<u8> = BackupChunks::new(ClusterId(7), NodeId(1), whole, orders).flat_map(Result::unwrap).collect();
+    assert_eq!(Manifest::of_whole(&late[..]).unwrap().gaps, [Missing { from: (LogIndex(0), 0), through: LogIndex(begin.0 - 1) }]);
+}
+
+#[test]
 fn a_stopped_node_gives_also_the_entries_that_it_did_not_know_to_be_committed() {
     let (root, (state, entries, _)) = (tempdir().unwrap(), history());
     let data = directory(&root, "survivor");

@@ -3,7 +3,7 @@
 use std::io;
 
 use holdfast_inventory::{ErasedOrders, Inventory, LogIndex, NodeId, SnapshotChunks, codec};
-use holdfast_storage::{ClusterId, DataDir, OpenError, OrderLog, Place};
+use holdfast_storage::{ClusterId, DataDir, Missing, OpenError, OrderLog, Place};
 
 use super::file::{Kind, PartWriter};
 use super::{LogEnd, Manifest};
@@ -35,7 +35,12 @@ impl BackupChunks {
     /// A backup of `state`. `orders` must have reached its last entry, and may go on.
     pub fn new(cluster: ClusterId, node: NodeId, state: Inventory, orders: OrderLog) -> Self {
         let index = state.last_index();
-        let gaps = orders.missing().into_iter().filter(|gap| gap.from.0 <= index).collect();
+        let (missing, begin) = (orders.missing(), orders.begin());
+        // The order log may already have dropped history that this state still counts on.
+        let kept = state.erased().dropped_before();
+        let dropped = (kept < begin).then(|| Missing { from: (kept, 0), through: LogIndex(begin.0 - 1) });
+        let later = missing.into_iter().filter(|gap| gap.through >= begin).map(|gap| Missing { from: gap.from.max((begin, 0)), ..gap });
+        let gaps = dropped.into_iter().chain(later).filter(|gap| gap.from.0 <= index).collect();
         let manifest =
             Manifest { cluster, node, index, clock: state.clock(), level: state.level(), digest: state.digest(), gaps, log_end: None };
         Self { manifest, orders, erased: state.erased().clone(), parts: PartWriter::default(), next: Next::Manifest(Box::new(state)) }
@@ -67,7 +72,7 @@ impl BackupChunks {
                 }
                 Next::State(mut chunks) => match chunks.next() {
                     Some(chunk) => (Some((Kind::State, chunk)), Next::State(chunks)),
-                    None => (None, Next::Pages(Place::default())),
+                    None => (None, Next::Pages((self.erased.dropped_before(), 0))),
                 },
                 Next::Pages(from) => match self.orders.pages_masked_by(&self.erased, from, self.manifest.index, BACKUP_PAGES_BYTES)? {
                     Some(block) => (Some((Kind::Pages, codec::encode(&block))), block.next.map_or(Next::End, Next::Pages)),

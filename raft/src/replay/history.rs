@@ -29,6 +29,8 @@ pub enum History {
         /// Index of the snapshot.
         snapshot: LogIndex,
     },
+    /// An operator has dropped its oldest part, so it does not add up to the stock. It begins with this entry, and has no gap.
+    Dropped(LogIndex),
     /// It reaches this index, beyond the end of the log.
     Ahead(LogIndex),
 }
@@ -38,7 +40,7 @@ impl History {
     pub fn ledger(&self) -> Option<&Ledger> {
         match self {
             Self::Whole(ledger) => Some(ledger),
-            Self::Missing { .. } | Self::Behind { .. } | Self::Ahead(_) => None,
+            Self::Missing { .. } | Self::Behind { .. } | Self::Dropped(_) | Self::Ahead(_) => None,
         }
     }
 }
@@ -144,6 +146,9 @@ pub(super) fn compare(orders: &OrderLog, inventory: &Inventory) -> Result<Histor
     }
     if let Some(ahead) = orders.reached_index().map_err(|error| error.to_string())?.filter(|reached| *reached > inventory.last_index()) {
         return Ok(History::Ahead(ahead));
+    }
+    if orders.begin() > LogIndex(0) {
+        return Ok(History::Dropped(orders.begin()));
     }
     let ledger = Ledger::read(orders, inventory)?;
     ledger.agrees_with(inventory)?;

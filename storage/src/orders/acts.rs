@@ -40,14 +40,14 @@ impl OrderCore {
             end = next;
             acts.push(self.act(end)?);
         }
-        Ok((!acts.is_empty() || from == FIRST).then_some(acts))
+        Ok((!acts.is_empty() || from == self.begin()).then_some(acts))
     }
 
     /// The place behind the last missing range before `end` that may still arrive.
     fn known_from(&self, end: Place, lost: &[Missing]) -> Place {
         let memtable = self.memtable();
         let missing = memtable.missing.iter().rev().find(|range| range.meets(FIRST, end) && !range.is_within(lost));
-        missing.map_or(FIRST, Missing::end)
+        missing.map_or((memtable.begin, 0), Missing::end)
     }
 
     fn act(&self, at: Place) -> io::Result<StoredAct> {

@@ -33,17 +33,19 @@ impl PageBlock {
         self.next.unwrap_or((LogIndex(self.through.0.saturating_add(1)), 0))
     }
 
-    /// The items that its pages add, masked. Their statuses are stored beside those of later events: readers take the newest, and a
+    /// The items that its pages from `begin` on add, masked. Their statuses are stored beside those of later events: readers take the newest, and a
     /// biography needs all.
-    fn puts(&self, erased: &ErasedOrders) -> io::Result<Puts> {
+    fn puts(&self, begin: Place, erased: &ErasedOrders) -> io::Result<Puts> {
         let (mut puts, mut from) = (Puts::default(), self.from);
         for (place, value) in &self.pages {
             if *place < from || *place >= self.end() {
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block's pages are not in order"));
             }
-            let (page, value) = masked_page(&page_key(*place), value, erased)?;
-            puts.pages.push((page_key(page.first), value[..].into()));
-            derive(page.first, page.stamp, &page.events, &mut puts);
+            if *place >= begin {
+                let (page, value) = masked_page(&page_key(*place), value, erased)?;
+                puts.pages.push((page_key(page.first), value[..].into()));
+                derive(page.first, page.stamp, &page.events, &mut puts);
+            }
             from = after(*place);
         }
         Ok(puts)
@@ -65,6 +67,7 @@ impl Memtable {
             Some(last) if is_full || last.through.0 + 1 == first => last.through = through,
             _ => self.missing.push(Missing { from: (LogIndex(first), 0), through }),
         }
+        self.trim_missing();
     }
 
     /// Adds ranges that the open database has [recorded](super::packer::Packer::lose) as missing.
@@ -72,6 +75,7 @@ impl Memtable {
         for range in lost {
             add_missing(&mut self.missing, *range);
         }
+        self.trim_missing();
     }
 
     /// Divides a missing range before entry `at`. Returns whether it did: the number of ranges is bounded.
@@ -109,24 +113,27 @@ impl OrderCore {
     }
 
     pub(crate) fn install(&self, block: &PageBlock) -> io::Result<()> {
-        let end = block.end();
-        let fits = |range: &Missing| range.from == block.from && end > block.from && end.0.0 <= range.through.0.saturating_add(1);
-        if !self.memtable().missing.iter().any(fits) {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block does not continue a missing range"));
-        }
-        let mut memtable = loop {
-            let erased = self.erased();
-            let mut puts = block.puts(&erased)?;
+        let (mut memtable, from) = loop {
+            // The peer may not have applied a drop yet.
+            let (erased, from) = (self.erased(), block.from.max(self.begin()));
+            if block.from < from && block.end() <= from {
+                return Ok(());
+            }
+            let fits = |range: &Missing| range.from == from && block.end() > from && block.end().0.0 <= range.through.0.saturating_add(1);
+            if !self.memtable().missing.iter().any(fits) {
+                return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block does not continue a missing range"));
+            }
+            let mut puts = block.puts(from, &erased)?;
             let keys = puts.take_keys();
             let mut memtable = self.wait_for_room()?;
             // Otherwise a scrub for a new erasure may have begun, and would not see these pages.
-            if self.erased().len() == erased.len() {
+            if self.erased().version() == erased.version() && memtable.begin <= from.0 {
                 memtable.put_all(puts, keys);
-                break memtable;
+                break (memtable, from);
             }
         };
         // Under the same lock: a database that is closed must have all pages of a block or none.
-        memtable.found(block.from, end);
+        memtable.found(from, block.end());
         drop(memtable);
         self.filled.notify_one();
         Ok(())

@@ -62,7 +62,7 @@ pub enum OrderChange {
 impl OrderLog {
     /// The events of an order, without those in missing ranges. None if the order itself is not in the log.
     pub fn biography(&self, order: OrderRef) -> io::Result<Option<Biography>> {
-        self.judge(self.core().biography(order))
+        self.read(|core| if order.index < core.begin().0 { Ok(None) } else { core.biography(order) })
     }
 }
 

@@ -13,7 +13,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use holdfast_inventory::codec;
+use holdfast_inventory::{LogIndex, codec};
 use serde::{Deserialize, Serialize};
 
 use super::aside::keep_layer;
@@ -37,6 +37,8 @@ pub(crate) struct CatalogV1 {
     pub(crate) lost: Vec<Missing>,
     /// See [`Layers::discarded`].
     pub(crate) discarded: Vec<(u64, String)>,
+    /// See [`Layers::begin`].
+    pub(crate) begin: LogIndex,
 }
 
 /// See [`Closed`].
@@ -61,6 +63,7 @@ impl CatalogV1 {
             volumes: layers.volumes.iter().map(|volume| (volume.number, volume.span.clone())).collect(),
             lost: layers.lost.clone(),
             discarded: layers.discarded.clone(),
+            begin: layers.begin,
         }
     }
 

@@ -32,11 +32,14 @@ pub struct BuyerOrders {
 }
 
 impl OrderLog {
-    /// Masks these orders from now on. The set of a cluster only grows, so a smaller one than before is an older one, and changes nothing.
-    /// The log does not store it: pass it again after each opening.
+    /// Masks these orders from now on, and [drops](super::retention) the history of those that are dropped. An older set than before changes
+    /// nothing. The log does not store the set: pass it again after each opening.
     pub fn erase(&self, erased: &ErasedOrders) {
+        // First, so that no reader finds a dropped order and takes it for an erased one.
+        self.core().memtable().begin_at(erased.dropped_before());
+        self.core().filled.notify_one();
         let mut known = self.core().erased.write().unwrap_or_else(PoisonError::into_inner);
-        if known.len() < erased.len() {
+        if known.version() < erased.version() {
             *known = erased.clone();
         }
     }

@@ -13,8 +13,11 @@ use super::place::{END, Place, after};
 use crate::disk::frame::damaged;
 
 impl Memtable {
-    /// End of the gapless history that begins at `from`; none if `from` itself is missing.
+    /// End of the gapless history that begins at `from`; none if `from` itself is missing or dropped.
     fn gapless_until(&self, from: Place) -> Option<Place> {
+        if from.0 < self.begin {
+            return None;
+        }
         let Some(next) = self.missing.iter().find(|range| range.through >= from.0) else {
             return Some(END);
         };
@@ -24,7 +27,7 @@ impl Memtable {
 
 impl OrderCore {
     pub(crate) fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
-        let mut events = Vec::new();
+        let (mut events, from) = (Vec::new(), from.max(self.begin()));
         let reached = self.walk(from, max_bytes, END, &self.erased(), |page, _| {
             let index = page.first.0;
             let wanted = page.events.into_iter().filter(|event| (index, event.position) >= from);

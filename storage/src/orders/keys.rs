@@ -47,6 +47,7 @@ pub(crate) const THROUGH_KEY: &[u8] = b"MT";
 pub(crate) const MISSING_KEY: &[u8] = b"MG";
 pub(crate) const SKU_COUNTS_KEY: &[u8] = b"MS";
 pub(crate) const SCRUBBED_KEY: &[u8] = b"MC";
+pub(crate) const BEGIN_KEY: &[u8] = b"MB";
 pub(crate) const LOSSES_KEY: &[u8] = b"ML";
 pub(crate) const INDEXED_KEY: &[u8] = b"MI";
 

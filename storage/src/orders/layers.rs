@@ -9,6 +9,8 @@
 use std::io;
 use std::sync::Arc;
 
+use holdfast_inventory::LogIndex;
+
 use super::health::Health;
 use super::items::{Items, first_of, last_of};
 use super::keys::{Put, is_packed};
@@ -30,6 +32,8 @@ pub(crate) struct Layers {
     pub(crate) lost: Vec<Missing>,
     /// The damaged layers that were dropped last, each with what was wrong. Their files are set aside, and never removed.
     pub(crate) discarded: Vec<(u64, String)>,
+    /// The layers that end before this entry were [dropped](super::retention).
+    pub(crate) begin: LogIndex,
 }
 
 /// A database that waits to be sealed.
@@ -46,7 +50,15 @@ pub(crate) struct Closed {
 
 impl Layers {
     pub(crate) fn of(open: Arc<Items>) -> Self {
-        Self { open, closed: Vec::new(), volumes: Vec::new(), damaged: Vec::new(), lost: Vec::new(), discarded: Vec::new() }
+        Self {
+            open,
+            closed: Vec::new(),
+            volumes: Vec::new(),
+            damaged: Vec::new(),
+            lost: Vec::new(),
+            discarded: Vec::new(),
+            begin: LogIndex(0),
+        }
     }
 
     pub(crate) fn databases(&self) -> impl Iterator<Item = &Items> {

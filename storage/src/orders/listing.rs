@@ -106,7 +106,7 @@ struct Holes {
 
 impl Holes {
     fn of(memtable: &Memtable, query: &Query) -> Self {
-        let begin = query.skus.first().map_or(FIRST, |oldest| memtable.begin_of(*oldest));
+        let begin = query.skus.first().map_or(FIRST, |oldest| memtable.begin_of(*oldest)).max((memtable.begin, 0));
         let (lost, awaited) =
             memtable.missing.iter().filter(|range| range.meets(begin, END)).partition(|range| range.is_within(&query.lost));
         Self { begin, awaited, lost }
@@ -133,6 +133,9 @@ impl From<io::Error> for Stop {
 
 impl OrderCore {
     pub(crate) fn list(&self, query: &Query) -> io::Result<Option<ListPage>> {
+        if query.end() <= self.begin() {
+            return Ok(Some(ListPage::default()));
+        }
         let holes = Holes::of(&self.memtable(), query);
         match self.whole_list(query, &holes) {
             Ok(page) => Ok(Some(page)),
@@ -174,12 +177,13 @@ impl OrderCore {
     /// Walks backwards through the pages with the marks of the SKUs, or through all.
     fn list_pages(&self, query: &Query) -> io::Result<ListPage> {
         let mut list = ListPage::default();
-        let (mut end, mut reader) = (query.end(), OrderReader::default());
+        let (begin, mut end, mut reader) = (self.begin(), query.end(), OrderReader::default());
         let (mut marked, mut lists) = ((!query.skus.is_empty()).then(|| MarkedPages::of(self, &query.skus, end)), LIST_SCAN_MARKS);
         for _ in 0..LIST_SCAN {
             let page = match &mut marked {
-                None => self.last_in(&page_key(FIRST), &page_key(end))?.map(|(key, value)| self.page(&key, &value)).transpose()?,
+                None => self.last_in(&page_key(begin), &page_key(end))?.map(|(key, value)| self.page(&key, &value)).transpose()?,
                 Some(marked) => match marked.before(end, &mut lists)? {
+                    Marked::Page(place) | Marked::NoneFrom(place) if place < begin => None,
                     Marked::Page(place) => Some(self.marked_page(place)?),
                     Marked::NoneFrom(place) => return Ok(ListPage { next: Some(order_at(place)), ..list }),
                     Marked::End => None,

@@ -49,6 +49,8 @@ pub(crate) struct Memtable {
     pub(crate) written: Option<LogIndex>,
     /// Last entry that survives a power cut.
     pub(crate) durable: Option<LogIndex>,
+    /// The entries before this one are [dropped](super::retention).
+    pub(crate) begin: LogIndex,
     /// Ranges without pages, oldest first.
     pub(crate) missing: Vec<Missing>,
     /// Whether `missing` has changed since the writer took it.

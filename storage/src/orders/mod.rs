@@ -19,6 +19,7 @@
 //! | `listing`, `references`, `acts` | lists of orders; the acts of operators |
 //! | `backfill`, `sku_counts` | pages fetched from a peer; which SKUs a missing range cannot have |
 //! | `erased`, `scrub_live`, `scrub` | masking erased orders; removing their texts while the node runs, and while it is stopped |
+//! | `retention` | dropping the oldest history |
 //! | `check`, `segments`, `aside` | a check of the whole history; one of the engine's file before it is opened; damaged databases |
 //!
 //! The order log is keyed by log position. A page holds events of one entry from a position on, and has at most 4 KiB unless one event is
@@ -61,6 +62,7 @@ pub(crate) mod pages;
 pub(crate) mod place;
 mod recovery;
 pub(crate) mod references;
+mod retention;
 mod runs;
 pub(crate) mod scrub;
 mod scrub_live;

@@ -57,9 +57,11 @@ impl OrderLog {
     pub fn append(&self, index: LogIndex, stamp: Stamp, events: &[Event]) -> io::Result<()> {
         let core = &self.handle.core;
         core.poison.check()?;
-        if core.memtable().appended >= Some(index) {
-            return Ok(());
-        }
+        let events = match &*core.memtable() {
+            memtable if memtable.appended >= Some(index) => return Ok(()),
+            memtable if index < memtable.begin => &[],
+            _ => events,
+        };
         let mut puts = puts_of(index, stamp, &masked_events(events, &core.erased()));
         let keys = puts.take_keys();
         let mut memtable = core.memtable();
@@ -117,37 +119,37 @@ impl OrderLog {
         self.handle.core.was_reset
     }
 
-    /// One order with its latest status; none if it is not in the log, or in a missing range.
+    /// One order with its latest status; none if it is not in the log, in a missing range, or dropped. Check [`begin`](Self::begin) afterwards.
     pub fn order(&self, order: OrderRef) -> io::Result<Option<StoredOrder>> {
         self.order_at(order, END)
     }
 
     /// Like [`order`](Self::order), with the lines that the order had after the event at `place`. For readers of history.
     pub fn order_at(&self, order: OrderRef, place: Place) -> io::Result<Option<StoredOrder>> {
-        self.judge(self.handle.core.order(order, place))
+        self.read(|core| core.order(order, place))
     }
 
     /// Orders, newest first. The work per call is bounded, so it may return fewer than requested, or none, and a cursor. None if a page is
     /// missing that could hold an order of this list, or a status that the query needs.
     pub fn list(&self, query: &Query) -> io::Result<Option<ListPage>> {
-        self.judge(self.handle.core.list(query))
+        self.read(|core| core.list(query))
     }
 
     /// Acts of operators before the entry `before`, newest first. There may be more even if these are fewer than `limit`, unless there are
     /// none. None if the history right before `before` is missing: it could have acts. The ranges `lost` are passed.
     pub fn acts(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAct>>> {
-        self.judge(self.handle.core.acts(before, limit, lost))
+        self.read(|core| core.acts(before, limit, lost))
     }
 
     /// Events from the place `from` on, in order, up to `max_bytes` of pages, but at least one page if there is one. Stops before a missing
-    /// range.
+    /// range. Skips dropped history: check [`begin`](Self::begin) afterwards.
     pub fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
-        self.judge(self.handle.core.events(from, max_bytes))
+        self.read(|core| core.events(from, max_bytes))
     }
 
-    /// The events of one entry, positions ascending; none if any part of the entry is missing or not appended.
+    /// The events of one entry, positions ascending; none if any part of the entry is missing, dropped or not appended.
     pub fn events_of(&self, index: LogIndex) -> io::Result<Option<Vec<Event>>> {
-        if self.appended_index() < Some(index) { Ok(None) } else { self.judge(self.handle.core.events_of(index)) }
+        if self.appended_index() < Some(index) { Ok(None) } else { self.read(|core| core.events_of(index)) }
     }
 
     /// Checks every item, and that lists by SKU find each order. `InvalidData` if something is damaged. For the inspection of a stopped
@@ -195,7 +197,7 @@ impl OrderLog {
         through: LogIndex,
         max_bytes: usize,
     ) -> io::Result<Option<PageBlock>> {
-        self.judge(self.handle.core.pages(from, through, max_bytes, erased))
+        self.read(|core| core.pages(from, through, max_bytes, erased))
     }
 
     /// Adds a peer's block of pages at the begin of a [`missing`](Self::missing) range, which shrinks. The block is checked before any of

@@ -87,6 +87,9 @@ impl OrderReader {
 
 impl OrderCore {
     pub(crate) fn order(&self, at: OrderRef, until: Place) -> io::Result<Option<StoredOrder>> {
+        if at.index < self.begin().0 {
+            return Ok(None);
+        }
         let Some(page) = self.page_of((at.index, at.position))? else { return Ok(None) };
         let event = page.events.iter().position(|event| event.position == at.position);
         event.map_or(Ok(None), |event| OrderReader::default().read(self, &page, event, until))

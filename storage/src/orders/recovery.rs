@@ -11,7 +11,7 @@ use super::catalog::{CatalogV1, ClosedV1, database_path, layer_name, volume_path
 use super::engine::Engine;
 use super::health::{describe, is_damage};
 use super::items::Items;
-use super::keys::{ALL_STATUSES, MISSING_KEY, SCRUBBED_KEY, SKU_COUNTS_KEY, THROUGH_KEY, is_of_version_1};
+use super::keys::{ALL_STATUSES, BEGIN_KEY, MISSING_KEY, SCRUBBED_KEY, SKU_COUNTS_KEY, THROUGH_KEY, is_of_version_1};
 use super::layers::{Closed, Layers};
 use super::memtable::Memtable;
 use super::packer::{Packer, Reach};
@@ -80,6 +80,8 @@ impl Recovered {
                 Err(error) => losses.push(Loss::of((*number, true), std::slice::from_ref(span), error)?),
             }
         }
+        let begin = self.memtable.begin.max(catalog.begin);
+        self.layers.begin = catalog.begin;
         self.begin_behind_other_layers()?;
         self.layers.discarded.clone_from(&catalog.discarded);
         self.layers.lost = catalog.lost.iter().chain(losses.iter().flat_map(|loss| &loss.lost)).copied().collect();
@@ -91,6 +93,7 @@ impl Recovered {
             self.packer.lose(&unrecorded)?;
             self.memtable.missing.clone_from(&self.packer.written.missing);
         }
+        self.memtable.begin_at(begin);
         for loss in &losses {
             aside::keep_layer(dir, loss.number, &loss.why)?;
         }
@@ -157,6 +160,7 @@ pub(crate) fn database(engine: Engine, number: u64) -> io::Result<(Memtable, Pac
     let mut memtable = Memtable::recovered(read_meta(&engine, THROUGH_KEY)?, read_meta(&engine, MISSING_KEY)?.unwrap_or_default());
     memtable.sku_counts = read_meta(&engine, SKU_COUNTS_KEY)?.unwrap_or_default();
     memtable.scrubbed = read_meta(&engine, SCRUBBED_KEY)?.unwrap_or_default();
+    memtable.begin = read_meta(&engine, BEGIN_KEY)?.unwrap_or_default();
     let items = Arc::new(Items::new(engine, number));
     // It reads many pages, and a damaged one can make the engine panic.
     let packer = catch_unwind(AssertUnwindSafe(|| Packer::recover(items, &memtable))).map_err(|_| damaged("reading it panicked"))??;

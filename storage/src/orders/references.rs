@@ -19,7 +19,9 @@ impl OrderCore {
         let mut places = Hashed::new(self, of_reference(reference));
         let (mut list, mut end) = (ListPage::default(), query.end());
         for _ in 0..LIST_SCAN {
-            let Some(place) = places.before(end)? else { return Ok(ListPage { next: None, ..list }) };
+            let Some(place) = places.before(end)?.filter(|place| *place >= self.begin()) else {
+                return Ok(ListPage { next: None, ..list });
+            };
             end = place;
             list.next = Some(order_at(end));
             list.orders.extend(self.order(order_at(end), END)?.filter(|stored| query.takes(stored)));

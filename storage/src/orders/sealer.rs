@@ -1,12 +1,12 @@
 //! Moves history from sled into volumes, so that sled stays small. Only the sealer changes the layers, one step at a time, and from level 12 on.
 //!
-//! **Rotate** when the open database is large or damaged. The writer waits meanwhile:
+//! **Rotate** when the open database is large or damaged, or has dropped pages. The writer waits meanwhile:
 //!
 //! 1. Sync the open database.
 //! 2. Create the next one with the items of `M`, and sync it.
 //! 3. Replace the catalog. The closed database gets the spans that are neither missing nor in another layer.
 //!
-//! **Seal** a span of a closed database, a damaged volume, or two small neighbours:
+//! **Seal** a span of a closed database, a damaged or partly dropped volume, or two small neighbours:
 //!
 //! 1. Write the new volumes, durably ([`seal`](super::seal)).
 //! 2. Record what could not be read as missing, and sync that.
@@ -24,7 +24,7 @@ use super::core::OrderCore;
 use super::engine::Engine;
 use super::health::{Health, describe};
 use super::items::Items;
-use super::keys::{SCRUBBED_KEY, SKU_COUNTS_KEY};
+use super::keys::{BEGIN_KEY, SCRUBBED_KEY, SKU_COUNTS_KEY};
 use super::layers::{Closed, Layers};
 use super::packer::Packer;
 use super::place::{FIRST, Missing, Span, without};
@@ -62,12 +62,16 @@ impl Sealer {
         }
         core.poison.check()?;
         let layers = drop_refilled(core);
-        let mut waiting = layers.closed.iter().filter(|closed| !closed.spans.is_empty());
-        let is_large = waiting.clone().count() < CLOSED_DATABASES && layers.open.engine.size_on_disk()? >= core.form.sizes.volume_bytes;
-        if (is_large || layers.open.health.damage().is_some()) && self.rotate(core)? || self.begin_scrub(core)? {
+        if self.drop_layers(core, &layers)? {
             return Ok(true);
         }
-        if let Some(volume) = layers.volumes.iter().find(|volume| volume.health.damage().is_some()) {
+        let mut waiting = layers.closed.iter().filter(|closed| !closed.spans.is_empty());
+        let is_due = waiting.clone().count() < CLOSED_DATABASES
+            && (layers.open.engine.size_on_disk()? >= core.form.sizes.volume_bytes || layers.has_dropped_pages_in_open());
+        if (is_due || layers.open.health.damage().is_some()) && self.rotate(core)? || self.begin_scrub(core)? {
+            return Ok(true);
+        }
+        if let Some(volume) = layers.volumes.iter().find(|volume| volume.health.damage().is_some() || volume.span.start.0 < layers.begin) {
             return self.reseal(core, std::slice::from_ref(volume)).map(|()| true);
         }
         // Newest first: a database from before level 12 may be large, and may lack room.
@@ -100,12 +104,13 @@ impl Sealer {
             // From now on a start knows that other layers without a catalog have lost theirs.
             CatalogV1::of(&layers).write(&core.dir)?;
         }
-        let kept = [SKU_COUNTS_KEY, SCRUBBED_KEY].map(|key| old.engine.get(key).ok().flatten().map(|value| (key.to_vec(), value)));
+        let kept =
+            [SKU_COUNTS_KEY, SCRUBBED_KEY, BEGIN_KEY].map(|key| old.engine.get(key).ok().flatten().map(|value| (key.to_vec(), value)));
         let items = Items::new(Engine::open(&database_path(&core.dir, number), Arc::clone(&core.syncer))?, number);
         let next = Packer::found(Arc::new(items), packer.written.clone(), kept.into_iter().flatten())?;
         sync_dir(&core.dir)?;
         let own = if planted::is(Planted::SealCrossesGap) { without(FIRST..packer.written.end(), []) } else { packer.written.spans() };
-        let spans = own.into_iter().flat_map(|span| without(span, layers.spans())).collect();
+        let spans = own.into_iter().flat_map(|span| without(span, layers.spans().chain([FIRST..(layers.begin, 0)]))).collect();
         layers.closed.push(Closed { bytes: old.engine.size_on_disk()?, items: old, spans, sealed_bytes: 0 });
         (layers.open, layers.lost) = (Arc::clone(&next.items), Vec::new());
         abort::point(abort::Point::Rotate);
@@ -132,7 +137,8 @@ impl Sealer {
     /// Replaces neighbouring volumes.
     pub(crate) fn reseal(&mut self, core: &OrderCore, old: &[Arc<Volume>]) -> io::Result<()> {
         refuse_without_room(core, old.iter().map(|volume| volume.bytes).sum())?;
-        let (mut rest, source, mut pieces) = (old[0].span.start..old[old.len() - 1].span.end, Source::Volumes(old.to_vec()), Vec::new());
+        let start = old[0].span.start.max((core.layers().begin, 0));
+        let (mut rest, source, mut pieces) = (start..old[old.len() - 1].span.end, Source::Volumes(old.to_vec()), Vec::new());
         while !rest.is_empty() {
             let piece = source.seal(core, &rest, self.next_number())?;
             rest.start = piece.end;
@@ -150,7 +156,13 @@ impl Sealer {
     }
 
     /// Steps 2 to 4. `layers` still lacks the new volumes, and has dropped those in `replaced`.
-    fn commit(&mut self, core: &OrderCore, mut layers: Layers, pieces: &[Piece], replaced: &[((u64, bool), &Health)]) -> io::Result<()> {
+    pub(crate) fn commit(
+        &mut self,
+        core: &OrderCore,
+        mut layers: Layers,
+        pieces: &[Piece],
+        replaced: &[((u64, bool), &Health)],
+    ) -> io::Result<()> {
         let new = pieces.iter().filter_map(|piece| piece.volume.clone());
         self.handled_bytes += new.clone().map(|volume| volume.bytes).sum::<u64>();
         self.masked_pages += pieces.iter().map(|piece| piece.masked_pages).sum::<u64>();

@@ -87,6 +87,7 @@ kinds! {
     F46 => "copies and images of disks, beside their originals and in their place; a node of another cluster",
     F47 => "the leader killed while all others are short of processor time",
     F48 => "five voters: one down, and the leader's links to two others half work",
+    F49 => "the oldest history dropped meanwhile",
 }
 
 impl fmt::Display for FaultKind {
@@ -131,6 +132,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 48);
+        assert_eq!(FaultKind::ALL.len(), 49);
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditPage, ChangeEvent, ClusterStatus, Event};
+use holdfast_client::api::{AuditPage, ChangeEvent, ClusterStatus, Event, GapEvent, Time};
 use holdfast_client::oracle::{Closing, Judgement, Ledger, Terms, judge_with_sales};
 use memchr::memmem;
 
@@ -33,6 +33,8 @@ pub struct Feed {
     pub(crate) changes: Vec<ChangeEvent>,
     /// The events of SKUs with a price.
     pub(crate) priced: Vec<ChangeEvent>,
+    /// The time before which its history is dropped.
+    pub(crate) dropped_before: Option<Time>,
     /// The index of its last event.
     pub(crate) end: u64,
 }
@@ -41,6 +43,13 @@ impl Feed {
     /// Adds the next event. Its text must not name one of the `erased` buyers.
     pub fn push(&mut self, event: &Event, text: &[u8], recorder: &Recorder, erased: &[String]) -> Result<()> {
         ensure!(past::name_in(text, erased).is_none(), "I5: the change feed has an erased name: {}", String::from_utf8_lossy(text));
+        if memmem::find(text, b"dropped_before").is_some() {
+            self.dropped_before = serde_json::from_slice::<GapEvent>(text)?.gap.dropped_before;
+            return Ok(());
+        }
+        if memmem::find(text, past::ARCHIVED.as_bytes()).is_some() {
+            return Ok(());
+        }
         let Self { seats, seasons, changes, priced, .. } = self;
         for (name, events) in [(SEATED, seats), (past::SEASON, seasons), (CHANGED, changes), (PRICED, priced)] {
             events.extend(memmem::find(text, name.as_bytes()).map(|_| serde_json::from_slice(text)).transpose()?);

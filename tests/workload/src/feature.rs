@@ -9,7 +9,7 @@ use crate::closing::Feed;
 use crate::keys::Keys;
 use crate::lines::{Choices, Queue};
 use crate::money::Money;
-use crate::past::{Guests, OldOrders, Season};
+use crate::past::{Archive, Guests, OldOrders, Season};
 use crate::payments::Payments;
 use crate::seats::{SeatLine, Theatre};
 use crate::tour::Tour;
@@ -48,6 +48,8 @@ pub enum Feature {
     /// A shop with prices, whose buyers change their orders. Some have won in a line, buy in a presale or are erased. The driver may let the
     /// cluster forget its first orders.
     Money,
+    /// A drop of the oldest history. The driver opens it first, and makes the cluster forget its orders.
+    Archive,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -73,6 +75,7 @@ enum State {
     Erasures(Guests),
     Changes(Box<Changes>),
     Money(Money),
+    Archive(Archive),
 }
 
 impl Feature {
@@ -98,6 +101,7 @@ impl Feature {
             Self::OldOrders => State::OldOrders(OldOrders::open(actor).await?),
             Self::Erasures => State::Erasures(Guests::open(actor).await?),
             Self::Changes => State::Changes(Box::pin(Changes::open(actor)).await?.into()),
+            Self::Archive => State::Archive(Archive::open(actor).await?),
             Self::Money => State::Money(Box::pin(Money::open(actor)).await?),
         })
     }
@@ -121,6 +125,7 @@ impl Workload {
             State::Erasures(guests) => guests.play(actor).boxed_local(),
             State::Changes(changes) => changes.play().boxed_local(),
             State::Money(money) => money.play(actor).boxed_local(),
+            State::Archive(archive) => archive.play(actor).boxed_local(),
         };
         played.await.context(self.name.clone())
     }
@@ -154,6 +159,7 @@ impl Workload {
                 State::Retiring(season) => season.check(feed),
                 State::Changes(changes) => changes.check(feed),
                 State::Money(money) => money.check(feed),
+                State::Archive(archive) => archive.check(actor, *node, feed).await,
                 State::Keys(_) | State::Tour(_) | State::Settings => Ok(()),
             };
             checked.with_context(|| format!("{} at node {node}", self.name))

@@ -10,6 +10,7 @@ pub(super) mod block;
 pub(super) mod bootstrap;
 pub(super) mod close_session;
 pub(super) mod create_sku;
+pub(super) mod drop_history;
 pub(super) mod erase;
 pub(super) mod grant;
 pub(super) mod member;
@@ -83,6 +84,7 @@ impl Inventory {
             OperatorCommand::Block(block) => CommandOutcome::Sku(self.block(cx, block)),
             OperatorCommand::SetStock(set) => CommandOutcome::Sku(self.set_stock(cx, set)),
             OperatorCommand::RemovePlan { plan, forget_names } => CommandOutcome::Upkeep(self.remove_plan(*plan, *forget_names)),
+            OperatorCommand::DropHistory { index, at } => CommandOutcome::Upkeep(self.drop_history(cx, *index, *at)),
         }
     }
 
@@ -125,6 +127,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Erase(_)
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::NoteBackup { .. }
+        | OperatorCommand::DropHistory { .. }
         | OperatorCommand::RemovePlan { .. }
         | OperatorCommand::AddLabelledPlan { .. }
         | OperatorCommand::AddPlan(_) => CommandOutcome::Upkeep(Err(UpkeepRefusal::Level)),

@@ -77,6 +77,10 @@ impl Inventory {
         if self.last_cancel_in_slot(step.order) > read_at && !planted::is(Planted::IgnoreSlot) {
             return Err(Refusal::OrderChanged);
         }
+        // The node may have read the order while its cancel was being deleted. It reads again, and then finds the order dropped.
+        if step.order.index < self.erased.dropped_before() && !planted::is(Planted::RecallDropped) {
+            return Err(Refusal::OrderChanged);
+        }
         let phase = match status {
             // A held order is never forgotten, so it has ended since.
             Status::Held { .. } => return Err(Refusal::OrderChanged),

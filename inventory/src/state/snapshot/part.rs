@@ -24,7 +24,9 @@ use crate::state::maps::written::SeatPart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, OrderRecord, PartEntry};
 use crate::state::tables::slots::Slots;
-use crate::{AcceptedGaps, BuyerHash, Fingerprint, KeyHash, MemberRecords, Millis, MoreParams, MoreSettings, Policy, SkuId, SkuOptions};
+use crate::{
+    AcceptedGaps, BuyerHash, Fingerprint, HistoryBegin, KeyHash, MemberRecords, Millis, MoreParams, MoreSettings, Policy, SkuId, SkuOptions,
+};
 
 /// First bytes of every snapshot.
 pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
@@ -58,6 +60,7 @@ const RETIRED: u8 = 21;
 const SEATS: u8 = 22;
 const MORE_PARAMS: u8 = 23;
 const SHORT: u8 = 24;
+const HISTORY_BEGIN: u8 = 25;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -106,6 +109,7 @@ pub(in crate::state) enum Part {
     Presales(Packed, Vec<(Packed, Fingerprint)>),
     MoreParams(MoreParams),
     Short(Vec<SkuId>),
+    HistoryBegin(HistoryBegin),
 }
 
 /// Appends parts, each behind its length.
@@ -142,6 +146,10 @@ impl PartsOnto<'_> {
 
     pub(in crate::state) fn more_params(&mut self, more: MoreParams) {
         self.by_serde(MORE_PARAMS, &more);
+    }
+
+    pub(in crate::state) fn history_begin(&mut self, begin: HistoryBegin) {
+        self.by_serde(HISTORY_BEGIN, &begin);
     }
 
     pub(in crate::state) fn line(&mut self, part: &LinePart) {
@@ -314,6 +322,7 @@ impl Part {
             POLICY => Self::Policy(codec::decode(rest)?),
             YEARS => codec::decode(rest).map(|(slots, latest)| Self::Years(slots, latest))?,
             MORE_PARAMS => Self::MoreParams(codec::decode(rest)?),
+            HISTORY_BEGIN => Self::HistoryBegin(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
             SHORT => Self::Short(codec::decode(rest)?),
             SEATS => Self::Seats(codec::decode(rest)?),

@@ -213,9 +213,18 @@ impl Inventory {
                 let before = std::mem::replace(&mut self.more_params, more);
                 self.level >= Level::CHANGES && before.if_changed().is_none() && more.if_changed().is_some()
             }
-            Part::Head(_) | Part::Years(..) | Part::End(_) | Part::Shards(_) | Part::MemberRecords(_) | Part::Policy(_) | Part::Gaps(_) => {
-                false
+            Part::HistoryBegin(begin) if self.level >= Level::CHAINS && self.erased.is_empty() => {
+                self.begin_history(begin);
+                true
             }
+            Part::HistoryBegin(_)
+            | Part::Head(_)
+            | Part::Years(..)
+            | Part::End(_)
+            | Part::Shards(_)
+            | Part::MemberRecords(_)
+            | Part::Policy(_)
+            | Part::Gaps(_) => false,
             Part::Raised(Raised { level, timeline, return_keys: _ }) => {
                 let timeline = Timeline::from_marks(timeline).filter(|_| self.level == Level::RELEASED && level > Level::RELEASED);
                 self.level = level;

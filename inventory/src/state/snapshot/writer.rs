@@ -2,7 +2,6 @@
 
 use super::part::{MAGIC, PartsOnto, VERSION, VERSION_WITH_LEVEL};
 use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
-use crate::Level;
 use crate::planted::{self, Planted};
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::state::lines::written::LinePart;
@@ -10,6 +9,7 @@ use crate::state::maps::written::SeatPlace;
 use crate::state::tables::deadlines::Deadlines;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
+use crate::{HistoryBegin, Level};
 
 /// A part that is still to be written, and where the state has it.
 enum Place {
@@ -21,6 +21,7 @@ enum Place {
     Gaps,
     Years,
     MoreParams,
+    HistoryBegin(HistoryBegin),
     Skus(usize),
     Keys(usize),
     Buyers(usize),
@@ -89,6 +90,7 @@ impl Inventory {
         places.extend((!self.gaps.is_empty()).then_some(Place::Gaps));
         places.extend((self.level >= Level::YEARS).then_some(Place::Years));
         places.extend(self.more_params.if_changed().map(|_| Place::MoreParams));
+        places.extend(self.history_begin.map(Place::HistoryBegin));
         places.extend((0..self.skus.chunks()).map(Place::Skus));
         places.extend((0..self.keys.pages()).map(Place::Keys));
         places.extend((0..self.buyers.pages()).map(Place::Buyers));
@@ -124,6 +126,7 @@ impl Inventory {
             Place::Gaps => parts.gaps(&self.gaps),
             Place::Years => parts.years(&self.slots, self.latest),
             Place::MoreParams => parts.more_params(self.more_params),
+            Place::HistoryBegin(begin) => parts.history_begin(begin),
             Place::Skus(at) if self.level >= Level::SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
             Place::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),
             Place::Skus(at) => parts.skus(all(self.skus.chunk(at))),

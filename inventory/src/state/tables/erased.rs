@@ -1,4 +1,4 @@
-//! The orders whose buyers were erased.
+//! The orders whose buyers history must not show: those that were erased, and those that were dropped.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,46 +7,73 @@ use super::pages::{Packed, Pages};
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
-use crate::{OrderRef, Secret};
+use crate::{LogIndex, OrderRef, Secret};
 
 /// The erased orders. The set only grows. A clone copies one pointer.
 #[derive(Clone)]
-pub struct ErasedOrders(Arc<Pages<()>>);
+pub struct ErasedOrders {
+    /// The orders that were erased one by one, from `dropped_before` on.
+    listed: Arc<Pages<()>>,
+    dropped_before: LogIndex,
+}
 
 impl ErasedOrders {
-    /// Whether the order is erased.
+    /// Whether the order is erased or dropped.
     pub fn contains(&self, order: OrderRef) -> bool {
-        Packed::try_new(order).is_some_and(|at| self.0.get(at).is_some())
+        order.index < self.dropped_before || Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some())
     }
 
-    /// Their number.
+    /// The number of erased orders, without the dropped ones.
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.listed.len()
     }
 
-    /// Whether no order is erased.
+    /// Whether no order is erased or dropped.
     pub fn is_empty(&self) -> bool {
-        self.len() == 0
+        self.version() == Self::FIRST_VERSION
     }
 
-    /// All of them, oldest first.
+    /// The version of an empty set.
+    pub const FIRST_VERSION: (LogIndex, usize) = (LogIndex(0), 0);
+
+    /// Rises with each change. Of two sets of one cluster, the one with the higher version contains the other.
+    pub fn version(&self) -> (LogIndex, usize) {
+        (self.dropped_before, self.len())
+    }
+
+    /// The orders before this entry are dropped. Zero if none is.
+    pub fn dropped_before(&self) -> LogIndex {
+        self.dropped_before
+    }
+
+    /// Adds all orders before the entry `index`. The erased ones among them need no room any more.
+    pub fn drop_before(&mut self, index: LogIndex) {
+        self.dropped_before = self.dropped_before.max(index);
+        let needless: Vec<Packed> = self.iter().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
+        // Newest first, so that no page has to move its records.
+        for at in needless.into_iter().rev() {
+            self.pages_mut().remove(at);
+        }
+    }
+
+    /// The erased orders without the dropped ones, oldest first.
     pub fn iter(&self) -> impl Iterator<Item = OrderRef> {
-        self.0.page_keys().filter_map(|first| self.0.page(first)).flat_map(|page| page.iter().map(|(at, ())| at.order()))
+        self.listed.page_keys().filter_map(|first| self.listed.page(first)).flat_map(|page| page.iter().map(|(at, ())| at.order()))
     }
 
     pub(in crate::state) fn pages(&self) -> &Pages<()> {
-        &self.0
+        &self.listed
     }
 
     pub(in crate::state) fn pages_mut(&mut self) -> &mut Pages<()> {
-        Arc::make_mut(&mut self.0)
+        Arc::make_mut(&mut self.listed)
     }
 }
 
 impl Default for ErasedOrders {
     /// The sum of the pages needs no secret: it only shows whether two sets differ.
     fn default() -> Self {
-        Self(Arc::new(Pages::new(Secret([0; 16]))))
+        Self { listed: Arc::new(Pages::new(Secret([0; 16]))), dropped_before: LogIndex(0) }
     }
 }
 
@@ -60,7 +87,7 @@ impl FromIterator<OrderRef> for ErasedOrders {
 
 impl PartialEq for ErasedOrders {
     fn eq(&self, other: &Self) -> bool {
-        (self.len(), self.0.sum()) == (other.len(), other.0.sum())
+        (self.version(), self.listed.sum()) == (other.version(), other.listed.sum())
     }
 }
 

@@ -61,6 +61,10 @@ impl Run {
                 if buyer < 80 { OperatorCommand::Erase(erasure) } else { self.state.erasing(name, erasure, read).unwrap() }
             }
             Upkeep::Backup { ahead } => OperatorCommand::NoteBackup { index: LogIndex(self.index.saturating_add_signed(ahead.into())) },
+            Upkeep::Drop { oldest } => {
+                let first_kept = self.model.orders.keys().nth(oldest.into());
+                OperatorCommand::DropHistory { index: first_kept.map_or(LogIndex(self.index), |order| order.index), at: Stamp(0) }
+            }
         };
         self.apply(Command::Operate(Box::new(command)));
     }
@@ -71,6 +75,7 @@ impl Run {
         assert!(self.state.retired_skus().map(|sku| (sku.id, sku.stock, sku.pool, sku.confirmed)).eq(modelled));
         assert!(self.state.erased().iter().eq(self.model.years.erased.iter().copied()));
         assert_eq!((self.state.params(), self.state.last_backup()), (&self.model.params, self.model.years.backup));
+        assert_eq!(self.state.erased().dropped_before(), self.model.years.begin);
         assert_eq!(self.state.more_params(), self.model.years.more);
         assert!(self.model.orders.iter().all(|(at, known)| self.history[at] == known.status), "history lacks a change");
     }

@@ -32,7 +32,12 @@ fn all() -> Vec<Written> {
     note("a hash of the state", &venue);
     let is_new = |(name, _): &Written| [17, 24].iter().any(|kind| name.ends_with(&format!("of kind {kind}")));
     let parts = run::parts("", &through_bytes(venue.state())).into_iter().filter(is_new).collect();
-    [vec![("options".into(), codec::encode(&options))], written, parts].concat()
+    let dropping = OperatorCommand::DropHistory { index: LogIndex(3), at: Stamp(500) };
+    let (mut state, mut dropped) = (venue.state().clone(), vec![("drop history".into(), codec::encode(&dropping))]);
+    state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(state.clock(), Command::Operate(Box::new(dropping))));
+    dropped.push(("digest after a drop".into(), state.digest().to_be_bytes().to_vec()));
+    dropped.extend(run::parts("", &through_bytes(&state)).into_iter().filter(|(name, _)| name.ends_with("of kind 25")));
+    [vec![("options".into(), codec::encode(&options))], written, parts, dropped].concat()
 }
 
 #[test]

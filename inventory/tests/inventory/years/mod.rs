@@ -1,6 +1,7 @@
 //! [`Level::YEARS`]: cancels at any age, settings, retiring and erasing, case by case.
 
 mod any_age;
+mod dropping;
 mod erasing;
 mod fills;
 mod retiring;
@@ -148,7 +149,8 @@ fn the_newest_backup_is_noted_and_keeps_its_age_when_time_is_set_back() {
 #[ignore = "plants bugs"]
 fn each_planted_bug_is_caught() {
     use holdfast_inventory::planted::{Catch, Planted, not_caught, plant};
-    let tests: [Catch<Planted>; 8] = [
+    let tests: [Catch<Planted>; 9] = [
+        (Planted::RecallDropped, dropping::a_cancel_that_was_read_before_the_drop_returns_nothing, "OrderChanged"),
         (Planted::IgnoreSlot, any_age::two_nodes_cancel_a_forgotten_order_once, "OrderChanged"),
         (Planted::SlotOnlyIfForgotten, any_age::an_order_that_is_cancelled_and_forgotten_after_the_read_returns_once, "OrderChanged"),
         (Planted::CancelWithoutEvent, any_age::a_forgotten_order_is_cancelled_with_an_event, "Changed"),

@@ -52,7 +52,10 @@ pub(crate) async fn run(args: AuditArgs) -> Result<(), Failure> {
     }
     let rows: Vec<_> = found.acts.iter().map(row).collect();
     output::table(["INDEX", "AT", "WHO", "ACT", "RESULT"], &rows)?;
-    history::passed(&found.gaps, "acts").map_or(Ok(()), |passed| output::line(&passed))
+    [history::passed(&found.gaps, "acts"), history::begins(found.history_begin)]
+        .iter()
+        .flatten()
+        .try_for_each(|remark| output::line(remark))
 }
 
 /// Reads pages until `limit` acts are found. A page may be short although more follow.
@@ -65,7 +68,7 @@ async fn collect(client: &Client, limit: u32, before: Option<u64>) -> Result<Act
         left = left.saturating_sub(u32::try_from(page.acts.len()).unwrap_or(u32::MAX));
         found.acts.extend(page.acts);
         history::gather(&mut found.gaps, page.gaps);
-        found.next = page.next;
+        (found.next, found.history_begin) = (page.next, page.history_begin);
         if found.next.is_none() || left == 0 {
             return Ok(found);
         }

@@ -61,6 +61,8 @@ impl ExportArgs {
             if is_last || query.cursor.is_none() {
                 export.finish("order")?;
                 history::passed(&gaps, "orders").inspect(|passed| output::warning(passed));
+                let begin = page.history_begin.filter(|begin| orders.since.is_none_or(|since| since < begin.at));
+                history::begins(begin).inspect(|begins| output::warning(begins));
                 return Ok(());
             }
         }

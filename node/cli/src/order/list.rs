@@ -64,7 +64,7 @@ pub async fn collect(client: &Client, list: ListArgs) -> Result<OrderPage, Failu
         found.orders.extend(page.orders);
         found.unknown.extend(page.unknown);
         history::gather(&mut found.gaps, page.gaps);
-        found.next = page.next;
+        (found.next, found.history_begin) = (page.next, page.history_begin);
         if left == 0 || found.next.is_none() {
             return Ok(found);
         }
@@ -91,6 +91,7 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     let seats = if rows.iter().any(|[.., seats, _]| !seats.is_empty()) { "SEATS" } else { "" };
     output::lines(&output::trimmed_table_lines(["ORDER", "STATUS", "BUYER", "LINES", "CREATED", seats, "NOTE"], &rows))?;
     history::passed(&list.gaps, "orders").map_or(Ok(()), |passed| output::line(&passed))?;
+    history::begins(list.history_begin).map_or(Ok(()), |begins| output::line(&begins))?;
     if let Some((searched, back_to)) = list.searched.zip(list.searched_back_to) {
         output::line(&format!("Searched {}, back to {back_to}.", output::counted(searched, "order")))?;
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use holdfast_client::api::{AuditInfo, HistoryGap, OrderInfo, SkuKind};
+use holdfast_client::api::{AuditInfo, HistoryBegin, HistoryGap, OrderInfo, SkuKind};
 
 use super::report::{SkuReport, by_status, in_words};
 
@@ -79,6 +79,7 @@ pub(super) struct Orders {
     pub(super) replaced: u64,
     /// The accepted gaps among them. Orders of unknown status are not counted.
     pub(super) gaps: Vec<HistoryGap>,
+    pub(super) begin: Option<HistoryBegin>,
 }
 
 impl Orders {

@@ -80,7 +80,7 @@ impl Node {
                 links.add(order);
             }
             history::gather(&mut orders.gaps, answer.gaps);
-            page.cursor = answer.next;
+            (page.cursor, orders.begin) = (answer.next, answer.history_begin);
             if page.cursor.is_none() || orders.total() >= u64::from(MAX_LISTED_ORDERS) {
                 break;
             }
@@ -224,7 +224,10 @@ impl Reports {
                 Some(orders) if orders.total() >= u64::from(MAX_LISTED_ORDERS) => {
                     format!("sound: {units}, and on their newest {} orders{replaced}", orders.total())
                 }
-                Some(orders) => format!("sound: {units}, and on all {}{replaced}", counted(orders.total(), "order")),
+                Some(orders) => {
+                    let begins = orders.begin.map(|begin| format!("; history begins at {begin}")).unwrap_or_default();
+                    format!("sound: {units}, and on all {}{replaced}{begins}", counted(orders.total(), "order"))
+                }
                 None => {
                     let why = self
                         .without_orders

@@ -90,7 +90,7 @@ impl Relay {
 
     fn take(&mut self, event: FeedEvent) -> Result<Option<FeedEvent>, Failure> {
         if let FeedEvent::Gap(lost) = &event {
-            tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost", lost.gap);
+            tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost or dropped", lost.gap);
         }
         if !self.only.is_empty() && !self.only.iter().any(|name| name == event.name()) {
             self.window.pass(&event);

@@ -37,6 +37,7 @@ async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, R
     page.next = found.last().map(|last| last.index.0);
     let (oldest, end) = ((LogIndex(page.next.unwrap_or(0)), 0), (before.unwrap_or(LogIndex(u64::MAX)), 0));
     page.gaps = lacks.lost().iter().filter(|range| range.meets(oldest, end)).map(|range| lacks.name(range)).collect();
+    page.history_begin = caller.history_begin().filter(|_| page.next.is_none());
     page.acts = found.into_iter().map(to_api).collect();
     Ok(page)
 }

@@ -25,6 +25,8 @@ pub(crate) struct Subject {
     /// Those of the top sale, if it has presales.
     pub(crate) presales: Option<Arc<Settings>>,
     pub(crate) lost: Vec<Missing>,
+    /// The first entry that is not dropped.
+    pub(crate) begin: LogIndex,
 }
 
 /// A count of history up to `next`.

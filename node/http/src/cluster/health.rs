@@ -27,6 +27,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.node = app.port.node().0;
     health.lost = accepted.iter().map(|(gap, _)| gap).chain(lost).map(|gap| gap_to_api(gap, &accepted)).collect();
     health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
+    health.history_begin = app.history_begin();
     health.alarms = crate::line::alarms::of_draws(app);
     health.capacities = capacities::read(&app.port);
     health.alarms.extend(health.capacities.iter().filter(|capacity| capacity.alarm).filter_map(CapacityUse::sentence));

@@ -8,6 +8,7 @@ mod level;
 mod members;
 mod overview;
 mod probes;
+mod retention;
 mod scrape;
 mod settings;
 mod sku_table;
@@ -18,8 +19,8 @@ pub use settings::params_by_name;
 
 use holdfast_api::{
     BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupSource, ClusterHealth, ClusterLevel, ClusterSettings,
-    ClusterStatus, GapList, Health, Leader, MemberChanged, MemberList, OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings,
-    ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader,
+    ClusterStatus, DropHistory, GapList, Health, HistoryDrop, Leader, MemberChanged, MemberList, OverviewQuery, OverviewWithHealth,
+    PatchMember, PatchSettings, ProblemKind as K, ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader,
 };
 
 use crate::gate::endpoints;
@@ -55,6 +56,11 @@ endpoints! {
     READ_HEALTH = "readHealth" GET HEALTH => health::health { may: Read, guard: AboutTheNode, answer: json::<ClusterHealth>() }
     /// Accepts the loss of the history of orders that no member has.
     ACCEPT_GAPS = "acceptGaps" POST GAPS => gaps::accept { answer: json::<GapList>(), problems: &[P::OlderMember] }
+    /// Drops the history before a time for good, and frees its space.
+    DROP_HISTORY = "dropHistory" POST HISTORY_DROP => retention::drop_history {
+        body: takes::<DropHistory>(), answer: json::<HistoryDrop>(), problems: &[P::UnknownSku, P::Stale, P::OlderMember],
+        newer_problems: &[K::HistoryInUse],
+    }
     /// Shows the replicated settings.
     READ_SETTINGS = "readSettings" GET SETTINGS => settings::read { may: ReadSales, answer: json::<ClusterSettings>(), problems: &[P::NoLeader] }
     /// Changes replicated settings while the cluster sells.

@@ -29,7 +29,7 @@ pub(super) enum What {
     Order(Box<Content>, Status, How),
     /// Stock or a line changed. Only operators see this.
     Stock { change: Box<FeedChange>, is_retired: bool },
-    /// History is lost. With an order and its new status: the order has changed, and its content was lost. Only operators see that.
+    /// History is lost or dropped. With an order and its new status: the order has changed, and its content was lost. Only operators see that.
     Gap(HistoryGap, Option<(OrderRef, Status)>),
 }
 
@@ -92,7 +92,11 @@ pub(super) fn reported<P: Port>(
     annotations: &mut Annotations,
 ) -> io::Result<Reported> {
     let mut of_order = |order: OrderRef, known, status, how| {
-        if let Some(mut content) = content(app, order, known, (place, next), lacks, annotations)? {
+        let content = content(app, order, known, (place, next), lacks, annotations);
+        if let Some(dropped) = app.dropped_with(order.index) {
+            return Ok(Reported::Event(What::Gap(dropped, Some((order, status)))));
+        }
+        if let Some(mut content) = content? {
             content.retired = retired(app, &content.order, &how);
             return Ok(Reported::Event(What::Order(Box::new(content), status, how)));
         }

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use holdfast_api::HistoryGap;
 use holdfast_inventory::{LogIndex, Stamp};
 use holdfast_storage::Place;
 
@@ -18,6 +19,14 @@ pub(super) struct Chunk {
     /// Cluster time of the last event that was read. Later events are not older.
     pub(super) stamp: Option<Stamp>,
     pub(super) rest: Rest,
+}
+
+impl Chunk {
+    /// One event in place of all events of a gap.
+    fn of_gap(gap: HistoryGap) -> Self {
+        let (place, at) = ((LogIndex(gap.through), u16::MAX), Stamp(gap.accepted_at.map_or(0, |at| at.0)));
+        Self { events: vec![Happened { place, at, what: What::Gap(gap, None) }], next: after(place), stamp: None, rest: Rest::More }
+    }
 }
 
 /// What follows a chunk.
@@ -37,14 +46,14 @@ pub(super) fn read<P: Port>(app: &App<P>, from: Place) -> io::Result<Chunk> {
     let end = end(app);
     let lacks = Lacks::of(app);
     if let Some(lost) = lacks.lost_in(from, after(from)) {
-        let gap = lacks.name(&lost);
-        let at = Stamp(gap.accepted_at.map_or(0, |at| at.0));
-        let events = vec![Happened { place: (lost.through, u16::MAX), at, what: What::Gap(gap, None) }];
-        return Ok(Chunk { events, next: lost.end(), stamp: None, rest: Rest::More });
+        return Ok(Chunk::of_gap(lacks.name(&lost)));
     }
     let missing = &lacks.missing;
     let mut chunk = Chunk { events: Vec::new(), next: from, stamp: None, rest: Rest::More };
     let read = app.port.orders().events(from, EVENT_READ_BYTES)?;
+    if let Some(dropped) = app.dropped_with(from.0) {
+        return Ok(Chunk::of_gap(dropped));
+    }
     if read.is_empty() {
         chunk.rest = Rest::End;
         let gap = missing.iter().find(|range| range.through >= from.0).map(|range| range.from);

@@ -31,7 +31,8 @@ pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: Place, since: Optio
     let log = app.port.orders();
     // Both before the look-up: what comes later may be read twice, but is never skipped.
     let end = history::end(app);
-    if end <= from {
+    // The next read reports the dropped history, and then the stream asks again.
+    if end <= from || app.is_dropped(from.0) {
         return Ok(Leap::To(from));
     }
     if log.missing().iter().any(|range| range.meets(from, end)) {
@@ -55,5 +56,5 @@ pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: Place, since: Optio
             last_change = last_change.max(Some(stored.changed));
         }
     }
-    Ok(last_change.map_or(Leap::To(first), Leap::NotBefore))
+    Ok(if app.is_dropped(from.0) { Leap::To(from) } else { last_change.map_or(Leap::To(first), Leap::NotBefore) })
 }

@@ -1,4 +1,4 @@
-//! Runs the commands that change settings, add and remove plans, and erase buyers. The audit log records them in every mode, because no event shows them.
+//! Runs the commands that change settings, add and remove plans, erase buyers and drop history. The audit log records them in every mode, because no event shows them.
 
 use holdfast_api::{ProblemKind, ProblemType, Time};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, OperatorCommand, OrderRef, Stamp, Status, UpkeepDone, UpkeepRefusal, Who};
@@ -57,7 +57,7 @@ impl<P: Port> Caller<P> {
             UpkeepRefusal::UnknownPlan => seat_problems::unknown_plan(),
             UpkeepRefusal::PlanInUse { sku } => seat_problems::plan_in_use(&self.names.of(sku, || self.port.inventory()), true),
             UpkeepRefusal::PlanHasNames { sku } => seat_problems::plan_in_use(&self.names.of(sku, || self.port.inventory()), false),
-            UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds | UpkeepRefusal::BadPlan => {
+            UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds | UpkeepRefusal::OrderRemembered | UpkeepRefusal::BadPlan => {
                 tracing::error!(%refusal, "the state refused a command that this node had checked");
                 Reply::internal()
             }

@@ -141,7 +141,12 @@ impl Seen {
     pub(crate) async fn with_order<P: Port>(&self, caller: &Caller<P>) -> Result<LinePlace, Reply> {
         let mut body = self.to_api(caller)?;
         if let Some(at) = self.place.order {
-            body.set_order(order_of(caller, at).await?);
+            match order_of(caller, at).await {
+                Ok(order) => body.set_order(order),
+                // A line may outlive the history of its orders.
+                Err(_) if caller.is_dropped(at.index) => {}
+                Err(reply) => return Err(reply),
+            }
         }
         Ok(body)
     }

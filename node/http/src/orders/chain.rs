@@ -14,7 +14,7 @@ use crate::reply::Reply;
 /// The orders on one side of an order, nearest first.
 pub(super) struct Side {
     pub(super) orders: Vec<Found>,
-    /// False if history is lost there, or if the chain grew past the bound below level 12.
+    /// False if history is lost or dropped there, or if the chain grew past the bound below level 12.
     pub(super) is_whole: bool,
 }
 

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use holdfast_api::ProblemType;
+use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
     HoldNotes, Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOption, OrderOptions, OrderRef, Seated, Seats, SkuId, Stamp,
     Status,
@@ -226,7 +226,20 @@ async fn stored<P: Port>(caller: &Caller<P>, order: OrderRef, known: Option<Stat
         let is_complete = skip_check || is_complete(&log.missing(), order, known);
         Ok::<_, std::io::Error>(if is_complete { Ok(log.order(order)?) } else { Err(incomplete(&reader, order, known)) })
     };
-    blocking(read).await?
+    let stored = blocking(read).await;
+    // After the read: an order that a drop has just deleted would otherwise be unknown, and its shop would refund it.
+    if caller.is_dropped(order.index) && !planted::is(Planted::DroppedIsUnknown) {
+        return Err(dropped(caller));
+    }
+    stored?
+}
+
+/// The answer for an order from before the begin of history.
+pub(super) fn dropped<P: Port>(app: &App<P>) -> Reply {
+    let before = app.history_begin().map_or_else(String::new, |begin| format!(" before {}", begin.at));
+    let detail =
+        format!("An operator has dropped the history{before}, and this order with it. It may have been paid: look in your own records.");
+    Reply::new(ProblemKind::OrderDropped, detail)
 }
 
 /// Whether the order log has everything about an order. That needs the order's own page and, if the state no longer knows the status, every
@@ -236,10 +249,10 @@ pub(super) fn is_complete(missing: &[Missing], order: OrderRef, known: Option<St
     !missing.iter().any(|range| range.meets(place, end))
 }
 
-/// Whether an accepted gap in history may have the order, or a later change of it.
+/// Whether the order is dropped, or an accepted gap in history may have the order or a later change of it.
 pub(crate) fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let (place, end) = needed(order, None);
-    Lacks::of(app).lost_in(place, end).is_some()
+    app.is_dropped(order.index) || Lacks::of(app).lost_in(place, end).is_some()
 }
 
 fn needed(order: OrderRef, known: Option<Status>) -> (Place, Place) {

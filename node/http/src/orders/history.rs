@@ -35,6 +35,9 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     }
     let reader = Arc::clone(caller);
     let stored = find::blocking(move || reader.port.orders().biography(order)).await?;
+    if caller.is_dropped(order.index) {
+        return Err(find::dropped(caller));
+    }
     let (id, mut history) = (caller.seal()?.token(order), OrderHistory::default());
     // Without its page, which is lost, the state may still know a held order.
     let Some(stored) = stored else { return Ok(history) };

@@ -13,7 +13,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use bytes::Bytes;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{HistoryGap, OrderInfo, OrderSearch, OrderStatus, ProblemType, check_key};
+use holdfast_api::{HistoryGap, OrderInfo, OrderSearch, OrderStatus, ProblemKind, ProblemType, check_key};
 use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status, StatusAt, check_visible};
 use holdfast_storage::{BuyerChain, ListPage, Query};
 use http::HeaderValue;
@@ -192,7 +192,9 @@ async fn blocking<T: Send + 'static>(
 /// nearly every read of a whole page would have one.
 async fn read_doubtful<P: Port>(caller: &Caller<P>, page: &mut CurrentPage) -> Result<(), Reply> {
     for &place in &page.doubtful {
-        let found = find::in_log(caller, page.orders[place].order.at, None).await?;
+        let found = find::in_log(caller, page.orders[place].order.at, None).await;
+        // An order that was dropped meanwhile is no fault of this request. Its repetition lists the others.
+        let found = found.map_err(|reply| if reply.kind == ProblemKind::OrderDropped { find::behind() } else { reply })?;
         page.orders[place] = Row::of(&found.ok_or_else(find::behind)?);
     }
     Ok(())

@@ -61,7 +61,7 @@ endpoints! {
         ],
         newer_problems: &[
             K::NotGoods, K::PresaleFull, K::SeatTaken, K::NotTogether, K::UnknownSeat, K::UnknownStop, K::NoPlan, K::OrderReplaced, K::OrderErased,
-            K::NoWriteOff, K::OrderStale, K::ChainTooLong,
+            K::NoWriteOff, K::OrderStale, K::ChainTooLong, K::OrderDropped,
         ],
         counter: Some(|metrics| &metrics.orders),
     }
@@ -78,16 +78,18 @@ endpoints! {
     /// Reads an order.
     READ_ORDER = "readOrder" GET ORDER => read::read {
         listener: Both, may: Permission::ReadOrders, answer: json::<OrderInfo>(), sends: &[STAMP],
-        problems: &[P::UnknownOrder, P::NoLeader, P::Draining, P::Stale],
+        problems: &[P::UnknownOrder, P::NoLeader, P::Draining, P::Stale], newer_problems: &[K::OrderDropped],
     }
     /// Lists the events of an order, oldest first.
     READ_ORDER_HISTORY = "readOrderHistory" GET ORDER_HISTORY => history::history {
         may: Permission::ReadSales, answer: json::<OrderHistory>(), problems: &[P::UnknownOrder, P::NoLeader, P::Overloaded, P::Draining],
+        newer_problems: &[K::OrderDropped],
     }
     /// Confirms a held order: its units are sold. It keeps the first payment that is named, and refuses any other.
     CONFIRM_ORDER = "confirmOrder" POST CONFIRM => transition::confirm {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: Body::Optional(Schema::of::<ConfirmOrder>()),
-        answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, newer_problems: &[K::OrderDropped],
+        counter: Some(|metrics| &metrics.transitions),
     }
     /// Confirms many held orders. Each gets the answer of a single confirm.
     CONFIRM_ORDERS = "confirmOrders" POST ORDERS_CONFIRMS => confirms::confirm_many {
@@ -98,20 +100,21 @@ endpoints! {
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {
         listener: Both, may: Permission::Release, headers: &[Header::KeyOfPart, Header::ApplyBefore],
         body: Body::Optional(Schema::of::<ReleaseOrder<'_>>()),
-        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS, newer_problems: &[K::UnknownSeat, K::NoPlan],
+        answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS,
+        newer_problems: &[K::UnknownSeat, K::NoPlan, K::OrderDropped],
         counter: Some(|metrics| &metrics.transitions),
     }
     /// Cancels a confirmed order, or some of its units: they go back to stock, unless `restock` is `false`.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
         listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore],
         body: Body::Optional(Schema::of::<CancelOrder<'_>>()), answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS,
-        newer_problems: &[K::OrderErased, K::UnknownSeat, K::NoPlan, K::OrderReplaced, K::NoWriteOff],
+        newer_problems: &[K::OrderErased, K::UnknownSeat, K::NoPlan, K::OrderReplaced, K::NoWriteOff, K::OrderDropped],
         counter: Some(|metrics| &metrics.transitions),
     }
     /// Extends the hold of an order, once.
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<OrderInfo>(), sends: &[STAMP],
-        problems: STEP_PROBLEMS, counter: Some(|metrics| &metrics.transitions),
+        problems: STEP_PROBLEMS, newer_problems: &[K::OrderDropped], counter: Some(|metrics| &metrics.transitions),
     }
     /// Erases a buyer from all orders and lines, for good. The units stay sold.
     ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {

@@ -53,30 +53,33 @@ pub(crate) async fn advance<T: Port>(caller: &Caller<T>, name: &str, pointer: &s
     };
     let busy = |_| Reply::new(P::Overloaded, "This node is busy with other reports. Repeat the request.");
     let mut jobs = timeout(REPORT_WAIT, Arc::clone(&caller.reports).lock_owned()).await.map_err(busy)?;
-    let lacks = Lacks::of(caller);
+    let (lacks, begin) = (Lacks::of(caller), caller.port.orders().begin());
     let (subject, now) = {
         let inventory = caller.port.inventory();
-        (subject(&inventory, sku, lacks.lost()), (inventory.last_index(), inventory.clock()))
+        (subject(&inventory, sku, lacks.lost(), begin), (inventory.last_index(), inventory.clock()))
     };
     if !lacks.awaited().is_empty() || !caller.port.await_applied(now.0).await {
         return Err(behind());
     }
     take_up(&mut jobs, subject, now);
     let jobs = work(caller, jobs).await?;
+    if caller.is_dropped(begin) {
+        return Err(behind());
+    }
     let (job, mut progress) = (jobs.last().ok_or_else(Reply::internal)?, ReportProgress::default());
     progress.report = job.is_done().then(|| show::report(caller, job, &lacks));
     progress.percent = u32::try_from(job.next.0.0.saturating_mul(100) / (job.goal.0.0 + 1)).unwrap_or(100).min(100);
     Ok(progress)
 }
 
-fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>) -> Subject {
+fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>, begin: LogIndex) -> Subject {
     let mut skus = [inventory.skus_under(sku), inventory.retired_under(sku), vec![sku]].concat();
     skus.sort_unstable();
     let goods = skus.iter().filter(|sku| inventory.sku_or_removed(**sku).is_some_and(|sku| !sku.is_sale()));
     let paths: Vec<Vec<SkuId>> = goods.map(|goods| upwards(inventory, *goods).map(|sku| sku.id).collect()).collect();
     let is_unstocked = paths.iter().map(|path| inventory.sku_or_removed(path[0]).is_some_and(|sku| sku.stock == 0)).collect();
     let top = upwards(inventory, sku).last().filter(|top| !top.settings.options.presales().is_empty());
-    Subject { sku, skus, paths, is_unstocked, presales: top.map(|top| Arc::clone(&top.settings)), lost }
+    Subject { sku, skus, paths, is_unstocked, presales: top.map(|top| Arc::clone(&top.settings)), lost, begin }
 }
 
 /// Makes the job of this subject the last one.

@@ -28,6 +28,10 @@ pub(super) fn report<P: Port>(app: &App<P>, job: &Job, lacks: &Lacks) -> SaleRep
     if !report.gaps.is_empty() {
         report.notes.push(format!("The history of {} is lost. The report lacks what happened then.", in_words(&report.gaps)));
     }
+    report.history_begin = app.history_begin();
+    report
+        .notes
+        .extend(report.history_begin.map(|begin| format!("History begins at {}. The report lacks what happened before.", begin.at)));
     add_refusals(app, &subject.skus, &mut report);
     report
 }

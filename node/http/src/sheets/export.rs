@@ -51,6 +51,7 @@ async fn of_report<P: Port>(caller: &Caller<P>, query: ReportExportQuery) -> Res
         };
         let mut page = page(Some(&report::HEADINGS), report::rows(done).into_iter(), separator);
         page.gaps.clone_from(&done.gaps);
+        page.history_begin = done.history_begin;
         Ok(page)
     })
     .await
@@ -70,7 +71,7 @@ async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Resu
         let (export, listed) = (Export { zone, ..export }, serde_json::from_slice::<OrderPage>(&listed).map_err(|_| Reply::internal())?);
         let mut page = page(is_first.then_some(&export.headings()), export.records(&listed).flat_map(|(_, rows)| rows), separator);
         page.next = listed.next.clone().filter(|_| !export.ends_with(&listed));
-        page.gaps = listed.gaps;
+        (page.gaps, page.history_begin) = (listed.gaps, listed.history_begin.filter(|begin| since.is_none_or(|since| since < begin.at)));
         Ok(page)
     })
     .await

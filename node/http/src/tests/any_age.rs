@@ -29,7 +29,7 @@ pub(super) async fn cancel(shop: &Shop, id: &str, key: &str, body: &str) -> Repl
 }
 
 /// Lets the state forget every order.
-pub(super) fn age(shop: &Shop) {
+pub(crate) fn age(shop: &Shop) {
     for _ in 0..3 {
         shop.node.pass(31 * DAY);
     }

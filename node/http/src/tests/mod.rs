@@ -1,7 +1,7 @@
 //! Tests of all calls, through the entry point of requests, with a fake node.
 
 mod access;
-mod any_age;
+pub(crate) mod any_age;
 mod asked;
 mod audits;
 mod backup;
@@ -47,6 +47,7 @@ mod replacing;
 mod report;
 mod required_keys;
 mod rerouting;
+mod retention;
 mod retiring;
 mod roles;
 mod sale_line;

@@ -57,6 +57,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("readCluster", "vo"),
     ("readHealth", "vo"),
     ("acceptGaps", "o"),
+    ("dropHistory", "o"),
     ("readSettings", "vmo"),
     ("patchSettings", "o"),
     ("raiseLevel", "o"),

@@ -3,6 +3,7 @@
 //! The tests take the steps of writer and sealer themselves, with tiny volumes.
 
 mod damage;
+mod retention;
 mod rig;
 
 use std::sync::Arc;
@@ -159,7 +160,7 @@ fn every_planted_bug_of_sealing_is_caught() {
     let cut: fn() = a_power_cut_at_any_sync_leaves_a_whole_log_that_goes_on;
     let scrub: fn() = a_scrub_of_a_running_log_leaves_no_erased_text_or_hash_in_any_file;
     let flip: fn() = damage::a_flipped_bit_anywhere_in_a_volume_fails_reads_until_it_is_repaired;
-    let promises: [Catch<Planted>; 8] = [
+    let promises: [Catch<Planted>; 10] = [
         (Planted::VolumeNotSynced, cut, "a layer is lost"),
         (Planted::SealCrossesGap, cut, "reads differ"),
         (Planted::FilterOmitsOlder, reads_equal_those_of_plain_items_after_every_step_of_the_sealer, "reads differ"),
@@ -168,6 +169,8 @@ fn every_planted_bug_of_sealing_is_caught() {
         (Planted::DamageTakenForEmpty, flip, "a read is wrong"),
         (Planted::ScrubbedBeforeRemoval, scrub, "texts are left"),
         (Planted::ScrubSkipsLaterVolumes, scrub, "texts are left"),
+        (Planted::BeginReadTooEarly, retention::a_read_that_a_drop_overtakes_does_not_show_an_order_without_its_cancel, "was overlooked"),
+        (Planted::DroppedStaysMissing, retention::dropped_history_is_neither_fetched_nor_sent, "is awaited"),
     ];
     assert_eq!(not_caught(plant, &promises), []);
 }

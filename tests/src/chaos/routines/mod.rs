@@ -1,4 +1,4 @@
-//! F28 to F31, F33 to F39, F43 and F45: what operators and shops do all the time, beside the faults of a round. All but certificates and backups
+//! F28 to F31, F33 to F39, F43, F45 and F49: what operators and shops do all the time, beside the faults of a round. All but certificates and backups
 //! are workloads of `holdfast-workload`.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
@@ -19,7 +19,7 @@ use holdfast_workload::{Feature, Workload, lock, past};
 
 use super::authority::Authority;
 use super::crowd::Crowd;
-use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45};
+use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49};
 use super::fault::Made;
 use super::limits::{BETWEEN_SALES, PAST};
 use super::plan::Plan;
@@ -27,7 +27,8 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 13] = [
+const FEATURES: [(FaultKind, Feature); 14] = [
+    (F49, Feature::Archive),
     (F28, Feature::Keys),
     (F30, Feature::Line),
     (F33, Feature::Payments),
@@ -66,7 +67,7 @@ impl Routines {
             workloads.push((
                 kind,
                 feature,
-                Ok(if matches!(kind, F36 | F39 | F45) { vec![feature.open(crowd, 0).await?] } else { Vec::new() }),
+                Ok(if matches!(kind, F36 | F39 | F45 | F49) { vec![feature.open(crowd, 0).await?] } else { Vec::new() }),
             ));
         }
         if plan.has_past() {

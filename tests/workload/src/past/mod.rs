@@ -5,7 +5,9 @@
 //! | `cancels` | clerks cancel forgotten orders |
 //! | `seasons` | SKUs and sales are retired |
 //! | `guests` | buyers are erased, during both |
+//! | `archive` | the oldest history is dropped |
 
+mod archive;
 mod cancels;
 mod guests;
 mod seasons;
@@ -18,7 +20,7 @@ use holdfast_client::api::paths;
 pub use self::cancels::{OLD, OLD_STOCK};
 pub use self::guests::{GALA, GUEST, POSTER, guest_name, name_in};
 pub use self::seasons::{HEIR_STOCK, SEASON};
-pub(crate) use self::{cancels::OldOrders, guests::Guests, seasons::Season, seasons::retire};
+pub(crate) use self::{archive::ARCHIVED, archive::Archive, cancels::OldOrders, guests::Guests, seasons::Season, seasons::retire};
 use crate::limits::{FORGETS_EVERY_MS, SWEPT_WITHIN_MS};
 use crate::{Actor, Request};
 

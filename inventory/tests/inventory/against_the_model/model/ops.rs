@@ -40,6 +40,7 @@ pub(crate) enum Upkeep {
     Retire { sku: u8, stops: bool },
     Erase { buyer: u8, oldest: u8 },
     Backup { ahead: i8 },
+    Drop { oldest: u8 },
 }
 
 #[derive(Clone, Debug)]
@@ -89,6 +90,7 @@ fn upkeep() -> impl Strategy<Value = Upkeep> {
         2 => (any::<u8>(), any::<bool>()).prop_map(|(sku, stops)| Upkeep::Retire { sku, stops }),
         3 => (any::<u8>(), 0_u8..5).prop_map(|(buyer, oldest)| Upkeep::Erase { buyer, oldest }),
         1 => (-9_i8..3).prop_map(|ahead| Upkeep::Backup { ahead }),
+        1 => (0_u8..4).prop_map(|oldest| Upkeep::Drop { oldest }),
     ]
 }
 

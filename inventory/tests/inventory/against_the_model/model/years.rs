@@ -18,6 +18,8 @@ pub(crate) struct Years {
     pub(super) still_counted: BTreeMap<(Box<str>, SkuId), u64>,
     pub(crate) backup: Option<EntryAt>,
     pub(crate) more: MoreParams,
+    /// The first entry that is not dropped.
+    pub(crate) begin: LogIndex,
 }
 
 impl Model {
@@ -26,7 +28,11 @@ impl Model {
         let Years { founded, before, cancels, .. } = &self.years;
         let shares_slot =
             |(order, index): &(OrderRef, LogIndex)| *index > read_at && founded.slot_of(*order) == founded.slot_of(step.order);
-        if read_at < *before || cancels.iter().any(shares_slot) || matches!(status, Status::Held { .. }) {
+        if read_at < *before
+            || step.order.index < self.years.begin
+            || cancels.iter().any(shares_slot)
+            || matches!(status, Status::Held { .. })
+        {
             return Err(Refusal::OrderChanged);
         }
         // It may have been confirmed late, after it was read.
@@ -109,6 +115,8 @@ impl Model {
 
     pub(super) fn erase(&mut self, index: LogIndex, erasure: &Erasure, forgets: bool) -> Result<UpkeepDone, UpkeepRefusal> {
         assert!(erasure.orders.iter().all(|order| order.index < index));
+        let kept = erasure.orders.iter().copied().filter(|order| order.index >= self.years.begin);
+        let erasure = Erasure { orders: kept.collect(), places: Vec::new() };
         if let Some(&order) = erasure.orders.iter().find(|order| self.keys.values().any(|(keyed, _)| keyed == *order)) {
             return Err(UpkeepRefusal::BuyerActive { order });
         }
@@ -127,6 +135,19 @@ impl Model {
             orders += u32::from(is_new);
         }
         Ok(UpkeepDone { changed: true, orders, places: 0 })
+    }
+
+    pub(super) fn drop_history(&mut self, begin: LogIndex) -> Result<UpkeepDone, UpkeepRefusal> {
+        if self.level < Level::CHAINS {
+            return Err(UpkeepRefusal::Level);
+        }
+        if self.orders.iter().any(|(at, order)| at.index < begin && !order.gone) {
+            return Err(UpkeepRefusal::OrderRemembered);
+        }
+        let changed = begin > self.years.begin;
+        self.years.begin = self.years.begin.max(begin);
+        self.years.erased.retain(|order| order.index >= begin);
+        Ok(UpkeepDone { changed, orders: 0, places: 0 })
     }
 
     pub(super) fn note_backup(&mut self, now: LogIndex, index: LogIndex) -> Result<UpkeepDone, UpkeepRefusal> {

@@ -114,7 +114,7 @@ impl Job<'_> {
             let unknown = page.unknown.into_iter().map(|order| Entry::new(order.id, order.buyer, order.reference));
             report.orders.extend(unknown.map(|entry| entry.refused("its status is unknown, because history is lost")));
             history::gather(&mut report.gaps, page.gaps);
-            query.cursor = page.next;
+            (query.cursor, report.history_begin) = (page.next, page.history_begin);
             report.has_more = query.cursor.is_some();
             if !report.has_more || report.orders.len() >= MAX_CANCELLED_ORDERS {
                 self.spare_namesakes(&mut report);
@@ -140,7 +140,11 @@ impl Job<'_> {
         for name in self.retired.iter().map(|sku| &sku.sku).filter(|_| !self.whole_orders) {
             let sold: u64 = self.retired.iter().filter(|sku| sku.sku == *name).map(|sku| sku.confirmed).sum();
             let units = |entry: &Entry| entry.retired_returns().find(|line| line.sku == *name).map_or(0, |line| u64::from(line.quantity));
-            if !report.has_more && report.gaps.is_empty() && report.orders.iter().map(units).sum::<u64>() <= sold {
+            if !report.has_more
+                && report.gaps.is_empty()
+                && report.history_begin.is_none()
+                && report.orders.iter().map(units).sum::<u64>() <= sold
+            {
                 continue;
             }
             for entry in report.orders.iter_mut().filter(|entry| entry.returns.len() > 1 && units(entry) > 0) {

@@ -1,6 +1,6 @@
 //! What `order cancel --sku` does with each order. With `--json` this is its output.
 
-use holdfast_client::api::{HistoryGap, LateConfirm, LineInfo, OrderInfo, SaleState, SkuInfo, SkuKind};
+use holdfast_client::api::{HistoryBegin, HistoryGap, LateConfirm, LineInfo, OrderInfo, SaleState, SkuInfo, SkuKind};
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -19,6 +19,8 @@ pub(super) struct Report {
     pub(super) has_more: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) gaps: Vec<HistoryGap>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) history_begin: Option<HistoryBegin>,
 }
 
 #[derive(Debug, Serialize)]
@@ -147,7 +149,11 @@ impl Report {
         orders.sort_by_key(|entry| entry.action == Action::Refused);
         let rows: Vec<_> = orders.into_iter().map(Entry::row).collect();
         output::table(["ORDER", "ACTION", "BUYER", "REFERENCE", "PAYMENT", "RETURNS", "KEEPS", "NOTE"], &rows)?;
-        let remarks = [history::passed(&self.gaps, "orders"), self.has_more.then(|| "There are more orders than one run takes.".into())];
+        let remarks = [
+            history::passed(&self.gaps, "orders"),
+            history::begins(self.history_begin),
+            self.has_more.then(|| "There are more orders than one run takes.".into()),
+        ];
         output::lines(&remarks.into_iter().flatten().chain(self.summary(sku, goods)).collect::<Vec<_>>())
     }
 

@@ -53,6 +53,10 @@ pub(super) fn answer<P: Port>(
         body.put_slice(b",\"gaps\":");
         body.put_slice(&serde_json::to_vec(&page.gaps).map_err(|_| Reply::internal())?);
     }
+    if let Some(begin) = app.history_begin().filter(|_| page.next.is_none()) {
+        body.put_slice(b",\"history_begin\":");
+        body.put_slice(&serde_json::to_vec(&begin).map_err(|_| Reply::internal())?);
+    }
     if let Some(Searched { orders, back_to }) = page.searched {
         body.put_slice(format!(r#","searched":{orders}"#).as_bytes());
         body.put_slice(back_to.map(|stamp| format!(r#","searched_back_to":"{}""#, Time(stamp.0))).unwrap_or_default().as_bytes());

@@ -225,6 +225,7 @@ export interface ExportPage {
   rows: number;
   next?: string;
   gaps?: OrderList["gaps"];
+  history_begin?: { at: string };
 }
 
 export interface Line extends Journey {

@@ -32,6 +32,7 @@ export async function saveExport(kind, query, progress) {
     if (page.gaps?.some((gap) => !gap.accepted_at))
       throw new Wrong("This node lacks a part of the history. Try again later, or at another node.");
     if (page.gaps?.length) warning = " A part of the history is lost, so orders may be missing.";
+    if (page.history_begin) warning += ` Nothing from before ${page.history_begin.at.slice(0, 10)} is kept any more.`;
     texts.push(page.csv);
     [rows, cursor] = [rows + page.rows, page.next];
     if (rows > MAX_EXPORT_ROWS) throw new Wrong(`This is more than ${number(MAX_EXPORT_ROWS)} rows. Export a shorter time, or one sale.`);

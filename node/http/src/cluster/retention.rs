@@ -1,0 +1,131 @@
+//! `POST /v1/cluster/history/drop`: drops the history before a time.
+//!
+//! A ticket for next year's show may be older than that time, and only history knows its owner. So the node first searches the history for
+//! confirmed orders of SKUs that are not retired. The result stays true until the command is applied: the state has forgotten all these orders,
+//! so none of them can become confirmed, and a retired SKU stays retired.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::limits::MAX_PAGE;
+use holdfast_api::{DropHistory, HistoryBegin, HistoryDrop, ProblemKind, Time};
+use holdfast_inventory::{LogIndex, OperatorCommand, OrderRef, SkuId, Stamp, Status};
+use holdfast_storage::Query;
+use http::StatusCode;
+
+use crate::app::{App, Lacks};
+use crate::gate::Caller;
+use crate::limits::MAX_BLOCKING_SKUS;
+use crate::orders::{behind, blocking};
+use crate::port::Port;
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+use crate::request::{body, json};
+use crate::skus::known_sku;
+
+/// Drops history, or says what that would do.
+pub(crate) async fn drop_history<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    let outcome = run(&caller, request).await;
+    caller.respond(outcome.map(|dropped| json_answer(StatusCode::OK, &dropped)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<HistoryDrop, Reply> {
+    let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let asked: DropHistory = json::parse(&bytes)?;
+    caller.port.linearize().await.map_err(of_unavailable)?;
+    if asked.before.0 > caller.port.time().now.0 {
+        return Err(Reply::malformed_at("/before", "This time is in the future. Only past history can be dropped."));
+    }
+    let (applied, limit) = {
+        let inventory = caller.port.inventory();
+        (inventory.last_index(), inventory.droppable_before())
+    };
+    let protected = protected_skus(caller, &asked).await?;
+    if !caller.port.await_applied(applied).await {
+        return Err(behind());
+    }
+    let app = Arc::clone(caller);
+    let mut answer = blocking(move || preview(&app, Stamp(asked.before.0), (limit, applied), protected)).await?.ok_or_else(behind)?;
+    answer.applied = !asked.dry_run;
+    if let Some(HistoryBegin { index, at, .. }) = answer.history_begin.filter(|_| answer.applied) {
+        refuse_if_blocked(&answer.blocking_skus)?;
+        answer.changed = caller.upkeep(OperatorCommand::DropHistory { index: LogIndex(index), at: Stamp(at.0) }).await?.changed;
+        answer.history_begin = None;
+    }
+    answer.history_begin = answer.history_begin.or_else(|| caller.history_begin());
+    Ok(answer)
+}
+
+/// The goods whose confirmed orders must not be dropped, ascending.
+async fn protected_skus<P: Port>(app: &App<P>, asked: &DropHistory) -> Result<Vec<SkuId>, Reply> {
+    let mut named = Vec::new();
+    for (position, name) in asked.skus.iter().enumerate() {
+        let sku = known_sku(app, name, &format!("/skus/{position}")).await?;
+        named.extend(app.port.inventory().skus_under(sku).into_iter().chain([sku]));
+    }
+    named.sort_unstable();
+    let inventory = app.port.inventory();
+    let sold = inventory.skus().filter(|sku| !asked.all_skus && !sku.is_sale() && sku.confirmed > 0).map(|sku| sku.id);
+    Ok(sold.filter(|sku| named.binary_search(sku).is_err()).collect())
+}
+
+/// What a drop before `time` would do. The history before `limit` may be dropped, and the order log has reached `applied`. None if this node
+/// still waits for a part of that history.
+fn preview<P: Port>(
+    app: &App<P>,
+    time: Stamp,
+    (limit, applied): (LogIndex, LogIndex),
+    protected: Vec<SkuId>,
+) -> io::Result<Option<HistoryDrop>> {
+    let (log, lacks, mut answer) = (app.port.orders(), Lacks::of(app), HistoryDrop::default());
+    if !lacks.awaited().is_empty() {
+        return Ok(None);
+    }
+    let last = log.last_entry_before(time, limit)?;
+    answer.is_shortened = log.last_entry_before(time, LogIndex(applied.0 + 1))? != last;
+    let Some(last) = last else { return Ok(Some(answer)) };
+    let (index, at) = (LogIndex(last.index.0 + 1), if answer.is_shortened { last.stamp.0 + 1 } else { time.0 });
+    (answer.changed, answer.history_begin, answer.freed_bytes) =
+        (true, Some(HistoryBegin::new(index.0, Time(at))), log.bytes_before(index));
+    let before = Some(OrderRef { index, position: 0 });
+    let query = Query {
+        skus: protected,
+        statuses: vec![Status::Confirmed.word()],
+        before,
+        limit: MAX_PAGE as usize,
+        lost: lacks.lost(),
+        ..Query::default()
+    };
+    let Some(skus) = skus_with_orders(app, query)? else { return Ok(None) };
+    answer.blocking_skus = skus.into_iter().map(|sku| app.names.of(sku, || app.port.inventory())).collect();
+    answer.blocking_skus.sort_unstable();
+    Ok(Some(answer))
+}
+
+/// Those of the query's SKUs of which it lists units. An order counts as confirmed if an accepted gap may have its payment.
+fn skus_with_orders<P: Port>(app: &App<P>, mut query: Query) -> io::Result<Option<Vec<SkuId>>> {
+    let mut found = Vec::new();
+    while !query.skus.is_empty() && query.before.is_some() && found.len() < MAX_BLOCKING_SKUS {
+        let Some(page) = app.port.orders().list(&query)? else { return Ok(None) };
+        let live = page.orders.iter().filter(|stored| !matches!(stored.status.status, Status::Cancelled | Status::Released));
+        for line in live.flat_map(|stored| &stored.order.lines) {
+            // One order is enough, so the search goes on without this SKU.
+            found.extend(query.skus.binary_search(&line.sku).map(|position| query.skus.remove(position)));
+        }
+        query.before = page.next;
+    }
+    found.truncate(MAX_BLOCKING_SKUS);
+    Ok(Some(found))
+}
+
+fn refuse_if_blocked(skus: &[String]) -> Result<(), Reply> {
+    let Some(first) = skus.first() else { return Ok(()) };
+    let detail = format!(
+        "That history has confirmed orders of SKUs that are not retired: {}. Only history knows who bought them. Retire these SKUs, choose an \
+         earlier time, or agree to lose their orders with skus or all_skus.",
+        skus.join(", ")
+    );
+    Err(Reply::new(ProblemKind::HistoryInUse, detail).with(|problem| problem.sku = Some(first.clone())))
+}
