@@ -5,6 +5,8 @@
 //!   processor time of writer and sealer, and the bytes of disk, for each order. It ends as if it were killed.
 //! * `long_history restart DIR ORDERS [AN_ENTRY]` opens that, and prints the time until one more order is durable. It ends in the same way.
 //! * `long_history read DIR ORDERS [AN_ENTRY]` opens that in a new process, and prints its memory and the times of look-ups.
+//! * `long_history upgrade DIR ORDERS [AN_ENTRY]` raises a store of level 11, waits until it is sealed, and drops its oldest tenth. Then it looks
+//!   up every order by id, by buyer and by reference.
 //! * `long_history extend DIR INDEX` adds empty entries up to that index, so that a restored node can take the order log as its own.
 
 use std::error::Error;
@@ -12,8 +14,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use holdfast_inventory::{
-    BuyerHash, Event, EventKind, KeyHash, Level, Line, LogIndex, NodeId, Order, OrderOption, OrderOptions, OrderRef, SkuId, Stamp, Status,
-    reference_hash,
+    BuyerHash, ErasedOrders, Event, EventKind, KeyHash, Level, Line, LogIndex, NodeId, Order, OrderOption, OrderOptions, OrderRef, SkuId,
+    Stamp, Status, reference_hash,
 };
 use holdfast_storage::{BuyerChain, DataDir, OpenMode, OrderLog, PageBlock, Query};
 
@@ -46,6 +48,19 @@ fn reference(number: u64) -> String {
 
 fn buyer(number: u64) -> BuyerChain {
     BuyerChain { hash: BuyerHash(u128::from(mixed(number, 5)) << 64 | u128::from(mixed(number, 6))), name: uuid(number, 1), head: None }
+}
+
+fn listed(log: &OrderLog, query: Query) -> Result<Vec<OrderRef>> {
+    let page = log.list(&Query { limit: 100, ..query })?.filter(|page| page.next.is_none()).ok_or("a list is incomplete")?;
+    Ok(page.orders.iter().map(|stored| stored.order.at).collect())
+}
+
+fn of_buyer(log: &OrderLog, number: u64) -> Result<Vec<OrderRef>> {
+    listed(log, Query { buyer: Some(buyer(number)), ..Query::default() })
+}
+
+fn of_reference(log: &OrderLog, number: u64) -> Result<Vec<OrderRef>> {
+    listed(log, Query { reference: Some(reference(number)), ..Query::default() })
 }
 
 impl Shop {
@@ -119,17 +134,45 @@ impl Shop {
         let began = Instant::now();
         let log = DataDir::open(dir, OpenMode::Existing)?.orders()?;
         println!("opened_ms={}\nopened_bytes={}", began.elapsed().as_millis(), resident_bytes()?);
-        let found = |log: &OrderLog, query: Query| -> Result<Vec<OrderRef>> {
-            let page = log.list(&Query { limit: 100, ..query })?.filter(|page| page.next.is_none()).ok_or("a list is incomplete")?;
-            Ok(page.orders.iter().map(|stored| stored.order.at).collect())
-        };
-        let by_buyer = |number| found(&log, Query { buyer: Some(buyer(number)), ..Query::default() });
-        let by_reference = |number| found(&log, Query { reference: Some(reference(number)), ..Query::default() });
+        let (by_buyer, by_reference) = (|number| of_buyer(&log, number), |number| of_reference(&log, number));
         self.time("by_id", 10, |number| Ok(log.order(self.at(number))?.is_some_and(|stored| stored.options.payment().is_some())))?;
         self.time("by_buyer", 11, |number| Ok(by_buyer(number)? == [self.at(number)]))?;
         self.time("by_reference", 12, |number| Ok(by_reference(number)? == [self.at(number)]))?;
         self.time("new_buyer", 13, |number| Ok(by_buyer(self.orders + number)?.is_empty()))?;
         println!("reading_bytes={}", resident_bytes()?);
+        Ok(())
+    }
+
+    fn upgrade(self, dir: &Path) -> Result<()> {
+        let (began, data) = (Instant::now(), DataDir::open(dir, OpenMode::Existing)?);
+        let (log, mut dropped) = (data.orders()?, ErasedOrders::default());
+        println!("old_bytes={}", log.size_on_disk()?);
+        data.raise_level(Level::CHAINS)?;
+        let wait_while = |is_busy: &dyn Fn() -> bool| {
+            while is_busy() && log.alarms().is_empty() {
+                std::thread::sleep(Duration::from_millis(100));
+            }
+        };
+        wait_while(&|| dir.join("orders/db").exists());
+        println!("sealed_ms={}\nsealed_bytes={}", began.elapsed().as_millis(), log.size_on_disk()?);
+        let (begin, last) = (self.at(self.orders / 10).index, log.appended_index().unwrap_or_default());
+        dropped.drop_before(begin);
+        log.request_scrub(&dropped, last);
+        wait_while(&|| log.scrubbed_index() < last);
+        println!("dropped_ms={}\nkept_bytes={}", began.elapsed().as_millis(), log.size_on_disk()?);
+        if let Some(alarm) = log.alarms().pop() {
+            return Err(alarm.into());
+        }
+        for number in 0..self.orders {
+            let due = Vec::from_iter(Some(self.at(number)).filter(|order| order.index >= begin));
+            let is_cancelled = (2 * number).is_multiple_of(CANCEL_EVERY) && 2 * number < self.orders;
+            let status = if is_cancelled { Status::Cancelled } else { Status::Confirmed };
+            let stored = log.order(self.at(number))?.map(|stored| (stored.status.status, stored.options.payment().is_some()));
+            if stored != due.first().map(|_| (status, true)) || of_buyer(&log, number)? != due || of_reference(&log, number)? != due {
+                return Err(format!("order {number} is wrong: {stored:?}").into());
+            }
+        }
+        println!("checked_orders={}", self.orders);
         Ok(())
     }
 
@@ -180,7 +223,9 @@ fn resident_bytes() -> Result<u64> {
 
 fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let [step, dir, orders, rest @ ..] = &args[..] else { return Err("write, restart, read or extend, a directory, and a number".into()) };
+    let [step, dir, orders, rest @ ..] = &args[..] else {
+        return Err("write, restart, read, upgrade or extend, a directory, and a number".into());
+    };
     let shop = Shop { orders: orders.parse()?, an_entry: rest.first().map_or(Ok(200), |an_entry| an_entry.parse())? };
     if shop.orders == 0 || !(1..=8_192).contains(&shop.an_entry) {
         return Err("at least one order, and 1 to 8192 an entry".into());
@@ -189,7 +234,8 @@ fn main() -> Result<()> {
         "write" => shop.write(Path::new(dir), rest.get(1).map_or(Ok(Level::NEWEST), |level| level.parse().map(Level))?),
         "restart" => shop.restart(Path::new(dir)),
         "read" => shop.read(Path::new(dir)),
+        "upgrade" => shop.upgrade(Path::new(dir)),
         "extend" => extend(Path::new(dir), LogIndex(orders.parse()?)),
-        _ => Err("write, restart, read or extend".into()),
+        _ => Err("write, restart, read, upgrade or extend".into()),
     }
 }
