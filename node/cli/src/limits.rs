@@ -66,8 +66,8 @@ pub const MAX_LISTED_PLACES: u32 = 100_000;
 pub const DOCTOR_CERTIFICATE_LEFT: Duration = Duration::from_hours(30 * 24);
 /// `doctor` warns if the last backup is older: ten log files of a continuous backup.
 pub const DOCTOR_BACKUP_AGE: Duration = Duration::from_mins(5);
-/// The same below level 12, where it takes only a base an hour.
-pub const DOCTOR_BASE_AGE: Duration = Duration::from_hours(3);
+/// The same below level 12, where a daily backup has always been enough.
+pub const DOCTOR_BASE_AGE: Duration = Duration::from_hours(26);
 /// `doctor` warns of a voter whose log takes longer to sync. A local SSD takes a few milliseconds.
 pub const DOCTOR_SYNC: Duration = Duration::from_millis(50);
 /// `doctor` warns of a longer round trip from the leader to a voter.

@@ -47,7 +47,7 @@ impl Source {
             ));
         }
         let backup = open(path, "checking the backup").and_then(Backup::read).map_err(|error| refused(path, error))?;
-        let summary = Summary::of(path, &backup.manifest)?;
+        let summary = Summary::of_read(path, &backup)?;
         Ok(Self { backup, base: path.to_owned(), summary, room_bytes: path.metadata()?.len() * RESTORE_ROOM_FACTOR })
     }
 
@@ -70,7 +70,7 @@ impl Source {
         let log_bytes = backup.logs().iter().map(|log| Ok(log.metadata()?.len())).sum::<io::Result<u64>>()?;
         let room_bytes = base.metadata()?.len() * RESTORE_ROOM_FACTOR + log_bytes * RESTORE_LOG_ROOM_FACTOR;
         let folder = FolderSummary { log_files: backup.logs().len(), log_bytes, unused, lacks };
-        Ok(Self { summary: Summary::of(&base, &backup.manifest)?.and_folder(folder), backup, base, room_bytes })
+        Ok(Self { summary: Summary::of_read(&base, &backup)?.and_folder(folder), backup, base, room_bytes })
     }
 }
 

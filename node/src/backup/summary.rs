@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use holdfast_api::Time;
+use holdfast_api::{HistoryBegin, Time};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
-use holdfast_raft::backup::{LogEnd, Manifest};
+use holdfast_raft::backup::{Backup, LogEnd, Manifest};
 use serde::Serialize;
 
 /// A backup file, or a base with the log files after it.
@@ -20,6 +20,9 @@ pub(super) struct Summary {
     level: u16,
     /// First and last index of each missing part of the history.
     gaps: Vec<[u64; 2]>,
+    /// Known only if the state was read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    history_begin: Option<HistoryBegin>,
     /// Of a stopped node only.
     log_end: Option<LogEnd>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -48,9 +51,16 @@ impl Summary {
             as_of: Time(manifest.clock.0),
             level: manifest.level.0,
             gaps: manifest.gaps.iter().map(|gap| [gap.from.0.0, gap.through.0]).collect(),
+            history_begin: None,
             log_end: manifest.log_end,
             folder: None,
         })
+    }
+
+    /// Of a backup whose state was read.
+    pub(super) fn of_read(file: &Path, backup: &Backup) -> Result<Self, Failure> {
+        let history_begin = backup.state.history_begin().map(|begin| HistoryBegin::new(begin.index.0, Time(begin.at.0)));
+        Ok(Self { history_begin, ..Self::of(file, &backup.manifest)? })
     }
 
     pub(super) fn and_folder(self, folder: FolderSummary) -> Self {
@@ -69,6 +79,7 @@ impl Summary {
             ("as of", format!("{}, index {}", self.as_of, self.index)),
             ("history", if gaps.is_empty() { "whole".into() } else { format!("INCOMPLETE: it lacks index {}", gaps.join(", ")) }),
         ];
+        fields.extend(self.history_begin.map(|begin| ("begins", format!("{begin}; older history was dropped"))));
         fields.extend(self.log_end.map(|LogEnd { term, leader, index }| {
             ("log ends", format!("term {term}, leader {leader}, index {index}; the node was stopped, and may lack the newest orders"))
         }));

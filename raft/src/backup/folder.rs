@@ -98,6 +98,16 @@ impl Folder {
         older.iter().map(|index| self.base(*index)).chain(logs).collect()
     }
 
+    /// The index of the oldest base.
+    pub fn oldest_base(&self) -> Option<LogIndex> {
+        self.bases.first().copied()
+    }
+
+    /// The bases that are not needed if the oldest one is kept, and so many of the newest.
+    pub fn bases_between(&self, newest: usize) -> Vec<PathBuf> {
+        self.bases[..self.bases.len().saturating_sub(newest)].iter().skip(1).map(|index| self.base(*index)).collect()
+    }
+
     /// The cluster of all files whose beginning can be read. Fails if they are of two. Blocks.
     pub fn cluster(&self) -> Result<Option<ClusterId>, BackupError> {
         let of_base = |path: &Path| Some(read::open(open(path).ok()?).ok()?.1.cluster);

@@ -269,6 +269,7 @@ fn a_folder_knows_its_reach_and_what_is_expired() {
     }
     assert_eq!((shop.folder().reach(), shop.folder().expired(2)), (Some(LogIndex(14)), Vec::new()));
     assert_eq!(folder.expired(1), [folder.base(LogIndex(9)), folder.log(span(8, 10)), folder.log(span(10, 11))]);
+    assert_eq!((folder.bases_between(1), folder.bases_between(0)), (Vec::new(), vec![folder.base(LogIndex(12))]));
     fs::remove_file(folder.log(span(11, 13))).unwrap();
     assert_eq!((shop.folder().reach(), shop.folder().last_logged()), (Some(LogIndex(12)), Some(LogIndex(14))));
 }

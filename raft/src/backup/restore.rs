@@ -152,6 +152,7 @@ fn install(orders: &OrderLog, block: &PageBlock) -> io::Result<()> {
     if let Some(rest) = orders.missing().pop().filter(|rest| rest.from < block.from) {
         orders.divide(rest, block.from.0);
     }
+    orders.wait_for_sealer();
     orders.install(block)
 }
 

@@ -9,7 +9,7 @@
 use std::io;
 use std::sync::Arc;
 
-use holdfast_inventory::LogIndex;
+use holdfast_inventory::{ErasedOrders, LogIndex};
 
 use super::health::Health;
 use super::items::{Items, first_of, last_of};
@@ -17,6 +17,7 @@ use super::keys::{Put, is_packed};
 use super::packs;
 use super::place::{Missing, Span};
 use super::volume::Volume;
+use crate::limits::SEALED_PERCENT;
 
 #[derive(Clone)]
 pub(crate) struct Layers {
@@ -34,6 +35,8 @@ pub(crate) struct Layers {
     pub(crate) discarded: Vec<(u64, String)>,
     /// The layers that end before this entry were [dropped](super::retention).
     pub(crate) begin: LogIndex,
+    /// The version of the erased orders when the sealer of this process last masked a page.
+    pub(crate) masked_by: (LogIndex, usize),
 }
 
 /// A database that waits to be sealed.
@@ -48,6 +51,13 @@ pub(crate) struct Closed {
     pub(crate) sealed_bytes: u64,
 }
 
+impl Closed {
+    /// An upper estimate of the free space that sealing the rest of this database takes.
+    pub(crate) fn bytes_to_seal(&self) -> u64 {
+        (self.bytes / 100 * SEALED_PERCENT).saturating_sub(self.sealed_bytes)
+    }
+}
+
 impl Layers {
     pub(crate) fn of(open: Arc<Items>) -> Self {
         Self {
@@ -58,6 +68,7 @@ impl Layers {
             lost: Vec::new(),
             discarded: Vec::new(),
             begin: LogIndex(0),
+            masked_by: ErasedOrders::FIRST_VERSION,
         }
     }
 

@@ -7,6 +7,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
+use std::time::Duration;
 
 use holdfast_inventory::{ErasedOrders, Event, LogIndex, OrderRef, Stamp};
 
@@ -24,7 +25,7 @@ use super::pages::puts_of;
 use super::place::{END, Missing, Place};
 use super::worker::start_order_workers;
 use crate::disk::lock::DirLock;
-use crate::limits::ORDER_GATHER_BYTES;
+use crate::limits::{CLOSED_DATABASES, ORDER_GATHER_BYTES, SEAL_LOOK_MS};
 use crate::{Disk, OpenError};
 
 /// The order log. A cheap handle; dropping the last one writes all gathered items and ends its threads.
@@ -185,11 +186,11 @@ impl OrderLog {
     /// Pages of the range `from..=through` for a peer that lacks them: up to `max_bytes`, but at least one. None if this node lacks `from`
     /// itself, or has not applied `through` yet; then the peer asks another node.
     pub fn pages(&self, from: Place, through: LogIndex, max_bytes: usize) -> io::Result<Option<PageBlock>> {
-        self.pages_masked_by(&self.handle.core.erased(), from, through, max_bytes)
+        self.read(|core| core.pages(from, through, max_bytes, &core.erased()))
     }
 
     /// Like [`pages`](Self::pages), with the erased set of the state at `through`. For a backup, whose history must agree with its state even
-    /// if more is erased while it is made.
+    /// if more is erased while it is made. Fails once the sealer has applied such a later erasure to the files.
     pub fn pages_masked_by(
         &self,
         erased: &ErasedOrders,
@@ -197,7 +198,22 @@ impl OrderLog {
         through: LogIndex,
         max_bytes: usize,
     ) -> io::Result<Option<PageBlock>> {
-        self.read(|core| core.pages(from, through, max_bytes, erased))
+        let block = self.read(|core| core.pages(from, through, max_bytes, erased))?;
+        if self.core().layers().masked_by > erased.version() {
+            return Err(io::Error::other("a buyer was erased from history while it was copied"));
+        }
+        Ok(block)
+    }
+
+    /// Blocks while the sealer is so far behind that the open database can only grow. For a caller that writes history faster than a sale does.
+    pub fn wait_for_sealer(&self) {
+        let core = self.core();
+        while core.layers().closed.iter().filter(|closed| !closed.spans.is_empty()).count() >= CLOSED_DATABASES
+            && core.seal_error().is_none()
+            && core.form.may_seal()
+        {
+            std::thread::sleep(Duration::from_millis(SEAL_LOOK_MS));
+        }
     }
 
     /// Adds a peer's block of pages at the begin of a [`missing`](Self::missing) range, which shrinks. The block is checked before any of

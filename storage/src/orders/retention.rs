@@ -17,12 +17,12 @@ use holdfast_inventory::{EntryAt, LogIndex, Stamp};
 use super::aside;
 use super::core::OrderCore;
 use super::health::is_damage;
-use super::keys::{ALL_PAGES, BEGIN_KEY, meta_item, page_key};
+use super::keys::{ALL_PAGES, BEGIN_KEY, meta_item, page_key, place_of};
 use super::layers::{Closed, Layers};
 use super::memtable::Memtable;
 use super::order_log::OrderLog;
 use super::pages::Page;
-use super::place::{FIRST, Place, without};
+use super::place::{FIRST, Place, Span, without};
 use super::seal::Source;
 use super::sealer::Sealer;
 use crate::planted::{self, Planted};
@@ -115,17 +115,25 @@ impl Sealer {
 }
 
 impl Closed {
-    /// Dropped pages count as sealed. So a drop makes room for sealing a database that was too large for the disk.
+    /// The dropped share of its pages counts as sealed. So a drop makes room for sealing a database that was too large for the disk.
     fn cut_before(&mut self, core: &OrderCore, begin: Place) -> io::Result<()> {
-        let dropped: Vec<_> = self.spans.iter().map(|span| span.start..span.end.min(begin)).filter(|span| !span.is_empty()).collect();
-        self.spans = self.spans.iter().flat_map(|span| without(span.clone(), [FIRST..begin])).collect();
-        for span in dropped.iter().filter(|_| !self.spans.is_empty()) {
-            let counted = Source::Database(self.items.clone()).each_page(span, |_, page| {
-                self.sealed_bytes += page.len() as u64;
-                core.refuse_if_closed()
+        let kept: Vec<Span> = self.spans.iter().flat_map(|span| without(span.clone(), [FIRST..begin])).collect();
+        if !kept.is_empty() && kept != self.spans {
+            let (mut all, mut dropped) = (1, 0);
+            let counted = self.spans.iter().try_for_each(|span| {
+                Source::Database(self.items.clone()).each_page(span, |key, page| {
+                    all += page.len() as u128;
+                    dropped += if place_of(key)? < begin { page.len() as u128 } else { 0 };
+                    core.refuse_if_closed()
+                })
             });
-            counted.or_else(|error| if is_damage(&error) { Ok(()) } else { Err(error) })?;
+            match counted {
+                Ok(()) => self.sealed_bytes += u64::try_from(u128::from(self.bytes_to_seal()) * dropped / all).unwrap_or(0),
+                Err(error) if is_damage(&error) => {}
+                Err(error) => return Err(error),
+            }
         }
+        self.spans = kept;
         Ok(())
     }
 }

@@ -33,7 +33,7 @@ use super::seal::{Piece, Source};
 use super::volume::Volume;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::{abort, files};
-use crate::limits::{CLOSED_DATABASES, SEALED_PERCENT, SNAPSHOT_SPARE_BYTES};
+use crate::limits::{CLOSED_DATABASES, SNAPSHOT_SPARE_BYTES};
 use crate::planted::{self, Planted};
 
 /// The sealer's own state.
@@ -71,12 +71,15 @@ impl Sealer {
         if (is_due || layers.open.health.damage().is_some()) && self.rotate(core)? || self.begin_scrub(core)? {
             return Ok(true);
         }
-        if let Some(volume) = layers.volumes.iter().find(|volume| volume.health.damage().is_some() || volume.span.start.0 < layers.begin) {
+        if let Some(volume) = layers.volumes.iter().find(|volume| volume.health.damage().is_some()) {
             return self.reseal(core, std::slice::from_ref(volume)).map(|()| true);
         }
         // Newest first: a database from before level 12 may be large, and may lack room.
         if let Some(closed) = waiting.next_back() {
             return self.seal_closed(core, closed).map(|()| true);
+        }
+        if let Some(volume) = layers.volumes.first().filter(|volume| volume.span.start.0 < layers.begin) {
+            return self.reseal(core, std::slice::from_ref(volume)).map(|()| true);
         }
         let is_one =
             |pair: &&[Arc<Volume>]| pair[0].span.end == pair[1].span.start && pair[0].bytes + pair[1].bytes <= core.form.sizes.merged_bytes;
@@ -121,7 +124,7 @@ impl Sealer {
 
     fn seal_closed(&mut self, core: &OrderCore, closed: &Closed) -> io::Result<()> {
         // The database is removed only when all of it is sealed. A seal that cannot end would only fill the disk.
-        refuse_without_room(core, (closed.bytes / 100 * SEALED_PERCENT).saturating_sub(closed.sealed_bytes))?;
+        refuse_without_room(core, closed.bytes_to_seal())?;
         let (span, number) = (&closed.spans[0], self.next_number());
         let piece = Source::Database(Arc::clone(&closed.items)).seal(core, span, number)?;
         let mut layers = Layers::clone(&core.layers());
@@ -166,6 +169,9 @@ impl Sealer {
         let new = pieces.iter().filter_map(|piece| piece.volume.clone());
         self.handled_bytes += new.clone().map(|volume| volume.bytes).sum::<u64>();
         self.masked_pages += pieces.iter().map(|piece| piece.masked_pages).sum::<u64>();
+        if pieces.iter().any(|piece| piece.masked_pages > 0) {
+            layers.masked_by = core.erased().version();
+        }
         layers.volumes.extend(new);
         layers.volumes.sort_by_key(|volume| volume.span.start);
         let lost: Vec<Missing> = pieces.iter().filter_map(|piece| Some(piece.lost.as_ref()?.0)).collect();

@@ -149,7 +149,9 @@ fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[Line]) -> Result<(),
 /// The problem for a refusal by the status of the old order. The state may have forgotten that order, and never knows its successor.
 async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, answer: Answer) -> Reply {
     let refusal = create::refused(caller, &answer);
-    let (Ok(found), Answer::Refused { refusal: why, index, stamp }) = (find::find_whole(caller, old).await, answer) else { return refusal };
+    let (Ok(found), Answer::Refused { refusal: why, index, stamp }) = (find::find_whole(caller, old).await, answer) else {
+        return if caller.is_dropped(old.index) { find::dropped(caller) } else { refusal };
+    };
     let instead = |refusal| create::refused(caller, &Answer::Refused { refusal, index, stamp });
     let advised =
         |detail: &'static str| instead(why).with(|problem| (problem.detail, problem.pointer) = (detail.into(), Some("/confirm".into())));

@@ -20,11 +20,13 @@ struct Past {
 async fn past() -> Past {
     let shop = Shop::selling(9);
     shop.node.raise(Level::CHAINS, None);
-    let old = bought(&shop, "ann", "tee", 2).await;
+    let old = bought(&shop, "ann", "tee", 1).await;
     shop.node.pass(2 * DAY);
     let cut = Time(shop.node.time().now.0 - 1);
     let kept = bought(&shop, "bob", "tee", 2).await;
-    bought(&shop, "ann", "tee", 1).await;
+    let mut again = basket("ann", &[("tee", 1)]);
+    again["confirm"] = true.into();
+    assert_eq!(shop.buy("again", &again.to_string()).await.status, 201);
     age(&shop);
     Past { shop, old, kept, cut }
 }
@@ -88,7 +90,7 @@ pub(super) async fn a_dropped_order_is_gone_and_calls_for_no_refund() {
     for reply in others.into_iter().chain([paid]) {
         assert!(reply.status == 410 && reply.problem() == "order-dropped", "{reply:?}");
     }
-    assert_eq!(shop.get("/v1/skus/tee").await.body["confirmed"], 5);
+    assert_eq!(shop.get("/v1/skus/tee").await.body["confirmed"], 4);
     assert_eq!(cancel(&shop, &kept, "", WHOLE).await.body["status"], "cancelled");
 }
 

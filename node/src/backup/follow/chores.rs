@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use holdfast_api::{BackupQuery, Time};
 use holdfast_client::Client;
@@ -28,7 +28,7 @@ pub(super) async fn take_base(client: &Client, cluster: Option<ClusterId>, folde
     output::line(&format!("{}: as of {}, at level {}", path.display(), Time(manifest.clock.0), manifest.level))
 }
 
-/// Reads the newest base and the log files after it, and sets damaged ones aside. Returns whether all are sound.
+/// Reads the newest base and the log files after it, and sets unreadable ones aside. Returns whether all are sound.
 pub(super) fn check(folder: &Folder, stop: &CancellationToken) -> Result<bool, Failure> {
     let Some(base) = folder.newest_base() else { return Ok(false) };
     let mut is_sound = judge(&folder.base(base), folder.check_base(base))?;
@@ -44,7 +44,8 @@ pub(super) fn check(folder: &Folder, stop: &CancellationToken) -> Result<bool, F
 fn judge(path: &Path, checked: Result<(), BackupError>) -> Result<bool, Failure> {
     match checked {
         Ok(()) => Ok(true),
-        Err(error) if error.is_damage() => {
+        // A restore could not use it either, whatever the cause.
+        Err(error) if path.exists() => {
             let aside = path.with_extension("damaged");
             fs::rename(path, &aside).map_err(|error| unwritable(&aside, &error))?;
             output::warning(&format!("warning: {} no longer counts, and you may delete it: {error}", aside.display()));
@@ -57,7 +58,7 @@ fn judge(path: &Path, checked: Result<(), BackupError>) -> Result<bool, Failure>
 /// Gives up the older base and its log files, but only if the newer ones are still sound.
 pub(super) fn make_room(folder: &Folder, stop: &CancellationToken) -> Result<(), Failure> {
     if check(folder, stop)? {
-        remove(folder, 1)?;
+        remove(&folder.expired(1))?;
         output::warning(
             "warning: the disk was full, so the older base and its log files were deleted. The folder needs room for three bases",
         );
@@ -65,9 +66,9 @@ pub(super) fn make_room(folder: &Folder, stop: &CancellationToken) -> Result<(),
     Ok(())
 }
 
-/// Keeps so many bases, and the log files since the oldest of them.
-pub(super) fn remove(folder: &Folder, bases: usize) -> Result<(), Failure> {
-    folder.expired(bases).iter().try_for_each(|path| match fs::remove_file(path) {
+/// Deletes files of the folder.
+pub(super) fn remove(files: &[PathBuf]) -> Result<(), Failure> {
+    files.iter().try_for_each(|path| match fs::remove_file(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(Failure::Failed(format!("cannot delete {}: {error}", path.display()))),
         _ => Ok(()),
     })

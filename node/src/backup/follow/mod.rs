@@ -48,13 +48,18 @@ pub(super) struct Pace {
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = read_every)]
     every: Duration,
     /// With --follow: the time between two whole backups.
-    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = read_duration)]
+    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = read_base_every)]
     base_every: Duration,
 }
 
 fn read_every(text: &str) -> Result<Duration, String> {
     let (least, most) = (FOLLOW_EVERY.start().as_secs(), FOLLOW_EVERY.end().as_secs());
     Some(read_duration(text)?).filter(|every| FOLLOW_EVERY.contains(every)).ok_or_else(|| format!("must be {least} to {most} seconds"))
+}
+
+fn read_base_every(text: &str) -> Result<Duration, String> {
+    let least = FOLLOW_EVERY.start();
+    Some(read_duration(text)?).filter(|every| every >= least).ok_or_else(|| format!("must be at least {} second", least.as_secs()))
 }
 
 struct Follower {
@@ -160,23 +165,36 @@ impl Follower {
     }
 
     async fn round(&mut self, folder: &Folder) -> Result<(), Failure> {
-        let removed = chores::remove(folder, FOLLOW_BASES);
-        let Some(Source { after, clients }) = self.nodes.source(&self.positions(folder)).await? else {
-            self.begin_chore(folder, is_older(folder, self.pace.base_every.min(FOLLOW_ONLY_BASE_EVERY)))?;
-            return removed;
-        };
-        self.begin = Some(after).filter(|after| Some(*after) != folder.last_logged());
-        let is_whole = folder.reach() >= Some(after);
-        self.begin_chore(folder, !is_whole || is_older(folder, self.pace.base_every))?;
+        // Bases that follow each other quickly must not displace the only one from before a mistake.
+        let keeps_oldest = !is_older(folder, folder.oldest_base(), self.pace.base_every);
+        let removed = chores::remove(&if keeps_oldest { folder.bases_between(FOLLOW_BASES) } else { folder.expired(FOLLOW_BASES) });
+        let mut positions = self.positions(folder);
+        while let Some(source) = self.nodes.source(&positions).await? {
+            let (outcome, asked) = (self.copy_from(folder, &source).await, positions.len());
+            // A node that is cut off purges nothing, and so claims entries that it cannot give.
+            positions.retain(|position| *position > source.after);
+            if matches!(outcome, Ok(()) | Err(Failure::Io(_))) || !source.is_purged_elsewhere || positions.len() == asked {
+                return outcome.and(removed);
+            }
+        }
+        self.begin_chore(folder, is_older(folder, folder.newest_base(), self.pace.base_every.min(FOLLOW_ONLY_BASE_EVERY)))?;
+        removed
+    }
+
+    /// Writes the next log file, from the first node that gives it.
+    async fn copy_from(&mut self, folder: &Folder, Source { after, clients, .. }: &Source) -> Result<(), Failure> {
+        self.begin = Some(*after).filter(|after| Some(*after) != folder.last_logged());
+        let is_whole = folder.reach() >= Some(*after);
+        self.begin_chore(folder, !is_whole || is_older(folder, folder.newest_base(), self.pace.base_every))?;
         let mut outcome = Ok(());
-        for client in &clients {
-            outcome = copy_log(client, self.nodes.cluster(), folder, after, is_whole).await;
+        for client in clients {
+            outcome = copy_log(client, self.nodes.cluster(), folder, *after, is_whole).await;
             // Another node does not help if this machine cannot write.
             if matches!(outcome, Ok(()) | Err(Failure::Io(_))) {
                 break;
             }
         }
-        outcome.and(removed)
+        outcome
     }
 
     /// The entries after which the next log file may begin, best first.
@@ -207,9 +225,9 @@ impl Follower {
     }
 }
 
-/// Whether the newest base has this age, or there is none. If the clock was set back, the distance counts.
-fn is_older(folder: &Folder, age: Duration) -> bool {
-    let written = folder.newest_base().and_then(|index| folder.base(index).metadata().ok()?.modified().ok());
+/// Whether the base has this age, or there is none. If the clock was set back, the distance counts.
+fn is_older(folder: &Folder, base: Option<LogIndex>, age: Duration) -> bool {
+    let written = base.and_then(|index| folder.base(index).metadata().ok()?.modified().ok());
     written.is_none_or(|written| written.elapsed().unwrap_or_else(|ahead| ahead.duration()) >= age)
 }
 

@@ -28,6 +28,8 @@ pub(super) struct Source {
     pub(super) after: LogIndex,
     /// The nodes that have the entries after it. At least one.
     pub(super) clients: Vec<Client>,
+    /// Whether another node has purged them.
+    pub(super) is_purged_elsewhere: bool,
 }
 
 impl Nodes {
@@ -58,9 +60,10 @@ impl Nodes {
                 break;
             }
             let newest = answers.iter().map(|(_, source)| LogIndex(source.applied)).max().unwrap_or_default();
+            let is_purged_elsewhere = answers.iter().any(|(_, source)| !source.has_entries);
             let clients: Vec<Client> = answers.into_iter().filter(|(_, source)| source.has_entries).map(|(client, _)| client).collect();
             if !clients.is_empty() {
-                return Ok(Some(Source { after: position.unwrap_or(newest), clients }));
+                return Ok(Some(Source { after: position.unwrap_or(newest), clients, is_purged_elsewhere }));
             }
         }
         Ok(None)

@@ -80,10 +80,9 @@ pub(super) fn a_flipped_bit_anywhere_in_a_volume_fails_reads_until_it_is_repaire
     assert!(lost_entries.contains(&0) && lost_entries.iter().any(|lost| (1..whole).contains(lost)), "{lost_entries:?}");
 }
 
-#[test]
-fn damage_in_the_open_database_is_an_alarm_and_from_level_12_on_it_is_sealed_around() {
-    let (story, rig) = (Story::new(7), Rig::new());
-    let plain = Rig::plain(&story);
+/// A log with a flipped bit in entry 20. None if sled has moved that page to the end of its file, where the start has found the damage.
+fn with_unnoticed_damage(story: &Story, plain: &Rig) -> Option<Rig> {
+    let rig = Rig::new();
     (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
     rig.round();
     // A start reads the newest segments of the file again, and all that was written since the last start.
@@ -97,8 +96,16 @@ fn damage_in_the_open_database_is_an_alarm_and_from_level_12_on_it_is_sealed_aro
     for (at, _) in (0..).zip(bytes.windows(page.len())).filter(|(_, stored)| **stored == page[..]) {
         flip(&file, at + 30);
     }
-    let rig = Rig::in_dir(root);
-    assert!(rig.log().pages(FIRST, LogIndex(ENTRIES), usize::MAX).is_err_and(|error| is_damage(&error)));
+    Some(Rig::in_dir(root)).filter(|rig| rig.log().appended_index() == Some(LogIndex(ENTRIES + 1)))
+}
+
+#[test]
+fn damage_in_the_open_database_is_an_alarm_and_from_level_12_on_it_is_sealed_around() {
+    let story = Story::new(7);
+    let plain = Rig::plain(&story);
+    let rig = (0..20).find_map(|_| with_unnoticed_damage(&story, &plain)).unwrap();
+    let (file, read) = (rig.root.path().join("orders/db"), rig.log().pages(FIRST, LogIndex(ENTRIES), usize::MAX));
+    assert!(read.as_ref().is_err_and(is_damage), "{:?}", read.map(|block| block.map(|block| block.pages.len())));
     assert!(rig.log().alarms()[0].starts_with("orders/db is damaged"));
     rig.seal_all();
     assert_right_or_refused(&rig, &plain, &story);

@@ -60,7 +60,7 @@ fn after_a_power_cut_at_any_sync_history_is_either_dropped_or_whole() {
     let (plain, first) = (Rig::plain(&story), Rig::on(&cuts));
     first.tell(&story, &plain);
     cuts.take();
-    for begin in [9, 35] {
+    for begin in [3, 9, 17, 27, 35] {
         first.log().erase(&before(begin));
         first.seal_all();
         first.round();

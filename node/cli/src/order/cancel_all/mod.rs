@@ -262,6 +262,9 @@ impl Job<'_> {
                 entry.note = "it is older than the cancel window, and the node's build cannot cancel it: upgrade every node".into();
                 break;
             }
+            if problem.any_kind() == Some(ProblemKind::OrderDropped) {
+                break;
+            }
             let order = self.client.order_info(&entry.order).await?;
             if let Some(successor) = order.replaced_by {
                 entry.end_as_replaced(successor);
@@ -297,6 +300,7 @@ fn concerns_one_order(problem: &Problem) -> bool {
         Some(
             ProblemKind::Released(UnknownOrder | OrderState | HoldExpired | MoreThanLeft)
                 | ProblemKind::OrderErased
+                | ProblemKind::OrderDropped
                 | ProblemKind::OrderReplaced
         )
     )
