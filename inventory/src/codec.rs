@@ -1,9 +1,9 @@
 //! Encodes and decodes everything that is written or sent. The only file that names `bincode`.
 //!
-//! The format is fixed: little-endian, variable-length integers, no type names, enum variants by number. So a written enum only grows at
-//! its end, and a written struct never changes. Types that the code changes freely are written as a versioned struct of their own, which
-//! `written_as!` connects: a new field then changes no written byte. Types whose documentation says "written as it is" are their own
-//! written form. `tests/inventory/written` pins all bytes.
+//! The format is fixed: little-endian, variable-length integers, no type names, enum variants by number. So a written enum only grows
+//! at its end, and a written struct never changes. Types that the code changes freely are written as a versioned struct of their own,
+//! which `written_as!` connects: a new field then changes no written byte. Types whose documentation says "written as it is" are their
+//! own serialized form. `tests/inventory/written` pins all bytes.
 
 use bincode::enc::write::{SizeWriter, Writer};
 use bincode::error::EncodeError;

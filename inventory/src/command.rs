@@ -1,7 +1,7 @@
 //! The commands of the replicated log.
 //!
-//! A command is only ever the written form of itself: append variants, never add a field to a command or its parts. [`Params`] and
-//! [`Settings`] also live in the state, and have a written form of their own.
+//! A command is only ever the serialized form of itself: append variants, never add a field to a command or its parts. [`Params`] and
+//! [`Settings`] also live in the state, and have a serialized form of their own.
 
 use std::borrow::Cow;
 
@@ -14,7 +14,7 @@ use crate::{
     Params, Request, SessionId, SkuId, SkuName, SkuOptions, Stamp, Version, Who,
 };
 
-/// A command in the log. Written as it is: append variants, never fields.
+/// A command in the log. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command<'a> {
     /// The first command of a cluster's life.
@@ -211,7 +211,7 @@ pub const MAX_TITLE_CHARS: usize = 500;
 /// Longest title below [`Level::SHOPS`], in characters.
 pub(crate) const RELEASED_TITLE_CHARS: usize = 200;
 
-/// The written form of [`Settings`], in snapshots and in the digest. From [`Level::SHOPS`] on both have the skipped field behind it.
+/// The serialized form of [`Settings`], in snapshots and in the digest. From [`Level::SHOPS`] on both have the skipped field behind it.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Settings")]
 struct SettingsV1 {
@@ -227,7 +227,7 @@ struct SettingsV1 {
 
 written_as!(Settings, SettingsV1);
 
-/// What a confirm does after the hold has expired. Written as it is: append variants, never fields.
+/// What a confirm does after the hold has expired. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LateConfirm {
     /// It is refused.
@@ -237,7 +237,7 @@ pub enum LateConfirm {
     Reacquire,
 }
 
-/// Whether a SKU's orders draw from slices or from the pool. Written as it is: append variants, never fields.
+/// Whether a SKU's orders draw from slices or from the pool. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Mode {
     /// Nodes sell from their slices.

@@ -1,6 +1,6 @@
 //! Events: the history that the order log keeps and the change feed sends.
 //!
-//! They are written as they are: append variants, never fields. An [`Order`] has a written form of its own.
+//! The serialized layout is frozen: append variants, but never add a field. An [`Order`] has a serialized form of its own.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub struct Event {
     pub kind: EventKind,
 }
 
-/// The kinds of events. Written as they are: append variants, never fields.
+/// The kinds of events. The serialized layout is frozen: append variants, but never add a field.
 // Nearly every event is an acceptance, so boxing the order would cost more than the memory that other variants waste.
 #[allow(clippy::large_enum_variant)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ pub enum EventKind {
         /// The buyer's latest order.
         latest: OrderRef,
     },
-    /// The older written form of [`Annotated`](Self::Annotated), for the options of [`Level::SHOPS`].
+    /// The older serialized form of [`Annotated`](Self::Annotated), for the options of [`Level::SHOPS`].
     Noted {
         /// The order.
         order: OrderRef,
@@ -147,7 +147,7 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// The event that annotates an order, in the oldest written form that can hold the options.
+    /// The event that annotates an order, in the oldest serialized form that can hold the options.
     #[allow(clippy::needless_pass_by_value, reason = "callers make the list for the event")]
     pub fn annotated(order: OrderRef, options: OrderOptions) -> Self {
         Self::annotated_with(order, options.iter())
@@ -187,7 +187,7 @@ impl EventKind {
     }
 }
 
-/// The status of an order, with the stamp of the event that set it. Written as it is: never add a field.
+/// The status of an order, with the stamp of the event that set it. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatusAt {
     /// The status.

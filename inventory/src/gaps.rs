@@ -10,7 +10,7 @@ use crate::{LogIndex, Stamp};
 /// Most accepted gaps. A node records at most 64 missing ranges.
 pub const MAX_GAPS: usize = 1_024;
 
-/// Log entries whose events are lost. Written as it is: never add a field.
+/// Log entries whose events are lost. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Gap {
     /// The first entry.
@@ -19,7 +19,8 @@ pub struct Gap {
     pub through: LogIndex,
 }
 
-/// The accepted gaps, oldest first, each with the time of its acceptance. No two touch. Written as it is: never add a field.
+/// The accepted gaps, oldest first, each with the time of its acceptance. No two touch. The serialized layout is frozen: never add a
+/// field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcceptedGaps(Vec<(Gap, Stamp)>);
 

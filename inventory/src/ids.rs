@@ -1,6 +1,6 @@
 //! Ids and numbers, each a type of its own, so that the compiler tells an index from a session.
 //!
-//! They are written as they are: never add a field.
+//! The serialized layout is frozen: never add a field.
 
 use std::fmt;
 

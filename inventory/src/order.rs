@@ -9,7 +9,7 @@ use crate::codec::written_as;
 use crate::plain::{Onto, Rest};
 use crate::{BuyerName, KeyHash, NodeId, OrderRef, SkuId, Stamp};
 
-/// One SKU and its number of units. Written as it is: never add a field.
+/// One SKU and its number of units. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Line {
     /// The SKU.
@@ -47,7 +47,7 @@ impl Order {
     }
 }
 
-/// The written form of [`Order`].
+/// The serialized form of [`Order`].
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Order")]
 struct OrderV1 {

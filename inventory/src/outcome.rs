@@ -1,7 +1,7 @@
 //! Outcomes of commands.
 //!
 //! The digest hashes them, sessions keep those of their last batch in snapshots, and nodes send them to each other. Copying each into a
-//! written form would slow every request down, so these types are written as they are: append variants, never fields.
+//! serialized form would slow every request down, so these types are written as they are: append variants, never fields.
 
 use std::sync::Arc;
 

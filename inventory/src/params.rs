@@ -50,7 +50,7 @@ pub struct Params {
     pub state_hash_every: u64,
 }
 
-/// The written form of [`Params`].
+/// The serialized form of [`Params`].
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Params")]
 struct ParamsV1 {

@@ -1,6 +1,6 @@
 //! Refusals: values with a fixed order of precedence.
 //!
-//! They are written as they are: append variants, never fields.
+//! The serialized layout is frozen: append variants, but never add a field.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;

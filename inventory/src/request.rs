@@ -1,6 +1,6 @@
 //! Requests that a node sends in a batch, for buyers or for itself.
 //!
-//! They exist only in the log, so each type is its own written form: append variants, never fields.
+//! They exist only in the log, so each type is its own serialized form: append variants, never fields.
 
 use std::borrow::Cow;
 
@@ -42,7 +42,7 @@ pub enum Request<'a> {
         /// Number of units. If the slice has fewer, all of it is returned.
         units: u64,
     },
-    /// The older written form of [`Request::With`], for an order with the options of [`Level::SHOPS`].
+    /// The older serialized form of [`Request::With`], for an order with the options of [`Level::SHOPS`].
     OrderWith(#[serde(borrow, with = "crate::with::three_fields")] Box<With<'a>>),
     /// Return a part of a held order.
     ReleasePart(Box<Part<'a>>),
@@ -54,7 +54,7 @@ pub enum Request<'a> {
     Leave {
         /// The place.
         place: PlaceRef,
-        /// First stamp at which the request is refused without effect.
+        /// The deadline: an entry with this stamp or a later one refuses the request without effect.
         apply_before: Stamp,
     },
     /// Another request, with options. A request without any is read and judged faster.
@@ -126,7 +126,7 @@ pub struct OrderRequest<'a> {
     pub lines: Lines,
     /// Confirm the order at once instead of holding it.
     pub confirm: bool,
-    /// First stamp at which the request is refused without effect.
+    /// The deadline: an entry with this stamp or a later one refuses the request without effect.
     pub apply_before: Stamp,
 }
 
@@ -155,7 +155,7 @@ pub struct Transition<'a> {
     /// The order's content from the node's order log, if the state has forgotten it. Apply checks it against the remembered fingerprint.
     #[serde(borrow)]
     pub content: Option<Content<'a>>,
-    /// First stamp at which the request is refused without effect.
+    /// The deadline: an entry with this stamp or a later one refuses the request without effect.
     pub apply_before: Stamp,
 }
 

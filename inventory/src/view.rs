@@ -50,7 +50,7 @@ pub struct SkuView {
     pub has_plan: bool,
 }
 
-/// Whether a SKU sells at a stamp. Written as it is: append variants, never fields.
+/// Whether a SKU sells at a stamp. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SaleState {
     /// It sells.

@@ -1,4 +1,4 @@
-//! A request with options, and its two written forms.
+//! A request with options, and its two serialized forms.
 
 use serde::de::value::{EnumAccessDeserializer, U32Deserializer};
 use serde::de::{DeserializeSeed, EnumAccess, Error, VariantAccess, Visitor};
@@ -10,7 +10,7 @@ use crate::{Level, OrderOptions, Request};
 pub(crate) const ORDER_WITH: u32 = 6;
 pub(crate) const WITH: u32 = 11;
 
-/// A request and its options. [`Request::with`] makes one. Written as it is: never add a field.
+/// A request and its options. [`Request::with`] makes one. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct With<'a> {
     /// The request, which has no options of its own.
@@ -21,7 +21,7 @@ pub struct With<'a> {
 }
 
 impl<'a> Request<'a> {
-    /// The request with these options in place of its own, in the oldest written form that can hold them.
+    /// The request with these options in place of its own, in the oldest serialized form that can hold them.
     #[must_use]
     pub fn with(self, options: OrderOptions) -> Self {
         match self {
@@ -52,7 +52,7 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The written form of [`Request::OrderWith`]: the order, its hold time, its reference and its metadata.
+/// The serialized form of [`Request::OrderWith`]: the order, its hold time, its reference and its metadata.
 pub(crate) mod three_fields {
     use serde::ser::Error;
     use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -14,7 +14,7 @@ pub const MAX_WHO_BYTES: usize = 64;
 /// Longest text of a [`Deed`], in bytes. An act fits a page of the order log.
 pub const MAX_DEED_BYTES: usize = 1_000;
 
-/// The author of a command. Written as it is: never add a field.
+/// The author of a command. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Who(Box<str>);
 
@@ -41,7 +41,7 @@ impl fmt::Display for Who {
     }
 }
 
-/// What an operator did, in the words of the command line. Written as it is: never add a field.
+/// What an operator did, in the words of the command line. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Deed {
     /// The command, such as `sku adjust`.
@@ -75,7 +75,7 @@ fn cut(text: &str, most: usize) -> Box<str> {
     text[..text.floor_char_boundary(most)].into()
 }
 
-/// A command of an operator that was applied. Written as it is: never add a field.
+/// A command of an operator that was applied. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Act {
     /// Who gave it.
@@ -86,7 +86,7 @@ pub struct Act {
     pub result: ActResult,
 }
 
-/// What came of an act. Written as it is: append variants, never fields.
+/// What came of an act. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ActResult {
     /// It was carried out.
@@ -97,7 +97,7 @@ pub enum ActResult {
     Refused(ActRefusal),
 }
 
-/// Why an act was refused. Written as it is: append variants, never fields.
+/// Why an act was refused. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum ActRefusal {
     /// A command on a SKU.

@@ -13,7 +13,7 @@ use crate::{
     MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Version,
 };
 
-/// A command that operators give, as [`Command::By`] has it. Written as it is: append variants, never fields.
+/// A command that operators give, as [`Command::By`] has it. The serialized layout is frozen: append variants, but never add a field.
 ///
 /// It is a type of its own, so that no act can be within another one: a few bad bytes could nest a million.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -33,7 +33,7 @@ impl Policy {
     }
 }
 
-/// The written form of [`Policy`], in snapshots.
+/// The serialized form of [`Policy`], in snapshots.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Policy")]
 struct PolicyV1 {
@@ -43,7 +43,7 @@ struct PolicyV1 {
 
 written_as!(Policy, PolicyV1);
 
-/// Replace the policy. Written as it is: never add a field.
+/// Replace the policy. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetPolicy {
     /// The version that the author has seen. Refused if there is another by now.
@@ -61,14 +61,14 @@ impl SetPolicy {
     }
 }
 
-/// Outcome of [`SetPolicy`] that was not refused. Written as it is: never add a field.
+/// Outcome of [`SetPolicy`] that was not refused. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicySet {
     /// The version of the new policy.
     pub version: u64,
 }
 
-/// Why a policy was refused. It had no effect. Written as it is: append variants, never fields.
+/// Why a policy was refused. It had no effect. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum PolicyRefusal {
     /// The cluster's level has no policy.

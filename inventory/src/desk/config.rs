@@ -3,7 +3,7 @@
 use crate::desk::limits;
 use crate::{Incarnation, Millis, NodeId};
 
-/// Identity, bounds and times of one node's Desk. Nothing here reaches `apply`.
+/// Identity, bounds and times of one node's Desk. These settings are local to a node and never affect `apply`.
 #[derive(Clone, Copy, Debug)]
 pub struct DeskConfig {
     /// This node.

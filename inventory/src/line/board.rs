@@ -60,7 +60,7 @@ pub struct ChoiceBoard {
     pub served_to: Option<Rank>,
 }
 
-/// A draw that was made. Written as it is: never add a field.
+/// A draw that was made. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drawn {
     /// The bytes behind the commitment, public from now on.

@@ -1,4 +1,4 @@
-//! Commands and requests on a line. They are written as they are: append variants, never fields.
+//! Commands and requests on a line. The serialized layout is frozen: append variants, but never add a field.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -90,7 +90,7 @@ pub struct Join<'a> {
     pub quantity: u32,
     /// Confirm the order at once instead of holding it.
     pub confirm: bool,
-    /// First stamp at which the request is refused without effect.
+    /// The deadline: an entry with this stamp or a later one refuses the request without effect.
     pub apply_before: Stamp,
 }
 
@@ -101,7 +101,7 @@ pub struct ChangePlace {
     pub place: PlaceRef,
     /// The change.
     pub change: PlaceChange,
-    /// First stamp at which the request is refused without effect.
+    /// The deadline: an entry with this stamp or a later one refuses the request without effect.
     pub apply_before: Stamp,
 }
 

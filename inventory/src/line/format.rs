@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{MAX_BEACON_BYTES, MAX_FORMAT_NUMBERS};
 
-/// How a beacon's number is spelled. Written as it is: append variants, never fields.
+/// How a beacon's number is spelled. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BeaconFormat {
     /// So many whole numbers in ascending order, without leading zeros and with single spaces between them.

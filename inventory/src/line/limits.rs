@@ -1,4 +1,4 @@
-//! Bounds of lines. `apply` decides by them: change one only together with a level.
+//! Bounds of lines. The decisions of `apply` depend on these values, so changing one requires a new level.
 
 /// Most units that one place asks for. They take four bits of it.
 pub const MAX_PLACE_UNITS: u32 = 16;

@@ -7,7 +7,7 @@ use crate::{Choices, Mark, NodeId, OrderRef, Party, SkuId, Ticket};
 /// The [`Order::node`](crate::Order::node) of a served place's order. No node admitted it, and no member has this number.
 pub const BY_THE_LINE: NodeId = NodeId(0);
 
-/// Identity of a place. Written as it is: never add a field.
+/// Identity of a place. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PlaceRef {
     /// The SKU of the line.

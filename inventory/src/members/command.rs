@@ -1,4 +1,4 @@
-//! The commands on member records. They are only ever the written form of themselves: append variants, never add a field.
+//! The commands on member records. They are only ever the serialized form of themselves: append variants, never add a field.
 
 use serde::{Deserialize, Serialize};
 

@@ -39,7 +39,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::NodeId;
 
-/// The nodes that receive the log, and those that vote, by the last membership entry. Written as it is: never add a field.
+/// The nodes that receive the log, and those that vote, by the last membership entry. The serialized layout is frozen: never add a
+/// field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Membership {
     /// All members, ascending. Those without a vote are learners.
@@ -86,7 +87,7 @@ pub struct MemberRecords {
     membership: Membership,
 }
 
-/// The written form of [`MemberRecords`], in snapshots, in the digest and in the data directory.
+/// The serialized form of [`MemberRecords`], in snapshots, in the digest and in the data directory.
 #[derive(Serialize, Deserialize)]
 struct MemberRecordsV1<S, M> {
     records: S,

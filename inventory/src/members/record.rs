@@ -8,7 +8,7 @@ use super::{FirstMember, MAX_ADDRESS_BYTES, MAX_MEMBER_WEIGHT};
 use crate::codec::written_as;
 use crate::{DiskId, NodeId};
 
-/// Addresses of a member, each `host:port`. Written as they are: never add a field.
+/// Addresses of a member, each `host:port`. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Addresses {
     /// For the other nodes.
@@ -48,7 +48,7 @@ pub struct MemberRecord {
     pub replaces: Option<NodeId>,
 }
 
-/// The written form of [`MemberRecord`].
+/// The serialized form of [`MemberRecord`].
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "MemberRecord")]
 struct MemberRecordV1 {
@@ -64,7 +64,7 @@ struct MemberRecordV1 {
 
 written_as!(MemberRecord, MemberRecordV1);
 
-/// Whether a member shall stay. Written as it is: append variants, never fields.
+/// Whether a member shall stay. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stay {
     /// It shall be a member.
@@ -75,7 +75,7 @@ pub enum Stay {
     Gone,
 }
 
-/// How far a member's life in the cluster is. Written as it is: append variants, never fields.
+/// How far a member's life in the cluster is. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Standing {
     /// Admitted, and not yet a member.

@@ -10,7 +10,7 @@ use crate::NodeId;
 const MAKE_ROOM: &str = "remove a member first";
 const BEGIN_ANEW: &str = "removed members count too, so restore a backup as a new cluster";
 
-/// Why a command on a record was refused. It had no effect. Written as it is: append variants, never fields.
+/// Why a command on a record was refused. It had no effect. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MemberRefusal {
     /// The cluster's level has no member records.

@@ -8,7 +8,7 @@ use crate::{Content, Lines, LogIndex, NodeId, Order, OrderRef, Seated, Seats, St
 /// Most [changes](OrderOptions::is_change) that one entry judges. Each may write 71 events, and any other request four.
 pub const MAX_CHANGES: usize = 128;
 
-/// An order that is to be replaced, as a node has read it. Written as it is: never add a field.
+/// An order that is to be replaced, as a node has read it. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Former {
     /// The buyer's name.

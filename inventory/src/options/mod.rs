@@ -1,10 +1,11 @@
 //! Lists of options: where a new field of an order, a step, a partial return, an event or a SKU goes.
 //!
-//! Entries are positional, so a written struct cannot grow. A list of an enum can: a new field is a variant at the end of [`OrderOption`] or
-//! [`SkuOption`], with its level. Requests, events, snapshots and the digest carry the list without knowing its variants.
+//! Entries are positional, so a written struct cannot grow. A list of an enum can: a new field is a variant at the end of
+//! [`OrderOption`] or [`SkuOption`], with its level. Requests, events, snapshots and the digest carry the list without knowing its
+//! variants.
 //!
-//! The fields of [`Level::SHOPS`] have older written forms. A list that has only those is still written in them, so that it needs no higher
-//! level. They are converted when they are read, and the code behind sees only lists.
+//! The fields of [`Level::SHOPS`] have older serialized forms. A list that has only those is still written in them, so that it needs no
+//! higher level. They are converted when they are read, and the code behind sees only lists.
 
 mod change;
 mod order;
@@ -31,7 +32,7 @@ pub trait Optional: Clone {
     fn is_in_bounds(&self) -> bool;
 }
 
-/// At most one option of each variant, in the order of the variants. Written as it is.
+/// At most one option of each variant, in the order of the variants. The serialized layout is frozen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Options<T>(Vec<T>);
 

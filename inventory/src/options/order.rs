@@ -19,7 +19,7 @@ pub const MAX_METADATA_BYTES: usize = 1 << 10;
 /// Longest [`OrderOption::Payment`], in bytes.
 pub const MAX_PAYMENT_BYTES: usize = 255;
 
-/// An optional field of a request. Written as it is: append variants, never fields.
+/// An optional field of a request. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OrderOption {
     /// How long an order is held, at most [`Settings::longest_hold`](crate::Settings::longest_hold) of each of its SKUs. Zero: it is confirmed
@@ -80,7 +80,7 @@ pub enum OrderOption {
 /// The options of a request or an event.
 pub type OrderOptions = Options<OrderOption>;
 
-/// Who makes a request. Written as it is: append variants, never fields.
+/// Who makes a request. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Author {
     /// The shop's server, and any caller that a request does not name.

@@ -7,7 +7,7 @@ use crate::sale::are_presales_in_bounds;
 use crate::seat::are_stops_in_bounds;
 use crate::{Level, Millis, PlanId, Presale, SkuId, Stops};
 
-/// A setting, or in a command its change: `None` removes it. Written as it is: append variants, never fields.
+/// A setting, or in a command its change: `None` removes it. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SkuOption {
     /// The longest hold that an order may ask for. Default: [`Settings::hold_ttl`](crate::Settings::hold_ttl).
@@ -29,7 +29,7 @@ pub enum SkuOption {
 /// The options of a SKU, or changes of them.
 pub type SkuOptions = Options<SkuOption>;
 
-/// The written form of [`SkuOptions`] in the commands of [`Level::SHOPS`]. `None` keeps a setting, `Some(None)` removes it.
+/// The serialized form of [`SkuOptions`] in the commands of [`Level::SHOPS`]. `None` keeps a setting, `Some(None)` removes it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoreSettings {
     /// See [`SkuOption::MaxHoldTtl`].

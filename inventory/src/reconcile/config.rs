@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::{Millis, NodeId};
 
-/// Weights, ratios and times of the leader's policy. Nothing here reaches `apply`.
+/// Weights, ratios and times of the leader's policy. These settings are local to a node and never affect `apply`.
 #[derive(Clone, Debug)]
 pub struct ReconcileConfig {
     /// Each node's share of the stock, like its weight in the load balancer. The default is 1. From

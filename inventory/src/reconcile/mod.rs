@@ -35,7 +35,7 @@ pub const MAX_SKUS_PER_WAKE: usize = 1_024;
 /// Most grants in one command. They fit the smallest allowed `max_entry_bytes`.
 pub const MAX_GRANTS_PER_COMMAND: usize = 2_048;
 
-/// A node's report to the leader, sent several times a second. Written as it is: never add a field.
+/// A node's report to the leader, sent several times a second. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     /// The node.

@@ -1,4 +1,4 @@
-//! Bounds of sales. `apply` decides by them: change one only together with a level.
+//! Bounds of sales. The decisions of `apply` depend on these values, so changing one requires a new level.
 
 /// Most SKUs on a path: goods, their sale, and the sale above that.
 pub const MAX_PATH: usize = 3;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES};
 use crate::Stamp;
 
-/// A presale. Written as it is: never add a field.
+/// A presale. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Presale {
     /// The name that entitles an order; see [`is_presale_name`].

@@ -5,7 +5,7 @@ use thiserror::Error;
 
 use crate::{SkuId, Stamp};
 
-/// The cases of [`SkuRefusal::Sale`](crate::SkuRefusal::Sale). Written as it is: append variants, never fields.
+/// The cases of [`SkuRefusal::Sale`](crate::SkuRefusal::Sale). The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum SaleRefusal {
     /// The SKU that the command names as the sale is goods.

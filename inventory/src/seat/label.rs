@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{MAX_LABEL_BYTES, PlanFault};
 use crate::{NameError, check_sku_text};
 
-/// A text of a plan. Written as it is: append variants, never fields.
+/// A text of a plan. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Label {
     /// The stage. Without a text, pages use their own word.

@@ -1,4 +1,4 @@
-//! Bounds of seats. `apply` decides by them: change one only together with a level.
+//! Bounds of seats. The decisions of `apply` depend on these values, so changing one requires a new level.
 
 /// Most seats of a row: the bits of a word.
 pub const MAX_ROW_SEATS: usize = 64;

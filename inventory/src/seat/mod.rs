@@ -43,11 +43,11 @@ pub use seating::*;
 
 use crate::{NameError, SkuId, check_sku_text};
 
-/// The number of a seat in its plan, from 0, row after row. Written as it is: never add a field.
+/// The number of a seat in its plan, from 0, row after row. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Seat(pub u32);
 
-/// A range of legs. Written as it is: never add a field.
+/// A range of legs. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Journey {
     /// The number of its first stop, from 0.
@@ -71,7 +71,7 @@ impl Journey {
     }
 }
 
-/// Takes seats off sale, or puts them back; all or none. Written as it is: never add a field.
+/// Takes seats off sale, or puts them back; all or none. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Block {
     /// The SKU that has the plan.

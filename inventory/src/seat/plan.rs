@@ -15,7 +15,7 @@ use super::{Label, MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_B
 use crate::planted::{self, Planted};
 use crate::{Command, NameError, OperatorCommand, codec};
 
-/// Seats that count as side by side. Written as it is: never add a field.
+/// Seats that count as side by side. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
     /// Its name. Rows may share one, such as the two sides of an aisle.

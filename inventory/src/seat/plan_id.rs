@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
-/// The hash of a plan's rows. As text it has 32 hexadecimal digits. Written as it is: never add a field.
+/// The hash of a plan's rows. As text it has 32 hexadecimal digits. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PlanId(pub [u8; 16]);
 

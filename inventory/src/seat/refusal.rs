@@ -5,7 +5,7 @@ use thiserror::Error;
 
 use super::{MAX_MAP_WORDS, MAX_PARTY, Seat};
 
-/// Why an order does not get seats, or cannot return them. Written as it is: append variants, never fields.
+/// Why an order does not get seats, or cannot return them. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum SeatRefusal {
     /// A chosen seat is taken on a leg of the journey, or blocked.
@@ -71,7 +71,7 @@ impl SeatRefusal {
     }
 }
 
-/// Why a command on a SKU breaks a rule of maps. Written as it is: append variants, never fields.
+/// Why a command on a SKU breaks a rule of maps. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MapRefusal {
     /// The plan has not been added.

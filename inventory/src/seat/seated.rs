@@ -14,7 +14,7 @@ pub type SeatList = SmallVec<[Seat; 4]>;
 /// The seats of an order: one item for each line that has a map, in the order of the lines.
 pub type Seats = Arc<[Seated]>;
 
-/// What a line asks for beyond the best seats side by side for the whole route. Written as it is: never add a field.
+/// What a line asks for beyond the best seats side by side for the whole route. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wish {
     /// The SKU of the line.
@@ -28,7 +28,7 @@ pub struct Wish {
     pub apart: bool,
 }
 
-/// The seats of one line. Written as it is: never add a field.
+/// The seats of one line. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seated {
     /// The SKU of the line.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::WayOut;
 use crate::{Millis, NodeId};
 
-/// A change that is not complete. Written as it is: never add a field.
+/// A change that is not complete. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pending {
     /// The member that changes.
@@ -18,7 +18,7 @@ pub struct Pending {
     pub wait: Wait,
 }
 
-/// A change of one member. Written as it is: append variants, never fields.
+/// A change of one member. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
     /// It becomes a member, or catches up.
@@ -33,7 +33,7 @@ pub enum Change {
     Leave,
 }
 
-/// What a change waits for. Written as it is: append variants, never fields.
+/// What a change waits for. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wait {
     /// For its next step, which is under way.

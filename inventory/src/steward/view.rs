@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::{MemberRecords, Millis, NodeId, SessionId};
 
-/// Times and bounds of the steward. Nothing here reaches `apply`.
+/// Times and bounds of the steward. These settings are local to a node and never affect `apply`.
 #[derive(Clone, Copy, Debug)]
 pub struct StewardConfig {
     /// The leader's lease: a member that has not answered for longer counts as silent.

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{MoreParams, Params};
 
-/// A parameter that is out of bounds. It prints as the end of a sentence that begins with its name. Written as it is: never add a field.
+/// A parameter that is out of bounds. It prints as the end of a sentence that begins with its name. The serialized layout is frozen:
+/// never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ParamFlaw {
     param: Param,
@@ -16,7 +17,7 @@ pub struct ParamFlaw {
     bound: Bound,
 }
 
-/// The parameters that have a bound, or are one. Written as it is: append variants.
+/// The parameters that have a bound, or are one. The serialized layout is frozen: append variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Param {
     MaxHoldTtl,
@@ -39,7 +40,7 @@ enum Param {
     MaxErasedOrders,
 }
 
-/// Written as it is: append variants, never fields.
+/// The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Bound {
     Least(u64),

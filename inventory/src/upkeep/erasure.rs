@@ -6,7 +6,7 @@ use super::MAX_ERASED_AT_ONCE;
 use crate::planted::{self, Planted};
 use crate::{BuyerHash, Fingerprint, OrderRef, PlaceRef};
 
-/// Orders and places that lose their buyer. Written as it is: never add a field.
+/// Orders and places that lose their buyer. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Erasure {
     /// The orders.
@@ -15,8 +15,8 @@ pub struct Erasure {
     pub places: Vec<PlaceRef>,
 }
 
-/// An erasure after which the orders follow the same rules as before. [`Inventory::erasing`](crate::Inventory::erasing) makes it. Written as
-/// it is: never add a field.
+/// An erasure after which the orders follow the same rules as before. [`Inventory::erasing`](crate::Inventory::erasing) makes it. The
+/// serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BuyerErasure {
     /// What loses its buyer.
@@ -27,7 +27,8 @@ pub struct BuyerErasure {
     pub contents: Vec<MaskedContent>,
 }
 
-/// The fingerprint of an order's content covers the buyer's name, so an erasure replaces it. Written as it is: never add a field.
+/// The fingerprint of an order's content covers the buyer's name, so an erasure replaces it. The serialized layout is frozen: never add
+/// a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MaskedContent {
     /// The order.

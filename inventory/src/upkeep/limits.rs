@@ -1,4 +1,4 @@
-//! Bounds of erasures. `apply` decides by them: change one only together with a level.
+//! Bounds of erasures. The decisions of `apply` depend on these values, so changing one requires a new level.
 
 /// Most orders and places, together, that one command names.
 pub const MAX_ERASED_AT_ONCE: usize = 1_024;

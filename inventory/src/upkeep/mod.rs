@@ -30,7 +30,7 @@ pub use patch::*;
 
 use crate::{LogIndex, Millis, OrderRef, SkuId, Stamp};
 
-/// Outcome of a command of upkeep that was not refused. Written as it is: never add a field.
+/// Outcome of a command of upkeep that was not refused. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpkeepDone {
     /// False if all was so before. Never for an erasure, which also makes the nodes clean their disks.
@@ -41,7 +41,7 @@ pub struct UpkeepDone {
     pub places: u32,
 }
 
-/// Why a command of upkeep was refused. It had no effect. Written as it is: append variants, never fields.
+/// Why a command of upkeep was refused. It had no effect. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum UpkeepRefusal {
     /// The cluster's level does not have the command.
@@ -108,7 +108,7 @@ pub struct HistoryBegin {
     pub dropped_at: Stamp,
 }
 
-/// An index and a stamp. Written as it is: never add a field.
+/// An index and a stamp. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryAt {
     /// The index.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{DEFAULT_ERASED_ORDERS, UpkeepRefusal};
 use crate::{DEFAULT_MAPS_BYTES, DEFAULT_PLANS_BYTES};
 
-/// Further capacities. A lower one refuses what is new, and evicts nothing. Written as it is: never add a field.
+/// Further capacities. A lower one refuses what is new, and evicts nothing. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoreParams {
     /// Most bytes of all plans together: their written bytes, and [`SEAT_BYTES`](crate::SEAT_BYTES) for each seat.
@@ -19,7 +19,7 @@ pub struct MoreParams {
     pub max_erased_orders: u64,
 }
 
-/// Changes of [`MoreParams`]. `None` keeps a value. Written as it is: never add a field.
+/// Changes of [`MoreParams`]. `None` keeps a value. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoreParamsPatch {
     /// See [`MoreParams::max_plans_bytes`].

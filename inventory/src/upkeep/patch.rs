@@ -9,7 +9,7 @@ use super::UpkeepRefusal;
 use crate::planted::{self, Planted};
 use crate::{Millis, Params};
 
-/// Changes of [`Params`]. `None` keeps a value. Written as it is: never add a field.
+/// Changes of [`Params`]. `None` keeps a value. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ParamsPatch {
     /// See [`Params::max_orders`]. A lower capacity refuses what is new, and evicts nothing.
