@@ -1,6 +1,6 @@
 //! Applies an entry: moves the clock, sweeps what has expired, runs the command, serves the lines, adds notices, updates the digest.
 //!
-//! `Inventory::run` dispatches the commands that nodes give. Those of operators go to the dispatcher in `commands`.
+//! `Inventory::run` dispatches the commands that nodes propose. Operator commands go to the dispatcher in `commands`.
 
 use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
@@ -12,15 +12,15 @@ use crate::{
 };
 
 impl Inventory {
-    /// Applies the entry at `index`. Total: any command that decodes gives an outcome.
+    /// Applies the entry at `index`. Never fails: every command that decodes has an outcome, which may be a refusal.
     ///
     /// # Panics
-    /// If `index` is not above the last one, or if conservation is broken: going on would oversell.
+    /// If `index` is not above the last applied index, or if a SKU's units no longer add up to its stock: continuing would oversell.
     pub fn apply(&mut self, index: LogIndex, entry: &Entry<'_>) -> Applied {
         self.apply_hashed(index, entry, None)
     }
 
-    /// Like [`apply`](Self::apply), with the same result, and faster if the hashes of **this** entry are given.
+    /// Like [`apply`](Self::apply), with the same result, but uses precomputed hashes to save time. `hashed` must belong to **this** entry.
     ///
     /// # Panics
     /// Like [`apply`](Self::apply).
@@ -66,7 +66,8 @@ impl Inventory {
         }
     }
 
-    /// Does what became due since the last entry, up to a bound. Runs before the command, which may need the returned units.
+    /// Expires holds and forgets records whose time has run out, up to a bound per entry. Runs before the command, because the command may
+    /// need the units of expired holds.
     fn sweep(&mut self, cx: &mut EntryContext) {
         let most = self.params().sweep_per_entry.clamp(1, MAX_SWEPT);
         self.expire_holds(cx, most);
@@ -124,7 +125,7 @@ impl Inventory {
     }
 }
 
-/// Before the bootstrap no command of a node has an effect.
+/// The outcome of a node's command that arrives before the bootstrap. Such a command has no effect.
 fn outcome_before_bootstrap(command: &Command<'_>) -> CommandOutcome {
     match command {
         Command::OpenSession(_) => CommandOutcome::SessionOpened(SessionOpened::NotMember),

@@ -10,7 +10,7 @@ pub struct BatchHashes {
     of_requests: Vec<AskHashes>,
 }
 
-/// The hashes by which an order request is looked up and compared. Zero for other requests.
+/// The hashes used to look up an order request and to recognize its retries. All zero for other kinds of request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct AskHashes {
     pub(super) key: KeyHash,
@@ -25,7 +25,7 @@ impl BatchHashes {
         Some(Self { secret, of_requests: hash_all(secret, &batch.requests) })
     }
 
-    /// The hashes of `requests` under `secret`: those computed `ahead` if they fit, else new ones.
+    /// Returns the hashes of `requests`. Reuses the precomputed ones in `ahead` if they have the same secret and cover all requests.
     pub(super) fn or_new(ahead: Option<Self>, secret: Secret, requests: &[Request<'_>]) -> Vec<AskHashes> {
         let fitting = ahead.filter(|ahead| ahead.secret == secret && ahead.of_requests.len() >= requests.len());
         fitting.map_or_else(|| hash_all(secret, requests), |ahead| ahead.of_requests)

@@ -1,20 +1,20 @@
 //! The rolling digest, by which replicas are compared. Each entry adds its results, and every `state_hash_every` entries the hash of the
 //! whole state is added. So two replicas that ever differ in an outcome, a SKU's numbers or a record have different digests.
 //!
-//! Nodes of different builds compare digests: what is hashed here may only grow together with a new kind of command.
+//! Nodes of different builds compare digests, so a build may hash additional data only together with a new kind of command.
 
 use super::Inventory;
 use super::entry::EntryContext;
 use super::hashing::{Domain, Keyed, StateHash};
 use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec, plain_event};
 
-/// Usual bytes of encoded batch outcomes, without the outcomes themselves.
+/// Typical encoded size of a batch's result, excluding its outcomes. Used to preallocate a buffer.
 const BATCH_BYTES: usize = 32;
 
-/// Most bytes of a usual outcome.
+/// Upper estimate of the encoded size of a typical outcome. Used to preallocate a buffer.
 const OUTCOME_BYTES: usize = 24;
 
-/// Most bytes of a usual annotation.
+/// Upper estimate of the encoded size of a typical annotation event. Used to preallocate a buffer.
 const EVENT_BYTES: usize = 256;
 
 impl Inventory {
@@ -95,7 +95,7 @@ impl Inventory {
         hash.wide()
     }
 
-    /// The parts that add nothing to a digest until an operator sets them.
+    /// Hashes the optional parts of the state. They leave the digest unchanged until an operator sets them.
     fn hash_if_set(&self, hash: &mut Keyed) {
         if let Some(begin) = self.history_begin {
             hash.bytes(&codec::encode(&begin));
@@ -133,7 +133,7 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
     };
 }
 
-/// Hashes only the id of an accepted order: its record has a fingerprint of the content.
+/// Adds an event to the digest. For an accepted order the id is enough, because the order's record has a fingerprint of the content.
 fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
     match kind {
         EventKind::Accepted { order, .. } => hash.u64(0).u64(order.at.index.0).u64(u64::from(order.at.position)),
@@ -144,11 +144,11 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
         EventKind::SoldOut { sku } => hash.u64(3).u64(u64::from(sku.0)),
         EventKind::BackInStock { sku } => hash.u64(4).u64(u64::from(sku.0)),
         EventKind::BuyerForgotten { buyer, latest } => hash.u64(5).u128(buyer.0).u64(latest.index.0).u64(u64::from(latest.position)),
-        // No record has these, so the digest covers all of them.
+        // No record in the state holds the data of these events, so the digest covers their whole encoding.
         EventKind::Noted { .. } => hash.u64(6).bytes(encoded(kind, buffer)),
         EventKind::Acted(_) => hash.u64(8).bytes(encoded(kind, buffer)),
         EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(encoded(kind, buffer)),
-        // The fingerprint in the order's record covers its seats, and the map those that are taken.
+        // The seats need no hashing here: the order's fingerprint covers them, and the map's hash covers which seats are taken.
         EventKind::Annotated { order, options } if options.iter().all(|option| matches!(option, OrderOption::Seats(_))) => {
             hash.u64(12).u64(order.index.0).u64(u64::from(order.position))
         }

@@ -13,11 +13,11 @@ pub(super) struct EntryContext {
     pub(super) clock: Stamp,
     pub(super) events: Vec<Event>,
     pub(super) touched: Vec<Touched>,
-    /// Words of maps that it has scanned.
+    /// How many bitmap words of seat maps this entry has scanned in its searches for seats.
     pub(super) scanned: usize,
-    /// Requests that it has judged as [changes](OrderOptions::is_change).
+    /// How many requests of this entry were [changes](OrderOptions::is_change) so far.
     pub(super) changes: usize,
-    /// The hashes of its batch, if they were computed ahead.
+    /// The hashes of the entry's batch, if they were precomputed.
     pub(super) hashed: Option<BatchHashes>,
 }
 
@@ -33,7 +33,7 @@ impl EntryContext {
         Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, changes: 0, hashed: None }
     }
 
-    /// Marks a SKU as touched, before it changes.
+    /// Marks a SKU as touched by this entry. Call it before changing the SKU, because it records the units that were available before.
     #[inline]
     pub(super) fn touch<'a>(&mut self, sku: &'a mut Sku) -> &'a mut Sku {
         if sku.changed_at != self.index {
@@ -43,7 +43,7 @@ impl EntryContext {
         sku
     }
 
-    /// Counts a change. False above the bound, which no Desk exceeds.
+    /// Counts one more change request. Returns false if the entry now exceeds `MAX_CHANGES`, which no Desk's batch does.
     pub(super) fn has_room_for_change(&mut self) -> bool {
         self.changes += 1;
         self.changes <= MAX_CHANGES || planted::is(Planted::EventsUnbounded)
@@ -52,7 +52,7 @@ impl EntryContext {
     /// Position of the next event.
     ///
     /// # Panics
-    /// Above 65,535. The bounds on requests and swept records keep an entry far below.
+    /// If the position exceeds 65,535. The limits on requests and on swept records keep an entry far below that.
     #[allow(clippy::expect_used)]
     pub(super) fn next_position(&self) -> u16 {
         u16::try_from(self.events.len()).expect("the bounds of an entry keep its events below 65,536")
@@ -70,17 +70,17 @@ impl EntryContext {
         self.events.push(Event { position, kind });
     }
 
-    /// Records what an order keeps of the options of the request that caused the last event.
+    /// Annotates the last event with those options of its request that the order's history keeps.
     pub(super) fn annotate(&mut self, order: OrderRef, options: &OrderOptions) {
         self.annotate_with(order, options.kept_of_request());
     }
 
-    /// Records these options behind the last event.
+    /// Records the `kept` options as an annotation after the last event. Does nothing if there are none.
     #[inline]
     pub(super) fn annotate_with<'a>(&mut self, order: OrderRef, kept: impl Iterator<Item = &'a OrderOption> + Clone) {
         match self.events.last_mut().map(|last| &mut last.kind) {
             _ if kept.clone().next().is_none() => {}
-            // The order's seats: an event has one annotation.
+            // The order's seats were just annotated. An event has only one annotation, so extend that one.
             Some(EventKind::Annotated { options, .. }) => options.extend(kept.cloned()),
             _ => self.record(EventKind::annotated_with(order, kept)),
         }
@@ -94,7 +94,7 @@ impl EntryContext {
         }
     }
 
-    /// Records an event that history can do without: it is left out, on every node alike, if the entry has no position left.
+    /// Records an optional event, such as "sold out". If the entry has no event position left, every node drops the event.
     pub(super) fn notice(&mut self, kind: EventKind) {
         if u16::try_from(self.events.len()).is_ok() {
             self.record(kind);

@@ -1,16 +1,16 @@
-//! How full the tables are that `apply` bounds. The rules read the same numbers, so a warning and a refusal cannot disagree.
+//! Reports the usage of the tables whose size `apply` limits. `apply` reads the same numbers, so warnings and refusals always agree.
 
 use super::Inventory;
 use super::limits::{MAX_ADJUSTMENTS, MAX_PARTS, MAX_PARTS_BY_TOKENS};
 use crate::members::MAX_EVER;
 use crate::{Level, MAX_LINES, MAX_PLACES};
 
-/// How much of a capacity is used. A limit may have been lowered below its use.
+/// The usage of one bounded table. `used` can exceed `limit` if an operator has lowered the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fill {
     /// What counts towards the limit.
     pub used: u64,
-    /// The limit.
+    /// The capacity, in the same unit as `used`.
     pub limit: u64,
 }
 
@@ -19,25 +19,25 @@ pub struct Fill {
 pub struct Fills {
     /// Remembered orders.
     pub orders: Fill,
-    /// SKUs, with removed and retired ones.
+    /// SKUs, including removed and retired ones.
     pub skus: Fill,
-    /// Bytes of plans.
+    /// Bytes used by seating plans.
     pub plans: Fill,
-    /// Bytes of maps.
+    /// Bytes used by seat maps.
     pub maps: Fill,
-    /// Lines that have not ended.
+    /// Waiting lines that have not ended.
     pub lines: Fill,
-    /// Places of all lines.
+    /// Places in all waiting lines together.
     pub places: Fill,
     /// Remembered adjustments.
     pub adjustments: Fill,
     /// Remembered partial returns.
     pub parts: Fill,
-    /// The same, against the lower limit for a buyer's token.
+    /// Remembered partial returns, measured against the lower limit that applies to requests with a buyer's token.
     pub parts_by_tokens: Fill,
-    /// Erased orders.
+    /// Orders whose buyer was erased. The state keeps their ids.
     pub erased: Fill,
-    /// Member records, with those of removed members.
+    /// Member records, including those of removed members.
     pub member_records: Fill,
 }
 
@@ -49,7 +49,7 @@ impl Fill {
 }
 
 impl Inventory {
-    /// How full each table is. Looks at every line.
+    /// Returns the usage of every bounded table. Iterates over all waiting lines.
     pub fn fills(&self) -> Fills {
         let (more, parts) = (self.more_params, self.parts.len() as u64);
         Fills {

@@ -4,12 +4,12 @@ use super::hashing::{Domain, Keyed};
 use crate::planted::{self, Planted};
 use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, Secret, codec};
 
-/// Hashes under a cluster's secret, which never changes after the bootstrap.
+/// Computes hashes keyed with a cluster's secret, which never changes after the bootstrap.
 #[derive(Clone, Copy, Debug)]
 pub struct Hashes(Secret);
 
 impl Hashes {
-    /// The hashes of the cluster with this secret.
+    /// Creates the hasher for the cluster that has this secret.
     pub fn new(secret: Secret) -> Self {
         Self(secret)
     }
@@ -24,12 +24,12 @@ impl Hashes {
         BuyerHash(Keyed::new(&self.0, Domain::Buyer).bytes(buyer.as_bytes()).wide())
     }
 
-    /// Fingerprint of an order request. Lines count in the buyer's order: a retry sends the same body.
+    /// Fingerprint of an order request. The sequence of the lines matters, because a retry sends the same body.
     pub fn fingerprint(&self, buyer: &str, lines: &[Line], confirm: bool) -> Fingerprint {
         Fingerprint(self.request(buyer, lines, confirm).narrow())
     }
 
-    /// Fingerprint of an order with options. Without any it is that of the plain order.
+    /// Fingerprint of an order request with options. With no options it equals the fingerprint of the plain order.
     #[inline]
     pub fn fingerprint_with(&self, buyer: &str, lines: &[Line], confirm: bool, options: &OrderOptions) -> Fingerprint {
         let mut hash = self.request(buyer, lines, confirm);
@@ -39,7 +39,7 @@ impl Hashes {
                 OrderOption::HoldTtl(ttl) => hash.u64(1).u64(ttl.0),
                 OrderOption::Reference(text) => hash.u64(2).bytes(text.as_bytes()),
                 OrderOption::Metadata(text) => hash.u64(3).bytes(text.as_bytes()),
-                // A retry is the same order, whoever sends it and with whichever token.
+                // These options are left out: a retry is the same order regardless of its sender and its token.
                 OrderOption::By(_) | OrderOption::Presale(_) | OrderOption::CartBegan(_) | OrderOption::Audited(_) => &mut hash,
                 OrderOption::Former(_) if !planted::is(Planted::HashReadAt) => &mut hash,
                 later => hash.u64(0).bytes(&codec::encode(later)),
@@ -58,7 +58,7 @@ impl Hashes {
         Fingerprint(Keyed::new(&self.0, Domain::Presale).bytes(name.as_bytes()).narrow())
     }
 
-    /// The key of a record that counts towards a buyer's share of the partial returns.
+    /// The key of a buyer's quota record `number`. Each partial return made with a buyer's token occupies one such record.
     pub(super) fn part_share(&self, buyer: &str, number: u32) -> KeyHash {
         KeyHash(Keyed::new(&self.0, Domain::PartShare).bytes(buyer.as_bytes()).u64(number.into()).wide())
     }
@@ -68,12 +68,13 @@ impl Hashes {
         KeyHash(Keyed::new(&self.0, Domain::PartKey).bytes(caller.as_bytes()).bytes(buyer.as_bytes()).bytes(key.as_bytes()).wide())
     }
 
-    /// Fingerprint of a partial return. `cancels` tells a confirmed order from a held one. The order of the lines does not count.
+    /// Fingerprint of a partial return. `cancels` is true for a confirmed order and false for a held one. The sequence of the lines does
+    /// not matter.
     pub fn part_fingerprint(&self, order: OrderRef, cancels: bool, lines: &[Line]) -> Fingerprint {
         self.part_fingerprint_with(order, cancels, lines, &OrderOptions::NONE)
     }
 
-    /// Fingerprint of a partial return that may name seats, or keep its units off sale. No other option counts.
+    /// Fingerprint of a partial return with options. Only two options affect it: the named seats, and whether the units stay off sale.
     pub fn part_fingerprint_with(&self, order: OrderRef, cancels: bool, lines: &[Line], options: &OrderOptions) -> Fingerprint {
         let mut sorted = Lines::from(lines);
         sorted.sort_unstable();
@@ -88,7 +89,7 @@ impl Hashes {
         Fingerprint(hash.narrow())
     }
 
-    /// The key of the order that a place gets. So the record of the key leads from the place to its order.
+    /// The idempotency key of the order that a waiting line creates for a place. Looking up this key finds the place's order.
     pub fn place_key(&self, place: PlaceRef) -> KeyHash {
         KeyHash(Keyed::new(&self.0, Domain::PlaceKey).u64(place.sku.0.into()).u64(place.ticket.0.into()).wide())
     }
@@ -107,8 +108,8 @@ impl Hashes {
     }
 }
 
-/// Hash of a [`OrderOption::Reference`], for the index of the order log. It needs no secret: whoever finds texts of equal hash only slows down the
-/// search for these texts.
+/// Hash of a [`OrderOption::Reference`], for the index of the order log. It needs no secret: an attacker who finds colliding texts only
+/// slows down searches for those texts.
 pub fn reference_hash(text: &str) -> u64 {
     Keyed::new(&Secret([0; 16]), Domain::Reference).bytes(text.as_bytes()).narrow()
 }

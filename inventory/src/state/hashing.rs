@@ -1,6 +1,7 @@
 //! Keyed hashes, for the keys of maps and for the digest.
 //!
-//! Whatever a client chooses is hashed under the replicated secret before it becomes a key of a map, so nobody can aim at a shard.
+//! Every value that a client chooses is hashed with the replicated secret before it becomes a map key. So an attacker cannot choose values
+//! that all fall into one shard.
 //!
 //! Numbers are hashed little-endian, texts with their length.
 
@@ -51,7 +52,7 @@ pub(super) enum Domain {
     SetStock = 21,
 }
 
-/// A keyed hash.
+/// A hasher that is keyed with the cluster's secret.
 pub(super) struct Keyed(Sip);
 
 impl Keyed {
@@ -87,7 +88,7 @@ impl Keyed {
         self
     }
 
-    /// Adds nothing for an order without seats.
+    /// Adds an order's seats to the hash. An order without seats leaves the hash unchanged.
     #[inline]
     pub(super) fn seats(&mut self, seats: &[Seated]) -> &mut Self {
         for Seated { sku, map, journey, seats } in seats {
@@ -111,7 +112,7 @@ impl Keyed {
     }
 }
 
-/// Hash of a record, with its key hashed before it. A table keeps the sum of these over its records.
+/// Hashes a record's key and then the record. Each table keeps the sum of these hashes over all its records.
 #[inline]
 pub(super) fn record_hash(secret: &Secret, hash_key: impl FnOnce(&mut Keyed), record: &impl StateHash) -> u128 {
     let mut hash = Keyed::new(secret, Domain::Record);
@@ -125,7 +126,7 @@ pub(super) fn order_fingerprint(secret: &Secret, order: &Order, seats: &[Seated]
     content_hash(secret, order.buyer.as_bytes(), &order.lines, order.created.0, order.node.0, seats)
 }
 
-/// The same fingerprint of a content that a command brings back from an order log.
+/// Like `order_fingerprint`, for an order's content that a node has read from its order log and put into a command.
 pub(super) fn content_fingerprint(secret: &Secret, content: &Content<'_>, seats: &[Seated]) -> u64 {
     content_hash(secret, content.buyer.as_bytes(), &content.lines, content.created.0, content.node.0, seats)
 }

@@ -1,4 +1,4 @@
-//! The replicated state. Each command and each request has a file, with two phases: decide, then carry out.
+//! The replicated state. Each command and each request has its own file, and runs in two phases: validate, then change the state.
 //!
 //! Promises:
 //!
@@ -8,9 +8,9 @@
 //! * No iteration order of a hash map reaches state, snapshot or digest.
 //! * `stock = pool + Σ slice + held + confirmed` is asserted for each touched SKU after each entry, also in release builds.
 //!
-//! *Architecture invariant:* the state is in memory, in shards and pages that clones share. A clone copies one pointer for each, a few
-//! thousand, and a later write copies only the shard or page that it touches. So a snapshot is a clone taken under a lock, and is written
-//! without it, apart from `apply`.
+//! *Architecture invariant:* the state lives in memory, in copy-on-write shards and pages. A clone copies one pointer for each of them, a
+//! few thousand in all, and a later write copies only the shard or page that it touches. So a snapshot is a clone that is taken under the
+//! lock and then written without the lock, while `apply` continues.
 //!
 //! | module | holds |
 //! |---|---|
@@ -83,7 +83,7 @@ use tables::sku_table::SkuTable;
 use tables::slots::Slots;
 use tables::timeline::Timeline;
 
-/// What the bootstrap set, with the later changes of its parameters.
+/// The secret and the parameters that the bootstrap set, including later changes to the parameters.
 #[derive(Clone, Debug)]
 struct Founding {
     params: Params,
@@ -105,48 +105,48 @@ pub struct Inventory {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<Hold>,
-    /// The fingerprint of the payment of each remembered order that has one. An expired order has the one that it refused. Empty below
-    /// [`Level::SAFEGUARDS`].
+    /// The fingerprint of the payment id of each remembered order that has one. For an expired order it is the late payment that was
+    /// refused. Empty below [`Level::SAFEGUARDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,
-    /// Keys of partial returns. Empty below [`Level::SHOPS`].
+    /// Idempotency keys of partial returns. Empty below [`Level::SHOPS`].
     parts: GradualMap<KeyHash, PartEntry>,
     hold_deadlines: Deadlines<Packed>,
     key_deadlines: Deadlines<KeyHash>,
     order_deadlines: Deadlines<Packed>,
     adjustment_deadlines: Deadlines<KeyHash>,
     part_deadlines: Deadlines<KeyHash>,
-    /// Number of remembered orders whose key is forgotten. They count towards the bound on remembered orders.
+    /// Number of remembered orders whose idempotency key is forgotten. They count towards the limit on remembered orders.
     keyless: u64,
     /// Shard of `buyers` that the next tick sweeps.
     buyer_cursor: usize,
     level: Level,
-    /// Empty below [`Level::SHOPS`].
+    /// Maps cluster time to log indexes. Empty below [`Level::SHOPS`].
     timeline: Timeline,
-    /// Empty below [`Level::MEMBERS`].
+    /// The member record of each member id. Empty below [`Level::MEMBERS`].
     member_records: Arc<MemberRecords>,
-    /// Without bytes below [`Level::ACCESS`].
+    /// The encoded access policy. Empty below [`Level::ACCESS`].
     policy: Policy,
-    /// Empty below [`Level::LINES`].
+    /// The waiting lines, by SKU. Empty below [`Level::LINES`].
     lines: LineTable,
-    /// Empty below [`Level::REPAIRS`].
+    /// Ranges of history that an operator has accepted as lost. Empty below [`Level::REPAIRS`].
     gaps: Arc<AcceptedGaps>,
-    /// Empty below [`Level::SALES`].
+    /// Which SKUs belong to each sale. Empty below [`Level::SALES`].
     sales: Sales,
-    /// Empty below [`Level::YEARS`], like the next two.
+    /// Recent cancels, for validating cancels of forgotten orders. Empty below [`Level::YEARS`], like the next two fields.
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
-    /// Empty below [`Level::SEATS`].
+    /// Seating plans and seat maps. Empty below [`Level::SEATS`].
     maps: Maps,
-    /// The buyer whose counts an erased order is a part of. Empty below [`Level::CHANGES`], like the next one.
+    /// For each erased order, the hash of the buyer whose unit counts include it. Empty below [`Level::CHANGES`], like the next field.
     erased_buyers: Pages<BuyerHash>,
-    /// The hash of the presale that a held or expired order has named.
+    /// For each held or expired order that named a presale, the hash of the presale's name.
     presales: Pages<Fingerprint>,
-    /// The defaults below [`Level::CHANGES`].
+    /// Parameters that were added after the first release. They have their defaults below [`Level::CHANGES`].
     more_params: MoreParams,
-    /// None below [`Level::CHAINS`].
+    /// Where history begins, if an operator has dropped its older part. None below [`Level::CHAINS`].
     history_begin: Option<HistoryBegin>,
 }
 

@@ -14,49 +14,49 @@ use crate::{
 /// An order as it is now.
 #[derive(Clone, Copy, Debug)]
 pub struct OrderNow<'a> {
-    /// Its status by the cluster clock. A hold past its deadline is expired, swept or not.
+    /// The order's status at the current cluster time. A hold past its deadline counts as expired even before it is swept.
     pub status: StatusAt,
-    /// Its content, until a held order ends or is swept. Afterwards only the order log has it.
+    /// The order's content. Present only until its hold ends or is swept; afterwards only the order log has it.
     pub content: Option<&'a Arc<Order>>,
-    /// Its seats, for as long as `content` is here.
+    /// The order's seats. Empty once `content` is `None`.
     pub seats: &'a [Seated],
-    /// Its reference and link, for as long as `content` is here, unless the hold was read from a snapshot.
+    /// The order's reference and its link to a replaced order. `None` once `content` is `None`, or if the hold was loaded from a snapshot.
     pub notes: Option<&'a HoldNotes>,
 }
 
-/// Numbers of records.
+/// How many records of each kind the state holds, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Gauges {
     /// SKUs, without removed ones.
     pub skus: u64,
-    /// Key records.
+    /// Remembered idempotency keys of orders.
     pub keys: u64,
     /// Orders with a status: held, or finished and remembered.
     pub orders: u64,
-    /// Held orders.
+    /// Orders whose hold has not ended or been swept.
     pub held_orders: u64,
     /// Remembered orders whose key is forgotten. [`Params::max_orders`] bounds their number together with `keys`.
     pub keyless_orders: u64,
-    /// Buyers with a record.
+    /// Buyers that the state remembers.
     pub buyers: u64,
     /// Adjustments whose key is remembered.
     pub adjustments: u64,
     /// Partial returns whose key is remembered.
     pub part_keys: u64,
-    /// Open sessions.
+    /// Sessions that may currently propose orders.
     pub open_sessions: u64,
-    /// Lines, ended or not.
+    /// Waiting lines, including those that have ended.
     pub lines: u64,
     /// Places in all lines, whatever their status.
     pub places: u64,
-    /// Plans of seats.
+    /// Seating plans.
     pub plans: u64,
-    /// Maps of seats.
+    /// Seat maps: one for each SKU that has a seating plan.
     pub maps: u64,
 }
 
 impl Inventory {
-    /// Last applied entry.
+    /// The log index of the last applied entry.
     pub fn last_index(&self) -> LogIndex {
         self.last_index
     }
@@ -81,7 +81,7 @@ impl Inventory {
         &self.founding.params
     }
 
-    /// The further replicated parameters.
+    /// The replicated parameters that were added after the first release.
     pub fn more_params(&self) -> MoreParams {
         self.more_params
     }
@@ -96,12 +96,12 @@ impl Inventory {
         self.epoch
     }
 
-    /// What this cluster may write, and by which rules it judges.
+    /// The cluster's level, which determines the formats that it may write and the rules that it applies.
     pub fn level(&self) -> Level {
         self.level
     }
 
-    /// Members, ascending.
+    /// The ids of all members, in ascending order.
     pub fn members(&self) -> &[NodeId] {
         &self.members
     }
@@ -111,12 +111,12 @@ impl Inventory {
         if self.member_records.is_empty() { &self.members } else { self.member_records.membership().voters() }
     }
 
-    /// What is wanted of each member. Empty below [`Level::MEMBERS`].
+    /// The member records: what operators want of each member. Empty below [`Level::MEMBERS`].
     pub fn member_records(&self) -> &Arc<MemberRecords> {
         &self.member_records
     }
 
-    /// Who may ask what. Version 0 until the first policy.
+    /// The access policy. Its version is 0 until an operator sets the first one.
     pub fn policy(&self) -> &Policy {
         &self.policy
     }
@@ -130,7 +130,7 @@ impl Inventory {
         if self.member_records.is_empty() { self.members.binary_search(&node).is_ok() } else { self.member_records.may_sell(node) }
     }
 
-    /// Number of the SKU of this name.
+    /// Looks up a SKU's id by its name.
     pub fn sku_id(&self, name: &str) -> Option<SkuId> {
         self.skus.id(name)
     }
@@ -145,17 +145,17 @@ impl Inventory {
         self.skus.iter()
     }
 
-    /// A SKU by number, also a removed or retired one: history names both.
+    /// Looks up a SKU by id, including removed and retired SKUs, because history still refers to them.
     pub fn sku_or_removed(&self, id: SkuId) -> Option<&Sku> {
         self.skus.record(id)
     }
 
-    /// How many SKUs there ever were. Their numbers are below it.
+    /// How many SKUs were ever created. Every SKU id is below this number.
     pub fn sku_numbers(&self) -> u32 {
         self.skus.numbers()
     }
 
-    /// The numbers of a SKU, with the slice of one session.
+    /// The unit counts of a SKU, including the slice of `session`.
     pub fn view(&self, sku: SkuId, session: Option<SessionId>) -> Option<SkuView> {
         self.skus.get(sku).map(|sku| sku.view(session))
     }
@@ -190,40 +190,42 @@ impl Inventory {
         Hashes::new(*self.secret()).fingerprint(buyer, lines, confirm)
     }
 
-    /// The order that a key owns.
+    /// Looks up the order that was created with this idempotency key, and the fingerprint of its request.
     pub fn find_key(&self, key: KeyHash) -> Option<KeyRecord> {
         self.keys.get(key).map(|entry| KeyRecord { order: entry.order.order(), fingerprint: entry.fingerprint })
     }
 
-    /// The order that a key owns, for a request that was refused because its key belongs to another.
+    /// The order that was created with this idempotency key. Used to answer a request that was refused for reusing the key.
     pub fn order_of_key(&self, key: KeyHash) -> Option<OrderRef> {
         self.find_key(key).map(|known| known.order)
     }
 
-    /// The order of which the request with this key returned a part.
+    /// Looks up a partial return by its idempotency key. The record names the order whose units were returned.
     pub fn find_part_key(&self, key: KeyHash) -> Option<KeyRecord> {
         self.parts.get(key).map(|entry| KeyRecord { order: entry.order.order(), fingerprint: entry.fingerprint })
     }
 
-    /// How long an order with these lines is held if it asks for nothing. Zero: it is confirmed at once.
+    /// How long an order with these lines is held if it requests no hold time. Zero means that it is confirmed at once.
     pub fn usual_hold(&self, lines: &[Line]) -> Millis {
         self.shortest_hold(lines).unwrap_or(Millis(0))
     }
 
-    /// Whether `order` has the content and the seats that the state knows of it. It has not if a part was returned since, for example because the order
-    /// log it comes from is still behind. None if the state has forgotten the order. Also if a peer's masked page has arrived
-    /// before the erasure is applied here.
+    /// Whether `order` and `seats` match the fingerprint in the state. They do not if a part of the order was returned after the caller
+    /// read it, for example from an order log that lags.
+    ///
+    /// None if the state has forgotten the order. Also None if `order` is an erased copy from a peer, and this node has not applied the
+    /// erasure yet.
     pub fn is_current(&self, order: &Order, seats: &[Seated]) -> Option<bool> {
         let record = self.orders.get(Packed::try_new(order.at)?).filter(|_| !order.is_erased() || self.erased.contains(order.at))?;
         Some(order_fingerprint(self.secret(), order, seats) == record.content)
     }
 
-    /// Whether the state remembers a payment of the order. Only the order log has its id.
+    /// Whether the state remembers a payment for the order. The payment's id is only in the order log.
     pub fn has_payment(&self, order: OrderRef) -> bool {
         self.payment_of(order).is_some()
     }
 
-    /// Whether the state remembers that another order has replaced this one. Only the order log says which.
+    /// Whether the state remembers that this order was replaced. The id of the replacement is only in the order log.
     pub fn is_replaced(&self, order: OrderRef) -> bool {
         Packed::try_new(order).and_then(|at| self.orders.get(at)).is_some_and(|record| record.replaced)
     }
@@ -271,7 +273,7 @@ impl Inventory {
         self.buyers.get(buyer).map_or(0, |record| record.units(sku))
     }
 
-    /// Whether one more order can be remembered, of this buyer and in all.
+    /// Checks that one more order fits both the buyer's limit and the cluster's limit on remembered orders.
     ///
     /// # Errors
     ///
@@ -280,7 +282,7 @@ impl Inventory {
         self.judge_capacity(buyer.and_then(|buyer| self.buyers.get(buyer)))
     }
 
-    /// Delay of the sweep: how long the oldest unswept hold has been past its deadline, at most. Zero while the sweep keeps up.
+    /// An upper bound on how long the oldest unswept hold has been past its deadline. Zero while the sweep keeps up.
     pub fn expiry_lag(&self) -> Millis {
         self.hold_deadlines.lag(self.clock)
     }
@@ -296,7 +298,7 @@ impl Inventory {
         firsts.into_iter().flatten().min()
     }
 
-    /// Numbers of records.
+    /// Counts the records of each kind, for metrics.
     pub fn gauges(&self) -> Gauges {
         let (plans, maps) = self.maps.counts();
         Gauges {

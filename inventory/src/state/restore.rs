@@ -1,6 +1,7 @@
 //! Turns the state of a backup into the first state of a new cluster.
 //!
-//! No log has this step: every member of the new cluster starts from a snapshot of its result. So it belongs to no level, and keeps the level.
+//! A restore is not a log entry: every member of the new cluster starts from a snapshot of the result. So a restore requires no particular
+//! level, and leaves the level unchanged.
 
 use std::sync::Arc;
 
@@ -12,10 +13,11 @@ use super::tables::session::Sessions;
 use crate::{Applied, Entry, FirstMember, Level, LogIndex, MemberRecords, Membership, Millis, NodeId, Policy, SkuId};
 
 impl Inventory {
-    /// Sets cluster time back, before a [`restore`](Self::restore). Everything that lasts for a time keeps the time that it has left: holds,
-    /// the retention of keys, orders and buyers, and the pace of lines. Retention may end up to a minute later.
+    /// Sets cluster time back, before a [`restore`](Self::restore). Every running timer keeps its remaining time: holds, the retention of
+    /// keys, orders and buyers, and the pace of waiting lines. Retention may end up to a minute later.
     ///
-    /// Dates that operators have set stay: opening hours and the times of draws. So does an order's `created`, which its fingerprint covers.
+    /// Dates that operators have set do not move: opening hours and the times of draws. Neither does an order's `created`, because the
+    /// order's fingerprint covers it.
     pub fn set_time_back(&mut self, by: Millis) {
         self.clock = self.clock.before(by);
         self.orders.update_all(|_, record| record.set_back(by));
@@ -47,20 +49,22 @@ impl Inventory {
         self.set_lines_back(by);
     }
 
-    /// Gives the state to `founders`, as of the entry `at`. All slices return to the pool. Secret and epoch stay, and with them the ids and keys
-    /// of all orders. `policy` replaces the access policy, if the state has one.
+    /// Makes `founders` the only members, as of the entry `at`. All slices return to the pool. The secret and the epoch are kept, so the
+    /// ids and idempotency keys of all orders stay valid. `policy` replaces the access policy, if the state has one.
     ///
-    /// The slots of cancels stay too. They name entries of the backup, so they are below every index that the new cluster reads at.
+    /// The cancel slots are kept too. They hold log indexes of the backup, which are below every read index of the new cluster.
     ///
-    /// The sale of every SKU with a running line is stopped. A line needs no buyer to go on: the first tick would offer it the units that were
-    /// paid for after the backup. So is that of every SKU with a map, which would sell the very seats that were paid for since.
+    /// Selling is stopped for every SKU with a running waiting line. A line advances without requests, so the first tick would offer units
+    /// that were sold after the backup. Selling is also stopped for every SKU with a seat map, which would otherwise sell the same seats
+    /// again.
     ///
     /// # Panics
     /// If there is no index between the last one and `at`.
     pub fn restore(&mut self, at: LogIndex, founders: &[FirstMember], policy: Option<&[u8]>) -> Applied {
         // Dropping all members closes their sessions. That moves units between slices and pool only, so it has no events.
         self.apply(LogIndex(at.0.saturating_sub(1)), &Entry::Membership(Membership::default()));
-        // A new disk counts its starts from 1. Beside an old session of its node id, it would be outdated.
+        // A new disk counts its incarnations from 1. If the node id still had an old session, the node's request would be refused as
+        // outdated.
         self.sessions = Sessions::default();
         let nodes: Vec<NodeId> = founders.iter().map(|record| record.node).collect();
         let member_records = MemberRecords::first(&nodes, founders);

@@ -1,7 +1,8 @@
-//! SipHash-1-3 with 128 bits (Aumasson, Bernstein 2012), fed with numbers.
+//! SipHash-1-3 with 128-bit output (Aumasson, Bernstein 2012), optimized for hashing integers.
 //!
-//! An order takes eight hashes of a few words each. The crate `siphasher` is fast only with all bytes in one buffer, and filling that costs as
-//! much as hashing it. Here a record's fields go from registers into the state. A test compares the two.
+//! An order needs eight hashes of a few words each. The crate `siphasher` is fast only if all bytes are in one buffer, and filling that
+//! buffer costs as much as hashing it. This version feeds a record's fields from registers straight into the hash state. A test checks that
+//! both give the same result.
 
 use crate::Secret;
 
@@ -11,9 +12,9 @@ const WORD_BYTES: usize = 8;
 #[derive(Clone, Copy)]
 pub(super) struct Sip {
     state: [u64; 4],
-    /// The bytes behind the last whole word, little-endian.
+    /// The bytes after the last whole word, little-endian.
     tail: u64,
-    /// Bytes so far.
+    /// How many bytes were added so far.
     count: usize,
 }
 
@@ -47,7 +48,7 @@ impl Sip {
         self.low_bytes(last, rest.len());
     }
 
-    /// The hash.
+    /// Finishes the hash and returns all 128 bits.
     #[inline]
     pub(super) fn wide(mut self) -> u128 {
         let low = self.close();
@@ -55,7 +56,7 @@ impl Sip {
         u128::from(low) | u128::from(self.squeeze()) << 64
     }
 
-    /// The low half of the hash.
+    /// Finishes the hash and returns its low 64 bits.
     #[inline]
     pub(super) fn narrow(mut self) -> u64 {
         self.close()

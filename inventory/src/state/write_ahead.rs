@@ -1,6 +1,7 @@
-//! Fetches the memory that the next requests will write to.
+//! Prefetches into the processor's cache the memory that the next requests will write to.
 //!
-//! An order is appended to six lists, whose ends no cache has. Stores complete in order, so one that waits holds up all later ones.
+//! Each order is appended to six lists, and the memory after their ends is not cached. Stores complete in order, so one cache miss delays
+//! all later stores.
 
 use prefetch_index::prefetch_index;
 
@@ -8,7 +9,8 @@ use super::limits::WRITE_AHEAD_BYTES;
 
 const CACHE_LINE_BYTES: usize = 64;
 
-/// Asks for `bytes` of memory some way behind `written`, which is at most a cache line long. A wrong guess has no effect.
+/// Prefetches `bytes` of memory, starting `WRITE_AHEAD_BYTES` after `written`. `T` must be no larger than a cache line. A prefetch is only
+/// a hint, so a wrong address is harmless.
 #[inline]
 pub(super) fn write_ahead<T>(written: &T, bytes: usize) {
     for offset in (0..bytes).step_by(CACHE_LINE_BYTES) {
@@ -16,7 +18,7 @@ pub(super) fn write_ahead<T>(written: &T, bytes: usize) {
     }
 }
 
-/// Asks for the memory of items that are at most a cache line long.
+/// Prefetches all `items`. `T` must be no larger than a cache line.
 #[inline]
 pub(super) fn prefetch_all<T>(items: &[T]) {
     for at in (0..items.len()).step_by(CACHE_LINE_BYTES / size_of::<T>()) {
@@ -24,7 +26,7 @@ pub(super) fn prefetch_all<T>(items: &[T]) {
     }
 }
 
-/// Appends an item of at most a cache line.
+/// Appends an item and prefetches the memory for later appends. `T` must be no larger than a cache line.
 #[inline]
 pub(super) fn append<T>(list: &mut Vec<T>, item: T) {
     if let Some(last) = list.last() {

@@ -1,5 +1,5 @@
-//! `AcceptGaps`: records which history is lost for good. The state cannot know what the order logs of the members have, so it believes
-//! the node that asked them.
+//! `AcceptGaps`: records which history is permanently lost. The state cannot see the members' order logs, so it trusts the node that
+//! queried them and proposed the command.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `AddPlan`: makes a plan of seats known, so that SKUs can name it. Adding it again changes nothing.
+//! `AddPlan`: registers a seating plan, so that SKUs can refer to it. Adding the same plan again changes nothing.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ impl Inventory {
         if self.plan(plan.id()).is_none() && self.maps.plans_bytes() + plan.bytes() as u64 > self.more_params.max_plans_bytes {
             return Err(UpkeepRefusal::PlansFull);
         }
-        // Carry out.
+        // Validation is done: change the state.
         Ok(UpkeepDone { changed: self.maps.add_plan(plan), ..UpkeepDone::default() })
     }
 }

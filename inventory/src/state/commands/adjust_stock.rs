@@ -1,7 +1,7 @@
 //! `AdjustStock`: adds or removes stock, all or nothing. Units are removed from the pool.
 //!
-//! An adjustment's key is remembered for `idempotency_ttl`, and a repeated adjustment has no further effect. A bounded number of
-//! adjustments is remembered at a time; more are refused, so none is ever made twice.
+//! An adjustment's idempotency key is remembered for `idempotency_ttl`, and a repeated adjustment has no further effect. When the table of
+//! keys is full, new adjustments are refused instead of old keys evicted, so no adjustment is ever applied twice.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -10,7 +10,7 @@ use crate::state::limits::MAX_TEXT_CHARS;
 use crate::state::tables::records::Adjustment;
 use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, MapRefusal, SkuDone, SkuId, SkuRefusal, Stamp};
 
-/// What an adjustment and a blocking of seats share.
+/// The fields common to all changes of stock, such as adjusting it or blocking seats.
 pub(super) struct Change<'a> {
     pub(super) sku: SkuId,
     pub(super) key: &'a str,
@@ -40,12 +40,12 @@ impl Inventory {
         if sku.pool.checked_add_signed(adjust.delta).is_none() {
             return Err(SkuRefusal::AdjustmentRefused { takeable: sku.pool });
         }
-        // Carry out.
+        // Validation is done: change the state.
         self.change_stock(cx, &change, adjust.delta, done);
         Ok(done)
     }
 
-    /// Judges the key. The outcome is that of the first time if the change is repeated.
+    /// Checks the idempotency key, the bounds and the capacity for a change of stock. A repeated change gets its original outcome.
     pub(super) fn judge_change_of_stock(&self, cx: &EntryContext, change: &Change<'_>, is_in_bounds: bool) -> Result<SkuDone, SkuRefusal> {
         let sku = self.skus.get(change.sku).ok_or(SkuRefusal::Unknown)?;
         match self.adjustments.get(self.adjustment_key(change.key)) {
@@ -57,7 +57,7 @@ impl Inventory {
         }
     }
 
-    /// Changes pool and stock by a judged `delta`, remembers the key, and records the event.
+    /// Changes pool and stock by a validated `delta`, remembers the idempotency key, and records the event.
     pub(super) fn change_stock(&mut self, cx: &mut EntryContext, change: &Change<'_>, delta: i64, done: SkuDone) {
         let (key, record) = (self.adjustment_key(change.key), Adjustment { fingerprint: change.fingerprint, done, made: cx.clock });
         self.adjustments.insert(key, record);
@@ -65,7 +65,7 @@ impl Inventory {
         self.move_stock(cx, change.sku, delta, change.reason, change.reference);
     }
 
-    /// Changes pool and stock by a judged `delta`, and records the event.
+    /// Changes pool and stock by a validated `delta`, and records the event.
     pub(in crate::state) fn move_stock(&mut self, cx: &mut EntryContext, id: SkuId, delta: i64, reason: &str, reference: Option<&str>) {
         let stock = self.touch(cx, id, |sku| {
             sku.pool = sku.pool.saturating_add_signed(delta);

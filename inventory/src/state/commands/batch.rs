@@ -1,5 +1,5 @@
-//! `Batch`: judges a node's requests, once. The session must be open and the batch must have its next number. A repeated batch has no
-//! effect and gets the same outcomes, so a node may propose it as often as it likes.
+//! `Batch`: applies a node's requests at most once. The session must be open, and the batch must have the session's next sequence number.
+//! Repeating the last batch has no effect and gets the same outcomes, so a node can safely propose it again.
 
 use std::sync::Arc;
 
@@ -79,7 +79,7 @@ impl Inventory {
         outcomes
     }
 
-    /// Asks for the memory that judging an order needs. That arrives while the requests before it are judged.
+    /// Prefetches the key record and the buyer record that an order needs. They load while the preceding requests are evaluated.
     #[inline]
     fn read_ahead(&self, request: &Request<'_>, hashes: &AskHashes) {
         if matches!(request.bare(), Request::Order(_)) {
@@ -88,7 +88,7 @@ impl Inventory {
         }
     }
 
-    /// Reads the records that these confirms need. A buyer pays minutes after her order, so no cache has them.
+    /// Prefetches the records that the confirms in `requests` need. A buyer pays minutes after ordering, so they are no longer cached.
     fn fetch_for_confirms(&self, requests: &[Request<'_>]) {
         let of_confirm =
             |request: &Request<'_>| if let Request::Confirm(step) = request.bare() { Packed::try_new(step.order) } else { None };
@@ -96,7 +96,7 @@ impl Inventory {
         if orders.len() < 2 {
             return;
         }
-        // A confirm removes its hold and inserts its payment, which moves the rest of both pages.
+        // A confirm removes a hold and inserts a payment. Both shift the later records of a page, so prefetch those too.
         let holds: SmallVec<[&Hold; STEPS_AHEAD]> =
             self.held.fetch(&orders).inspect(|rest| prefetch_all(rest)).map(|rest| &rest[0].1).collect();
         self.payments.fetch(&orders).for_each(prefetch_all);
@@ -109,7 +109,7 @@ impl Inventory {
     fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: AskHashes) -> Outcome {
         let (bare, options) = (request.bare(), request.options());
         match bare {
-            // No node proposes it. The level's records would be missing in snapshots.
+            // No node proposes a request above the cluster's level. Refuse it anyway: snapshots at this level would omit its records.
             _ if request.since() > self.level => Outcome::Refused(Refusal::UnknownOrder),
             _ if options.is_change() && !cx.has_room_for_change() => Outcome::Refused(Refusal::Capacity { of_buyer: false }),
             Request::Order(ask) if options.is_change() => self.replace(cx, proposer, ask, (options, options.fit(bare)), hashes),

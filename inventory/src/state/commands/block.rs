@@ -1,6 +1,7 @@
 //! `Block`: takes seats off sale, or puts them back; all or none. Only seats that are free on all legs can be blocked.
 //!
-//! It is an adjustment, with the key and the event of one. A hall's stock changes by its seats, and a train's by zero.
+//! Blocking is an adjustment: it has an idempotency key and records an adjustment event. A hall's stock changes by the number of seats. A
+//! train's stock does not change.
 
 use super::adjust_stock::{Change, texts_in_bounds};
 use crate::seat::repeated;
@@ -25,7 +26,7 @@ impl Inventory {
         }
         let (from, to) = if *blocked { (Use::Free, Use::Blocked) } else { (Use::Blocked, Use::Free) };
         let delta = self.judge_block(block, &seats, from)?;
-        // Carry out.
+        // Validation is done: change the state.
         if let Some(map) = self.maps.get_mut(*sku) {
             map.flip(&seats, map.route(), from, to);
         }
@@ -34,7 +35,7 @@ impl Inventory {
         Ok(done)
     }
 
-    /// The change of the stock.
+    /// Checks that all seats exist, are distinct and are in the state `from`. Returns the resulting change of the stock.
     fn judge_block(&self, block: &Block, sorted: &[Seat], from: Use) -> Result<i64, MapRefusal> {
         let map = self.maps.get(block.sku).ok_or(MapRefusal::NoPlan)?;
         let misused = if block.blocked { MapRefusal::NotFree } else { MapRefusal::NotBlocked };

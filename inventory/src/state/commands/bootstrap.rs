@@ -9,7 +9,7 @@ impl Inventory {
             return CommandOutcome::Done;
         }
         let founding = Founding { params: bootstrap.params.clone(), secret: bootstrap.secret };
-        // Replaces the maps, which are empty: their hashes depend on the secret.
+        // Rebuild the tables, because their hashes depend on the new secret. They are still empty, so nothing is lost.
         *self = Self {
             last_index: self.last_index,
             clock: self.clock,

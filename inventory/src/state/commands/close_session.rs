@@ -1,7 +1,8 @@
 //! `CloseSession`: reclaim. Fences a node: no later batch of the session is applied, and all its slices return to the pool in this entry.
 //!
-//! A slice belongs to a session, and only a log entry closes one. A lease would need clocks that agree; a log entry needs none. The price:
-//! the units of a paused node are locked until it is reclaimed, after 2 s, and every answer waits until the node has applied its entry.
+//! A slice belongs to a session, and only a log entry closes a session. A lease would need synchronized clocks, and a log entry does not.
+//! This has two costs: a paused node's units cannot be sold until it is reclaimed after 2 s, and every response waits until the node has
+//! applied the request's entry.
 
 use std::sync::Arc;
 
@@ -12,7 +13,6 @@ use crate::{CommandOutcome, SessionId};
 impl Inventory {
     pub(in crate::state) fn close_session(&mut self, cx: &mut EntryContext, session: SessionId) -> CommandOutcome {
         let known = self.sessions.get(session).map(|known| (known.node, known.open));
-        // Carry out.
         let was_open = matches!(known, Some((_, true)));
         if was_open {
             self.shut(cx, session);

@@ -1,5 +1,5 @@
-//! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU with little stock starts pooled, and so do a sale, its SKUs, and
-//! a SKU with a plan.
+//! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU starts pooled if it has little stock, is a sale, belongs to a sale,
+//! or has a seating plan.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ impl Inventory {
         options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
         let (sku, map) = self.judge_create(cx.index, create, options)?;
-        // Carry out.
+        // Validation is done: change the state.
         let (id, sale) = (sku.id, sku.sale());
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let pushed = self.skus.push(sku);
@@ -47,7 +47,7 @@ impl Inventory {
             options: SkuOptions::NONE,
         };
         let settings = patched(&unset, &create.settings, options);
-        // Removed SKUs count: their records stay.
+        // Removed SKUs count towards `max_skus`, because their records are kept.
         let id = self.skus.numbers();
         if id >= params.max_skus || create.stock > params.max_stock || !settings_in_bounds(self.level, params, &settings) {
             return Err(SkuRefusal::OutOfBounds);

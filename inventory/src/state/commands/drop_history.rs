@@ -1,10 +1,10 @@
-//! `DropHistory`: history begins at a later entry from now on. Each node then deletes the older part of its order log.
+//! `DropHistory`: moves the start of history to a later entry. Each node then deletes the older part of its order log.
 //!
-//! Only a prefix of history goes, so an order that is kept has all its later events, and its units cannot return twice. An order that the state
-//! remembers is never dropped: it may still be retried, paid or cancelled.
+//! Only a prefix of history is dropped. So an order that is kept also keeps all its later events, and its units cannot be returned twice.
+//! An order that the state remembers is never dropped, because it may still be retried, paid or cancelled.
 //!
-//! Later events repeat the buyer of a dropped order, and no erasure could find that order any more. So a drop counts as an erasure of all
-//! dropped orders: readers mask their events, and the nodes clean their disks.
+//! Events that are kept may repeat the buyer's name of a dropped order, and no later erasure could find that order. So a drop counts as an
+//! erasure of all dropped orders: readers mask their events, and the nodes scrub their files.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ impl Inventory {
         self.history_begin
     }
 
-    /// The history before this entry may be dropped: the state remembers no order of it. This index never falls.
+    /// The index before which history may be dropped, because the state remembers no older order. This index never decreases.
     pub fn droppable_before(&self) -> LogIndex {
         self.orders().next().map_or(LogIndex(self.last_index.0 + 1), |oldest| oldest.index)
     }
@@ -33,7 +33,7 @@ impl Inventory {
         if index <= self.erased.dropped_before() {
             return Ok(UpkeepDone::default());
         }
-        // Carry out.
+        // Validation is done: change the state.
         self.begin_history(HistoryBegin { index, at, dropped_at: cx.clock });
         let kept = Gap { from: index, through: cx.index };
         let gaps: Vec<Gap> = self.gaps.iter().filter_map(|(gap, _)| gap.common(kept)).collect();

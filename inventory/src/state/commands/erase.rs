@@ -1,11 +1,11 @@
-//! `EraseBuyer` and the older `Erase`: orders and places lose their buyer; all or none. Units stay sold, and so do the counts under the hash
-//! of the buyer's name.
+//! `EraseBuyer` and the older `Erase`: remove the buyer's name from orders and places, all or none. The units stay sold, and the buyer's
+//! counts stay under the hash of the name.
 //!
-//! The state keeps the ids of the orders, by which readers of history [`mask`](crate::mask) them. It refuses an order that still has its key.
-//! That rules out holds, retries and late confirms, which all need the name.
+//! The state keeps the ids of erased orders, so that readers of history can [`mask`](crate::mask) them. An order whose idempotency key is
+//! still remembered cannot be erased. That rules out holds, retries and late confirms, which all need the buyer's name.
 //!
-//! A remembered order keeps its record and the fingerprint of its payment until its cancel window ends. While the buyer has counts, each order
-//! also keeps the buyer's hash, because its cancel can no longer bring the name.
+//! A remembered order keeps its record and the fingerprint of its payment until its cancel window ends. While the buyer has counts, each
+//! erased order also keeps the buyer's hash. A cancel needs the hash to lower those counts, and can no longer supply the name.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use crate::{
     OrderOptions, OrderRef, PlaceRef, Seated, Transition, UpkeepDone, UpkeepRefusal,
 };
 
-/// What is not erased yet.
+/// A validated erasure: those of its orders and places that are not erased yet.
 struct Plan {
     orders: BTreeSet<Packed>,
     places: Vec<PlaceRef>,
@@ -33,24 +33,25 @@ impl Plan {
 }
 
 impl Inventory {
-    /// The erased orders.
+    /// The set of orders whose buyer was erased. Readers of history mask these orders.
     pub fn erased(&self) -> &ErasedOrders {
         &self.erased
     }
 
-    /// The last erasure. One that found nothing counts too: the Raft log and older snapshots may have the name from a line that is gone.
+    /// The entry of the last erasure. An erasure that matched nothing counts too, because the Raft log and older snapshots may still have
+    /// the name from a deleted waiting line.
     pub fn last_erasure(&self) -> Option<EntryAt> {
         self.latest.erasure
     }
 
-    /// What an erasure of any size would do now. Judge the whole before its first [piece](Erasure::pieces) is proposed: the newest order
-    /// decides whether the buyer is active, and it comes last.
+    /// Validates an erasure of any size without applying it, and returns what it would erase. Validate the whole erasure before proposing
+    /// its first [piece](Erasure::pieces): the newest order decides whether the buyer is still active, and that order is in the last piece.
     pub fn judge_erasure(&self, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
         self.plan_erasure(erasure).map(|plan| plan.done())
     }
 
-    /// The command that erases one piece at the cluster's level. `read` finds an order and its seats in an order log that has reached this
-    /// state.
+    /// Builds the command for one piece of an erasure, in the form that the cluster's level allows. `read` must look up an order and its
+    /// seats in an order log that has caught up with this state.
     pub fn erasing<E>(
         &self,
         buyer: &str,
@@ -71,7 +72,8 @@ impl Inventory {
         Ok(OperatorCommand::EraseBuyer(BuyerErasure { erasure, buyer: self.buyer_hash(buyer), contents }))
     }
 
-    /// The options of a step on an erased order: without the id of a payment. An order that the state has forgotten needs not even its hash.
+    /// Removes the payment id from the options of a request for an erased order, and adds the id's hash instead. If the state has forgotten
+    /// the order, the hash is left out too.
     pub fn masked_options(&self, order: OrderRef, options: &OrderOptions) -> OrderOptions {
         let mut masked = options.only(|option| !matches!(option, OrderOption::Payment(_)));
         if let Some(id) = options.payment().filter(|_| self.order(order).is_some()) {
@@ -88,7 +90,7 @@ impl Inventory {
             let content = contents.iter().find(|content| content.order == at.order() && content.named.0 == record.content);
             masked.push((at, content.ok_or(UpkeepRefusal::OrderChanged)?.masked));
         }
-        // Carry out.
+        // Validation is done: change the state.
         for (at, content) in masked {
             self.orders.update(at, |record| record.content = content.0);
             if planted::is(Planted::EraseForgetsPayment) {
@@ -103,13 +105,13 @@ impl Inventory {
 
     pub(in crate::state) fn erase_and_forget(&mut self, cx: &mut EntryContext, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
         let plan = self.plan_piece(erasure)?;
-        // Carry out.
+        // Validation is done: change the state.
         plan.orders.iter().for_each(|at| self.forget_keyless(*at));
         Ok(self.erase(cx, plan))
     }
 
-    /// A node that had not applied the erasure yet has put the buyer's texts into the Raft log again. That counts as a new erasure, so that
-    /// the nodes clean their disks past this entry.
+    /// Detects a request that carries the buyer's name of an erased order. A node that had not yet applied the erasure has then put the
+    /// name into the Raft log again. That counts as a new erasure, so that the nodes scrub their files up to and including this entry.
     pub(in crate::state) fn note_texts_of_erased(&mut self, cx: &EntryContext, step: &Transition<'_>) {
         let has_name = || step.content.as_ref().is_some_and(|content| !content.buyer.is_empty());
         if self.level >= Level::CHANGES && self.erased.contains(step.order) && has_name() {
@@ -134,17 +136,17 @@ impl Inventory {
     }
 
     fn plan_erasure(&self, erasure: &Erasure) -> Result<Plan, UpkeepRefusal> {
-        // An order that is still to come would be born erased.
+        // Refuse ids of future entries: an order that later got such an id would count as erased from the start.
         let packed = |order: &OrderRef| Packed::try_new(*order).filter(|_| order.index <= self.last_index);
         let new = erasure.orders.iter().filter(|order| !self.erased.contains(**order));
         let orders: BTreeSet<Packed> = new.map(packed).collect::<Option<_>>().ok_or(UpkeepRefusal::OutOfBounds)?;
         let places = self.places_to_erase(&erasure.places);
         let keyed = orders.iter().find(|at| self.orders.get(**at).is_some_and(|record| record.keyed)).map(|at| at.order());
-        // A place may have got its order after the node listed the buyer's.
+        // A place may have received an order after the node listed the buyer's orders.
         if let Some(order) = keyed.or_else(|| places.iter().find_map(|place| self.order_of_place(*place))) {
             return Err(UpkeepRefusal::BuyerActive { order });
         }
-        // A repeated erasure needs no room, also below a limit that was lowered.
+        // A repeated erasure adds no orders, so it succeeds even if the limit was lowered below the current count.
         if !orders.is_empty() && (self.erased.len() + orders.len()) as u64 > self.more_params.max_erased_orders {
             return Err(UpkeepRefusal::TooManyErased);
         }

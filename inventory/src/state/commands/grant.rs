@@ -1,5 +1,5 @@
 //! `Grant`: moves units from the pool into slices. A grant has no effect if its session is not open, its SKU is pooled, or the pool has too
-//! few units. So every policy of a leader is safe, and a late grant does no harm.
+//! few units. So the leader may use any strategy for grants without risk, and a late grant does no harm.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -9,7 +9,6 @@ impl Inventory {
     pub(in crate::state) fn grant(&mut self, cx: &mut EntryContext, grants: &[Grant]) -> CommandOutcome {
         for grant in grants {
             if self.may_grant(grant) {
-                // Carry out.
                 self.touch(cx, grant.sku, |sku| sku.grant(grant.session, grant.units));
                 self.sessions.note_slice(grant.session, grant.sku, true);
             }

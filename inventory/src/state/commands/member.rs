@@ -1,4 +1,5 @@
-//! `Member`: changes the wanted members. The leader's [`steward`](crate::steward) then changes the membership.
+//! `Member`: changes the member records, which describe the desired membership. The leader's [`steward`](crate::steward) then changes the
+//! Raft membership to match.
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use crate::{MemberCommand, MemberDone, MemberRefusal};
 impl Inventory {
     pub(in crate::state) fn change_member(&mut self, cx: &EntryContext, command: &MemberCommand) -> Result<MemberDone, MemberRefusal> {
         let next = self.member_records.after_at(self.level, command)?;
-        // Carry out.
+        // Validation is done: change the state.
         let changed = next != *self.member_records;
         if changed {
             self.member_records = Arc::new(next);

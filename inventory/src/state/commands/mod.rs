@@ -1,6 +1,6 @@
-//! One file for each replicated command, and the dispatcher of those that operators give.
+//! One file for each replicated command, and the dispatcher for operator commands.
 //!
-//! An author changes nothing but history: with and without one, a command goes through `operate`.
+//! Naming a command's author only adds an audit entry. With or without an author, the command runs through `operate`.
 
 pub(super) mod accept_gaps;
 pub(super) mod add_plan;
@@ -36,7 +36,7 @@ use crate::{
 };
 
 impl Inventory {
-    /// Carries out a command that came in one of its older forms, which exists from `level` on.
+    /// Runs an operator command that arrived in its older form, without an author. That form requires at least `level`.
     pub(in crate::state) fn without_author(&mut self, cx: &mut EntryContext, command: &OperatorCommand, level: Level) -> CommandOutcome {
         if !self.is_bootstrapped {
             return refused(command, SkuRefusal::NotBootstrapped);
@@ -47,7 +47,8 @@ impl Inventory {
         self.operate(cx, command)
     }
 
-    /// Carries out a command, then records it in history. Below its level it is not recorded: no node proposes it there.
+    /// Runs an operator command and writes its audit entry. A command above the cluster's level, which no node proposes, is refused without
+    /// an audit entry.
     pub(in crate::state) fn by(&mut self, cx: &mut EntryContext, who: &Who, command: &OperatorCommand) -> CommandOutcome {
         if !self.is_bootstrapped || self.level < command.level() {
             return refused(command, SkuRefusal::OutOfBounds);
@@ -88,7 +89,7 @@ impl Inventory {
         }
     }
 
-    /// Whether the state is as the command wants it already. Of other commands the outcome says so.
+    /// Whether the command would change nothing, which its audit entry reports. False for commands whose own outcome reports this.
     fn is_so(&self, command: &OperatorCommand) -> bool {
         match command {
             OperatorCommand::SetSale { sku, open } => self.skus.get(*sku).is_some_and(|sku| sku.stopped.is_none() == *open),
@@ -105,7 +106,8 @@ impl Inventory {
     }
 }
 
-/// The outcome of a command before the bootstrap or below its level, where it has no effect. A command on a SKU gets `of_sku`.
+/// The outcome of a command that arrives before the bootstrap or is above the cluster's level. Such a command has no effect. A command on a
+/// SKU gets the refusal `of_sku`.
 fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
     match command {
         OperatorCommand::CreateSku { .. }

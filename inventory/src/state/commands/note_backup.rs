@@ -15,7 +15,7 @@ impl Inventory {
             return Err(UpkeepRefusal::OutOfBounds);
         }
         let changed = self.latest.backup.is_none_or(|last| last.index < index);
-        // Carry out.
+        // Validation is done: change the state.
         if changed {
             self.latest.backup = Some(EntryAt { index, stamp: cx.clock });
         }

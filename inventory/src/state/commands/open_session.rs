@@ -1,11 +1,12 @@
 //! `OpenSession`: gives a node the right to propose.
 //!
-//! A node asks for a session as (node, incarnation, attempt); the session's id is the log index of this entry, so ids only grow. An equal
-//! (incarnation, attempt) is a repeated command and gets the same session, even if that is closed by now. A lower one is outdated and has
-//! no effect. A higher one closes the node's earlier session.
+//! A node requests a session with (node, incarnation, attempt). The session's id is the log index of this entry, so ids only grow. The pair
+//! (incarnation, attempt) is compared with that of the node's latest session. An equal pair is a repeated command and gets the same
+//! session, even if it has been closed since. A lower pair is outdated and has no effect. A higher pair closes the earlier session and
+//! opens a new one.
 //!
-//! A restart increases the incarnation on disk, and syncs it before the node sends a message. So an older process of a node never owns a
-//! newer session. The price of a restart: one log entry, and the node's slices.
+//! A restarting node increments its incarnation and syncs it to disk before it sends any message. So an older process of a node never owns
+//! a newer session. A restart costs one log entry, and the node's slices return to the pool.
 
 use std::sync::Arc;
 
@@ -27,7 +28,7 @@ impl Inventory {
             Some((_, session, open)) => open.then_some(session),
             None => None,
         };
-        // Carry out.
+        // Validation is done: change the state.
         if let Some(session) = replaced {
             if let Some(stranded) = self.sessions.get_mut(session).filter(|_| planted::is(Planted::StrandSlices)) {
                 stranded.open = false;

@@ -1,5 +1,5 @@
-//! `PatchSku`: changes settings, if the caller has seen their latest version. Accepted orders stay as they are; an extension or a late
-//! confirm uses the settings at its own time.
+//! `PatchSku`: changes a SKU's settings, if the caller has seen their latest version. Accepted orders do not change, but a later extension
+//! or late confirm uses the new settings.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ impl Inventory {
     ) -> Result<SkuDone, SkuRefusal> {
         let (settings, version) = self.judge_patch(patch, options)?;
         let (from, to) = (self.skus.get(patch.sku).and_then(Sku::sale), settings.options.sale());
-        // Carry out.
+        // Validation is done: change the state.
         if from != to {
             self.set_mode(cx, &[patch.sku], Mode::Pooled);
             from.and_then(|from| self.touch(cx, from, |_| ()));

@@ -1,4 +1,5 @@
-//! `RaiseLevel`, `RaiseWithMembers`: the cluster uses a higher [`Level`] from here on. It never falls: entries and snapshots may need it.
+//! `RaiseLevel`, `RaiseWithMembers`: the cluster uses a higher [`Level`] from this entry on. The level never decreases, because existing
+//! entries and snapshots may depend on it.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use crate::state::tables::slots::Slots;
 use crate::{CommandOutcome, FirstMember, Level, MemberRecords};
 
 impl Inventory {
-    /// Without member records the level stays below [`Level::MEMBERS`]: nobody would know the members' disks.
+    /// Raises the level. Without member records it stays below [`Level::MEMBERS`], because that level needs the id of each member's disk.
     pub(in crate::state) fn raise_level(&mut self, to: Level) -> CommandOutcome {
         let most = if self.member_records.is_empty() { Level::SHOPS } else { to };
         self.level = self.level.max(to.min(most));

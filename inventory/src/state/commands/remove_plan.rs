@@ -1,7 +1,7 @@
-//! `RemovePlan`: frees the room of a plan that no live SKU has as its plan or picture.
+//! `RemovePlan`: deletes a seating plan that no live SKU uses as its plan or picture, to free its capacity.
 //!
-//! Orders have the numbers of their seats, so counts, journeys and cancels by quantity need no plan. Only the names do. Adding the plan again
-//! brings them back, because its id is its hash.
+//! Orders store their seats as numbers, so counts, journeys and cancels by quantity work without the plan. Only seat names need it. Adding
+//! the same plan again restores the names, because a plan's id is the hash of its content.
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
@@ -20,7 +20,7 @@ impl Inventory {
             user => user.is_some(),
         };
 
-        // Carry out.
+        // Validation is done: change the state.
         self.maps.remove_plan(id);
         if was_used && !planted::is(Planted::ForgetPlanId) {
             self.maps.note_removed(id);

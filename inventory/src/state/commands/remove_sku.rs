@@ -1,15 +1,15 @@
-//! `RemoveSku`: removes a SKU of which no order has units. What is left in its pool and slices leaves the stock, with an event like that of
-//! an adjustment. Its line goes with it, and from [`Level::SAFEGUARDS`] on nobody may wait in that. Its name is free for a new SKU.
-//! A sale is removed only after the SKUs under it.
+//! `RemoveSku`: removes a SKU that has no held or confirmed units. The units in its pool and slices leave the stock, with an adjustment
+//! event. Its waiting line is deleted too; from [`Level::SAFEGUARDS`] on, the removal is refused while buyers wait. The name becomes free
+//! for a new SKU. A sale can be removed only after the SKUs under it.
 //!
-//! The record stays, so that the number is never given again and history still finds the name. Nothing else finds the SKU: orders, grants
-//! and adjustments that are under way for it are refused or have no effect, as for a number that no SKU has.
+//! The SKU's record is kept, so that its id is never reused and history can still show its name. All other lookups fail: orders, grants and
+//! adjustments in flight are refused or have no effect, as for an unknown SKU.
 
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
 use crate::{EventKind, Level, SessionId, SkuDone, SkuId, SkuRefusal, Version};
 
-/// The reason in the event of the removed stock.
+/// The reason recorded in the adjustment event that removes the remaining stock.
 const REASON: &str = "SKU removed";
 
 impl Inventory {
@@ -22,7 +22,7 @@ impl Inventory {
         let sku = self.judge_removal(id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let stock = sku.stock;
-        // Carry out.
+        // Validation is done: change the state.
         self.take_off(cx, id, Sku::clear);
         if stock > 0 {
             let delta = 0_i64.saturating_sub_unsigned(stock);

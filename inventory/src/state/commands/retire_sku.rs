@@ -1,15 +1,15 @@
-//! `RetireSku`: ends a closed SKU without holds for good, although orders have units of it. Its name is free for a new SKU, and its line
-//! and its map go with it. A sale is retired only after the SKUs under it.
+//! `RetireSku`: permanently ends a closed SKU that has no holds, even if it has confirmed orders. Its name becomes free for a new SKU, and
+//! its waiting line and seat map are deleted. A sale can be retired only after the SKUs under it.
 //!
-//! The SKU counts as removed, so nothing finds it. But its record keeps its numbers and its sale, and its orders can still be cancelled.
-//! Their units go to its pool, where nobody can buy them, and to the sales above it as usual.
+//! A retired SKU counts as removed, so ordinary lookups do not find it. But its record keeps its unit counts and its sale, and its orders
+//! can still be cancelled. Their units return to its pool, where nobody can buy them, and to the sales above it as usual.
 
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
 use crate::{Mode, SkuDone, SkuId, SkuRefusal, Version};
 
 impl Inventory {
-    /// The SKU, if it could be retired now.
+    /// Checks that the SKU can be retired now, and returns it. Changes nothing.
     pub fn judge_retirement(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.sku_of_version(id, if_version)?;
         if self.upwards(id).all(|sku| sku.closed_since(self.clock).is_none()) {
@@ -40,7 +40,7 @@ impl Inventory {
     ) -> Result<SkuDone, SkuRefusal> {
         let sku = self.judge_retirement(id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
-        // Carry out.
+        // Validation is done: change the state.
         self.take_off(cx, id, |sku| {
             sku.pool_all();
             (sku.mode, sku.retired) = (Mode::Pooled, true);

@@ -1,7 +1,11 @@
-//! Judges the lines of an order or a late confirm, the implied ones too: hours, limits, waiting buyers, units.
+//! Validates the lines of an order or a late confirm: opening hours, limits, waiting buyers and available units.
 //!
-//! The refusal with the lowest precedence is given, of equal ones the first line's. But on one path the stricter SKU decides: the one with
-//! fewer units, or with the later opening. Otherwise a buyer would read "1 left" of a sold-out sale.
+//! The *written* lines are those in the request. The *implied* lines add the same units for each sale above a written SKU. A SKU's *path*
+//! is the SKU and the sales above it.
+//!
+//! If several lines are refused, the refusal that comes first in precedence wins, and on a tie that of the first line. Within one path,
+//! however, the stricter SKU decides: the one with fewer units or the later opening. Otherwise a buyer would read "1 left" for a sold-out
+//! sale.
 
 use std::borrow::Cow;
 
@@ -12,30 +16,31 @@ use crate::state::tables::records::Buyer;
 use crate::state::{Inventory, Sku};
 use crate::{BuyerHash, Fingerprint, Line, Presale, Refusal, SaleState, SessionId, SkuId, Stamp};
 
-/// Who asks for lines, and when.
+/// The context in which an order's lines are validated: the time, the session and the buyer.
 #[derive(Clone, Copy)]
 pub(in crate::state) struct Basket<'a> {
     pub(in crate::state) hours: Hours<'a>,
     /// The session whose slices count beside the pool. None: all slices count.
     pub(in crate::state) session: Option<SessionId>,
     pub(in crate::state) buyer: Option<&'a Buyer>,
-    /// What a replacement or an order for house seats brings with it.
+    /// The units that the order supplies itself: those of the order that it replaces, and house seats.
     pub(in crate::state) credit: Option<&'a Credit>,
 }
 
-/// Which rules of time count.
+/// Which opening hours apply to the validation.
 #[derive(Clone, Copy)]
 pub(in crate::state) enum Hours<'a> {
-    /// Each SKU must sell at this stamp, to everybody or in the presale of this name.
+    /// Each SKU must be on sale at this stamp, either to everybody or in the named presale.
     At(Stamp, Option<&'a str>),
-    /// A late confirm passes the closing time, and a stop without a shortfall. It passes the opening only by the presale of this hash.
+    /// A late confirm. It ignores the closing time, and a stop unless the SKU has a shortfall. Before the opening time it needs the presale
+    /// with this hash.
     Late(Option<Fingerprint>),
-    /// None of them.
+    /// Opening hours and stops are ignored.
     Any,
 }
 
 impl Inventory {
-    /// Returns the written lines and the implied ones.
+    /// Validates the `written` lines and the lines that they imply for the sales above them. Returns both.
     #[inline]
     pub(in crate::state) fn judge_lines<'a>(&self, basket: Basket<'_>, written: &'a [Line]) -> Result<Cow<'a, [Line]>, Refusal> {
         let all = self.with_implied(written);
@@ -49,7 +54,7 @@ impl Inventory {
         first.map_or(Ok(all), Err)
     }
 
-    /// The refusal that an order would get for its lines at every stamp from `earliest` to `latest`, at any node.
+    /// The refusal that these lines are certain to get, on any node and at every stamp from `earliest` to `latest`, if there is one.
     pub(crate) fn certain_refusal(
         &self,
         lines: &[Line],
@@ -88,10 +93,11 @@ impl Inventory {
         presale.map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, line.units))
     }
 
-    /// Whether new units of a SKU may be sold although it has a line.
+    /// Refuses a direct order if the SKU's waiting line has first claim to the units.
     #[inline]
     pub(super) fn judge_waiting(&self, sku: &Sku, clock: Stamp) -> Result<(), Refusal> {
-        // Only a late confirm gets here while the sale is closed. The line serves nobody then, so the units would idle.
+        // Only a late confirm gets here while the sale is closed. It may pass the line: a closed line serves nobody, so the units would go
+        // unused.
         if let Some(waiting) = sku.waiting
             && (waiting > 0 && !self.waits_only_for_closed_goods(sku.id, clock) || self.is_kept_for_draw(sku.id))
             && sku.closed_since(self.clock).is_none()
@@ -103,7 +109,7 @@ impl Inventory {
         Ok(())
     }
 
-    /// Whether both refusals are of one kind and on one path, and `one` leaves the buyer less.
+    /// Whether both refusals are of the same kind and on the same path, and `one` reports fewer units or a later opening.
     pub(in crate::state) fn is_stricter(&self, one: &Refusal, other: &Refusal) -> bool {
         let share_a_path = |one: SkuId, other: SkuId| self.path(one).contains(&other) || self.path(other).contains(&one);
         match (*one, *other) {
@@ -119,13 +125,13 @@ impl Inventory {
     }
 }
 
-/// Whether the SKU sells at `clock`; with the presale, if only that lets the order in.
+/// Checks that the SKU is on sale at `clock`. Returns the presale if the order is admitted only because of it.
 #[inline]
 pub(super) fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
     match sku.view(None).sale_state(clock) {
         SaleState::Open => Ok(None),
         SaleState::Closed => Err(Refusal::Closed { sku: sku.id }),
-        // "Not open" hides a stop.
+        // Before the opening time, `sale_state` reports "not open" even for a stopped SKU, so check for a stop here.
         SaleState::NotOpen { opens_at } => match presales::running(sku, presale, clock) {
             Some(_) if sku.stopped.is_some() && !planted::is(Planted::PresaleIgnoresStop) => Err(Refusal::Closed { sku: sku.id }),
             Some(presale) => Ok(Some(presale)),
@@ -134,7 +140,7 @@ pub(super) fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>)
     }
 }
 
-/// Whether a buyer may have so many more units.
+/// Checks that `units` more keep the buyer within the SKU's per-buyer limit.
 #[inline]
 pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
     if let Some(limit) = sku.settings.per_buyer_limit {
@@ -147,7 +153,7 @@ pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32
     Ok(())
 }
 
-/// Whether the session's slice and the pool have enough units.
+/// Checks that the session's slice and the pool together have enough units.
 #[inline]
 pub(super) fn judge_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
     let sliced = session.map_or(sku.sliced(), |session| sku.slice(session));

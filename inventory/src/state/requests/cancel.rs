@@ -42,14 +42,14 @@ impl Inventory {
             Ok(off) => off,
             Err(refusal) => return Outcome::Refused(refusal),
         };
-        // Carry out.
+        // Validation is done: change the state.
         self.return_confirmed(cx, found.at, order, seats);
         self.record_return(cx, options.author(), Phase::Confirmed, step.order, order.lines);
         self.write_off(cx, step.order, off, options);
         transitioned(step.order, Status::Cancelled, true)
     }
 
-    /// A planted bug.
+    /// A planted bug, which the tests must detect: a repeated cancel writes off the units again.
     fn write_off_again(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         let is_free = |line: &&Line| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
         let free: Vec<Line> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
@@ -67,7 +67,7 @@ impl Inventory {
         self.flip_seats(seats, Use::Confirmed, Use::Free);
         self.put_back(cx, at, order.buyer, order.lines, Taken::Confirmed);
         self.set_phase(cx, at, Phase::Cancelled, order.lines, order.created);
-        // Also without a record: only this event tells the next reader that the order is cancelled.
+        // Record the event even if the state has forgotten the order: only this event tells readers of the order log about the cancel.
         if !(planted::is(Planted::CancelWithoutEvent) && self.orders.get(at).is_none()) {
             cx.record(EventKind::Changed { order: at.order(), status: Status::Cancelled, content: None });
             cx.annotate_seats(at.order(), shared(seats));

@@ -1,18 +1,20 @@
 //! `Confirm`: makes a held order final.
 //!
-//! After the hold has expired this is a late confirm. It is refused unless the SKU of every line allows it. Then it is judged like a new
-//! order, by the limits, its presale and the units, but not by a stop, the closing time or `max_orders`; and it takes
-//! the units again, unless a warehouse has reported them missing. It gets the same seats or none, also if its goods have moved to or from a map since.
+//! A confirm after the hold has expired is a *late confirm*. It is refused unless the SKU of every line allows it. It is then validated
+//! like a new order against the limits, its presale and the available units, but it ignores a stop, the closing time and `max_orders`. It
+//! takes the units again, unless a warehouse has reported them missing. It must get the same seats as before, or it is refused. That also
+//! applies if its SKUs have moved to or from a seat map since.
 //!
-//! An order keeps the first payment that a confirm names, and refuses any other. So does an order that was confirmed without one: the shop
-//! may have begun to name payments between two notices of the same payment, and a refusal would refund it. The state has only a fingerprint
-//! of the id, for as long as it remembers the order.
+//! An order keeps the first payment id that a confirm names, and refuses any other. An order that was confirmed without a payment id also
+//! accepts the first one that arrives later. The shop may have started to send ids between two notifications of the same payment, and a
+//! refusal would make it refund that payment. The state keeps only a fingerprint of the id, for as long as it remembers the order.
 //!
-//! A paid order may be replaced before the notice of its payment comes. It keeps that payment too, as long as the last order of its chain is
-//! confirmed. The confirm is refused all the same, because the order is cancelled.
+//! A paid order may be replaced before the notification of its payment arrives. The replaced order still records that payment, provided
+//! that the newest order in its chain of replacements is confirmed. The confirm is refused nevertheless, because the replaced order is
+//! cancelled.
 //!
-//! A late payment that is refused gets refunded, and its notice may come again when units are back. So that refusal is final: the expired
-//! order has the fingerprint, and no confirm takes its units again.
+//! The shop refunds a late payment that was refused, but the payment's notification may arrive again when units are available. So the
+//! refusal is final: the expired order keeps the payment's fingerprint, and no later confirm can take its units again.
 
 use std::borrow::Cow;
 
@@ -44,7 +46,7 @@ impl Inventory {
         }
     }
 
-    /// Whether the order's status has changed.
+    /// Confirms the order. Returns whether its status has changed.
     fn try_confirm(
         &mut self,
         cx: &mut EntryContext,
@@ -84,7 +86,8 @@ impl Inventory {
 
     /// Keeps the first payment of a replaced order, and returns the refusal of its confirm.
     ///
-    /// The cancel of the chain's last order refunds the payments that the chain has by then. So the chain takes none after that cancel.
+    /// Cancelling the newest order of a chain of replacements refunds all payments that the chain has at that time. So the chain accepts no
+    /// payment after that cancel.
     fn pay_replaced(&mut self, cx: &mut EntryContext, found: &Found, payment: Option<Fingerprint>, options: &OrderOptions) -> Refusal {
         let first = payment.filter(|_| self.payments.get(found.at).is_none());
         let newest = options.newest_order().and_then(|newest| self.orders.get(Packed::try_new(newest)?));
@@ -96,7 +99,7 @@ impl Inventory {
         wrong_state(found)
     }
 
-    /// Gives an order that was confirmed without a payment its first one.
+    /// Records the first payment of an order that was confirmed without one.
     fn amend(&mut self, cx: &mut EntryContext, at: Packed, payment: Fingerprint, status: Status, options: &OrderOptions) {
         self.payments.insert(at, payment);
         if !self.erased.contains(at.order()) {
@@ -112,7 +115,7 @@ impl Inventory {
         found: &Found,
         seats: &[Seated],
     ) -> Result<(), Refusal> {
-        // If this very entry expired the order, its content is at hand. Otherwise the command must carry it.
+        // If this entry has just expired the order, the state still has its content. Otherwise the command must carry the content.
         let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
         let order = own.or_else(|| self.checked_content(&found.record, step, seats).map(|content| (Ended::from(content), seats)));
         let (order, seats) = order.ok_or(EXPIRED)?;
@@ -121,7 +124,7 @@ impl Inventory {
             return Err(EXPIRED);
         }
         let all = self.judge_late(proposer, found, order)?;
-        // Carry out.
+        // Validation is done: change the state.
         self.take_units(
             cx,
             proposer.session,
@@ -139,7 +142,8 @@ impl Inventory {
         Ok(())
     }
 
-    /// Returns the written lines and the implied ones. If other nodes have the units, the caller may try again. Every other refusal requires a refund.
+    /// Validates a late confirm, and returns the written and the implied lines. If the units are in other nodes' slices, the caller may
+    /// retry. Every other refusal requires a refund.
     fn judge_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [Line]>, Refusal> {
         let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
         if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {

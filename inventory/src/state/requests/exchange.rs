@@ -1,11 +1,14 @@
-//! Judges the lines of an order that brings units with it: those of the order that it replaces, and house seats.
+//! Validates the lines of an order that supplies some of its own units: those of the order that it replaces, and house seats (blocked seats
+//! that the order unblocks for itself).
 //!
-//! An *exchange* adds no units to a top sale, or to a SKU outside sales. It passes the closing time, and waiting buyers whom the line could
-//! not serve anyway. What adds units is judged like a new order. An order over several of these is judged for each by itself.
+//! An *exchange* is an order that does not increase the units taken from a top sale, or from a SKU outside any sale. An exchange is allowed
+//! after the closing time, and may pass waiting buyers whom the line could not serve anyway. An order that takes more units is validated
+//! like a new order. If an order spans several top sales or SKUs, this is decided separately for each.
 //!
-//! While a sale is open, an exchange adds no units to a SKU under it that is past its own closing time: that is a time slot which is over.
+//! While a sale is open, an exchange cannot add units of one of its SKUs that is past its own closing time. Such a SKU is a time slot that
+//! is over.
 //!
-//! Limits and ceilings refuse only a count that grows.
+//! Per-buyer limits and presale ceilings refuse an order only if it increases the count that they limit.
 
 use super::basket::{Basket, judge_hours, judge_limit, judge_units};
 use crate::planted::{self, Planted};
@@ -13,13 +16,13 @@ use crate::state::sales::presales;
 use crate::state::{Inventory, Sku};
 use crate::{Level, Line, Refusal, Seated, SkuId, Stamp};
 
-/// What an order brings with it. All lists have the implied lines too.
+/// The units that an order supplies itself, from the replaced order and from house seats. `old` includes the implied lines.
 pub(in crate::state) struct Credit {
     old: Vec<Line>,
     is_same_buyer: bool,
-    /// The house seats, as units of the SKUs that have the plans. Only their stock grows by them.
+    /// The house seats, as units of the SKUs that own the seating plans. Unblocking them increases the stock of those SKUs only.
     house: Vec<Line>,
-    /// The top SKUs to which it adds nothing.
+    /// The top-level SKUs for which the order is an exchange: it takes no additional units from them.
     exchanged: Vec<SkuId>,
 }
 
@@ -35,7 +38,7 @@ impl Inventory {
         Credit { old, is_same_buyer, house, exchanged }
     }
 
-    /// Judges a written or an implied line at `clock`, in the presale of this `name`. Nothing has been freed yet.
+    /// Validates one written or implied line at `clock`, in the presale `name`. The replaced order's units have not been freed yet.
     pub(super) fn judge_changed_line(
         &self,
         Basket { session, buyer, .. }: Basket<'_>,
@@ -54,7 +57,7 @@ impl Inventory {
         };
         let own = if credit.is_same_buyer { old } else { 0 };
         if units > own {
-            // The state may have forgotten the buyer's count since.
+            // The state may have forgotten the buyer's count since the old order, so credit no more than is still counted.
             let more = units - own.min(buyer.map_or(0, |buyer| buyer.units(sku.id)));
             judge_limit(sku, buyer, more)?;
             presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, more))?;
@@ -67,7 +70,7 @@ impl Inventory {
         let added = units.saturating_sub(old);
         let house = units_of(&credit.house, sku.id);
         judge_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
-            // The order can have the free units and its own.
+            // Report as available both the free units and those that the order supplies itself.
             (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::CHAINS => {
                 Refusal::InsufficientStock { sku: sku.id, available: sku.available().saturating_add(brought.into()) }
             }
@@ -89,7 +92,7 @@ pub(in crate::state) fn units_of(lines: &[Line], sku: SkuId) -> u32 {
     lines.iter().filter(|line| line.sku == sku).fold(0, |sum, line| sum.saturating_add(line.units))
 }
 
-/// Seats as units of the SKU that has the plan.
+/// Converts seats to an order line for the SKU that owns the seating plan.
 pub(super) fn line_of(seated: &Seated) -> Line {
     Line { sku: seated.map, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }
 }

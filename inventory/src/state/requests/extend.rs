@@ -1,5 +1,5 @@
-//! `Extend`: extends a hold, once, by the shortest non-zero `hold_ttl` that the SKUs of its lines have now, or by the default if all are
-//! zero. It counts from the old deadline, so that asking early loses nothing.
+//! `Extend`: extends a hold, at most once. The extension is the shortest non-zero `hold_ttl` that the order's SKUs have now, or the default
+//! if all are zero. It is added to the old deadline, so a buyer loses no time by extending early.
 
 use super::transition::{Found, transitioned, wrong_state};
 use crate::state::Inventory;
@@ -25,7 +25,7 @@ impl Inventory {
         let more = self.shortest_hold(&held.order.lines).unwrap_or(self.params().default_hold_ttl);
         let extended = HeldOrder { until: held.until + more, extended: true, ..held.clone() };
         let status = extended.status();
-        // Carry out. The old deadline stays in its bucket; the sweep finds that the order has a later one.
+        // Change the state. The old deadline stays in its bucket; the sweep skips it because the order now has a later one.
         self.hold_deadlines.push(extended.until, found.at);
         self.held.update(found.at, |held| *held = Hold::new(extended));
         self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());

@@ -1,9 +1,10 @@
-//! Cancels at any age. The state has no record of an order that it has forgotten, so it believes the status and the content that a node has
-//! read in its order log. It only makes sure that they are still true.
+//! Cancels of orders of any age. The state has no record of a forgotten order, so it trusts the status and the content that a node has read
+//! from its order log. It only checks that the order has not changed since that read.
 //!
-//! A confirmed order changes only when it gives units back, and each time it does, its slot gets the index of that entry. So the order is
-//! as it was read unless its slot is above `read_at`. Ordinary cancels write the slot too: an order may be read, then cancelled by its
-//! record, and then forgotten before the first cancel is applied.
+//! Every order hashes to one of a fixed number of *slots*. A confirmed order changes only when it returns units, and each return stores the
+//! entry's log index in the order's slot. So the order is unchanged if its slot is not above `read_at`, the index of the read. Ordinary
+//! cancels update the slot too: a node may read an order that is then cancelled normally and forgotten before the node's own cancel is
+//! applied.
 
 use super::transition::Found;
 use crate::planted::{self, Planted};
@@ -15,19 +16,19 @@ use crate::state::{Inventory, hashing};
 use crate::{Line, LogIndex, OrderOptions, OrderRef, Refusal, Seated, Status, Transition};
 
 impl Inventory {
-    /// The order has given no units back after this entry. An order log that has reached it has the last status and the last lines of an
-    /// order that the state has forgotten. Zero below [`Level::YEARS`](crate::Level::YEARS), where such an order never changes.
+    /// A log index after which the order has returned no units. If the state has forgotten the order, an order log that has reached this
+    /// index has its current status and lines. Zero below [`Level::YEARS`](crate::Level::YEARS), where a forgotten order never changes.
     pub fn last_cancel_in_slot(&self, order: OrderRef) -> LogIndex {
         self.slots.last(self.secret(), order)
     }
 
-    /// The number of the order's slot. For tests that let cancels collide.
+    /// The number of the order's cancel slot. Tests use it to find orders whose cancels collide.
     #[doc(hidden)]
     pub fn slot_of(&self, order: OrderRef) -> u64 {
         slot(self.secret(), order)
     }
 
-    /// Finds the order of a return. A forgotten one gets the record that it would have by the request.
+    /// Finds the order that a request returns units of. For a forgotten order, rebuilds the record from the data in the request.
     pub(in crate::state) fn find_for_return(
         &mut self,
         cx: &mut EntryContext,
@@ -45,8 +46,8 @@ impl Inventory {
         options.forgotten().is_none() && cx.clock >= found.record.since + self.params().cancel_window
     }
 
-    /// Whether the SKUs count at least these units as confirmed. They always do, unless a node has sent a false content. That must not stop
-    /// the cluster, neither in its own entry nor in a later cancel of the order whose units it took.
+    /// Checks that the SKUs have at least these units confirmed. This fails only if a node has sent wrong order content. Such a request
+    /// must not crash the cluster, neither in its own entry nor in a later cancel of the order whose units it returned.
     pub(in crate::state) fn judge_confirmed(&self, lines: &[Line]) -> Result<(), Refusal> {
         lines.iter().try_for_each(|&Line { sku, units }| {
             let confirmed = self.skus.record(sku).map_or(0, |sku| sku.confirmed);
@@ -54,7 +55,7 @@ impl Inventory {
         })
     }
 
-    /// Notes that a confirmed order gives units back in this entry.
+    /// Stores this entry's index in the cancel slot of a confirmed order that returns units.
     pub(in crate::state) fn note_cancel(&mut self, cx: &EntryContext, at: Packed) {
         if !(planted::is(Planted::SlotOnlyIfForgotten) && self.orders.get(at).is_some()) {
             self.slots.note(&self.founding.secret, at.order(), cx.index);
@@ -77,12 +78,13 @@ impl Inventory {
         if self.last_cancel_in_slot(step.order) > read_at && !planted::is(Planted::IgnoreSlot) {
             return Err(Refusal::OrderChanged);
         }
-        // The node may have read the order while its cancel was being deleted. It reads again, and then finds the order dropped.
+        // The node may have read the order while the history with its cancel was being dropped. On retry it finds that the order is
+        // dropped.
         if step.order.index < self.erased.dropped_before() && !planted::is(Planted::RecallDropped) {
             return Err(Refusal::OrderChanged);
         }
         let phase = match status {
-            // A held order is never forgotten, so it has ended since.
+            // A held order is never forgotten, so the hold must have ended after the node read it.
             Status::Held { .. } => return Err(Refusal::OrderChanged),
             Status::Confirmed => Phase::Confirmed,
             Status::Released => Phase::Released,

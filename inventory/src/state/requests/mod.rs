@@ -1,5 +1,7 @@
-//! One file for each request of a batch. `transition` has what the steps in an order's life share, and `forgotten` what cancels at any age
-//! need. An order with the options of a change goes to `replace`, which judges its lines by `exchange`. `write_off` keeps a return off sale.
+//! One file for each kind of request in a batch, and some shared code.
+//!
+//! `transition` has what all status changes of an order share. `forgotten` supports cancels at any age. `replace` handles orders that
+//! replace another or take house seats, and validates their lines with `exchange`. `write_off` keeps returned units off sale.
 
 pub(super) mod basket;
 pub(super) mod cancel;

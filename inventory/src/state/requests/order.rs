@@ -1,9 +1,9 @@
 //! `Order`: buys units or holds them; all lines or none.
 //!
-//! Refusals have the precedence of [`Refusal`]'s variants: the key first (a replay, or a reused key), then `apply_before`, the bounds on
-//! remembered orders, the lines (`basket.rs`) and their seats (`maps/party.rs`).
-//! A malformed request (no line, too many, a SKU twice, a quantity or an option out of bounds) never passes the HTTP interface; here it is
-//! refused as "unknown SKU".
+//! The checks run in the order of [`Refusal`]'s variants: first the idempotency key (a replay, or a reused key), then `apply_before`, the
+//! limits on remembered orders, the lines (`basket.rs`) and their seats (`maps/party.rs`). The HTTP interface rejects malformed requests:
+//! no line, too many lines, a repeated SKU, or a quantity or an option out of bounds. If one gets here anyway, it is refused as "unknown
+//! SKU".
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -25,27 +25,27 @@ use crate::{
     OrderRequest, Outcome, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
 };
 
-/// The records of an accepted order.
+/// A validated order: everything needed to write its records.
 pub(super) struct Plan<'a> {
-    /// The written lines and the implied ones.
+    /// The lines of the request, and the lines that they imply for the sales above their SKUs.
     pub(super) all: Cow<'a, [Line]>,
     pub(super) key: KeyHash,
     pub(super) fingerprint: Fingerprint,
     pub(super) buyer: BuyerHash,
     pub(super) previous: Option<OrderRef>,
-    /// How long it is held. None: confirmed at once.
+    /// How long the order is held. None if it is confirmed at once.
     pub(super) hold: Option<Millis>,
-    /// Whether that hold counts as extended.
+    /// Whether the hold starts as already extended, because it replaces an extended hold.
     pub(super) extended: bool,
     pub(super) seats: Option<Seats>,
     pub(super) options: &'a OrderOptions,
 }
 
-/// A number that no SKU has, for the refusal of a malformed request.
+/// An id that no SKU has. The refusal of a malformed request names it.
 const NO_SKU: SkuId = SkuId(u32::MAX);
 
 impl Inventory {
-    /// `do_fit` says whether an order may have the options.
+    /// Validates a new order and accepts it. `do_fit` says whether the options are valid for an order.
     pub(in crate::state) fn place_order(
         &mut self,
         cx: &mut EntryContext,
@@ -63,7 +63,7 @@ impl Inventory {
         }
     }
 
-    /// Carries out a judged order, with its options.
+    /// Writes a validated order to the state, and records its options in history.
     #[inline]
     pub(super) fn accept(
         &mut self,
@@ -75,7 +75,7 @@ impl Inventory {
         let options = plan.options;
         let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, plan);
         if !options.is_empty() {
-            // From level 12 history names the presale that admitted the order, because its hours may change later.
+            // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
             let runs = |line: &Line| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
             let is_presold = self.level >= Level::CHAINS && options.presale().is_some() && plan.all.iter().any(runs);
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
@@ -87,7 +87,7 @@ impl Inventory {
         (order, status)
     }
 
-    /// Makes the order of a place whose turn has come. The line has judged it.
+    /// Creates the order for a place whose turn has come. The waiting line has already validated it.
     pub(in crate::state) fn order_for_place(
         &mut self,
         cx: &mut EntryContext,
@@ -153,7 +153,7 @@ impl Inventory {
         })
     }
 
-    /// Judges all that comes before the lines. Returns the buyer's record.
+    /// Runs the checks that precede those of stock: idempotency key, deadline, capacity and shape. Returns the buyer's record, if any.
     #[inline]
     pub(super) fn judge_request(
         &self,
@@ -200,7 +200,7 @@ impl Inventory {
         }
     }
 
-    /// The hold time that an order asks for, if every SKU allows it. None if that is zero: it is confirmed at once.
+    /// Checks that every SKU allows the requested hold time, and returns it. Returns None for zero, which confirms the order at once.
     pub(super) fn judge_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
         match self.longest_hold(lines) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
@@ -250,7 +250,7 @@ impl Inventory {
         (at, status)
     }
 
-    /// Takes the units of judged lines, among which are the implied ones.
+    /// Takes the units of validated lines from the session's slices and the pools. `lines` must include the implied lines.
     pub(in crate::state) fn take_units(&mut self, cx: &mut EntryContext, session: SessionId, lines: &[Line], taken: Taken) {
         for line in lines {
             let had_slice = self.touch(cx, line.sku, |sku| {
@@ -273,7 +273,7 @@ impl Inventory {
         let status = if let Some(ttl) = plan.hold {
             let notes = Some(HoldNotes::of(plan.options));
             let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: plan.extended, notes };
-            // The allocator usually puts the next orders behind this one.
+            // The allocator usually places the next orders right after this one, so prefetch that memory.
             write_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();
             self.hold_deadlines.push(held.until, at);

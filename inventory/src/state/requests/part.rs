@@ -1,16 +1,19 @@
-//! `ReleasePart` and `CancelPart`: return some units of a held or a confirmed order. The order goes on with the rest. If nothing is left,
-//! it ends as if it had been returned whole.
+//! `ReleasePart` and `CancelPart`: return some units of a held or a confirmed order. The order keeps the rest. If nothing is left, the
+//! order ends as if it had been returned whole.
 //!
-//! From here on the order's record has the fingerprint of the remaining lines. A command with older lines is refused as
-//! [`Refusal::OrderChanged`], so no unit is returned twice. An order without a record has [its slot](super::forgotten) for that.
+//! After a partial return, the order's record has the fingerprint of the remaining lines. A command with outdated lines is refused as
+//! [`Refusal::OrderChanged`], so no unit is returned twice. For a forgotten order, [its cancel slot](super::forgotten) gives the same
+//! protection.
 //!
-//! A return may name its seats. Otherwise the last ones of each line go back.
+//! A return may name the seats to give back. Otherwise the last seats of each line are returned.
 //!
-//! The key of a partial return is remembered for `idempotency_ttl`, apart from the keys of orders. A repeated return has no further effect.
-//! A bounded number of these keys is remembered at a time; more returns are refused, so none is ever made twice.
+//! The idempotency key of a partial return is remembered for `idempotency_ttl`, in a table separate from the keys of orders. A repeated
+//! return has no further effect. When the table is full, new returns are refused instead of old keys evicted, so no return is ever applied
+//! twice.
 //!
-//! A buyer with a token has a share of the table. Each of the buyer's returns also takes one of [`MAX_PARTS_OF_BUYER`] keys that are derived
-//! from the buyer's name, and that are forgotten with the return's own. Buyers are refused while the table is half full, so shops keep the rest.
+//! A buyer who uses a token has a quota in that table. Each of the buyer's returns also occupies one of [`MAX_PARTS_OF_BUYER`] keys that
+//! are derived from the buyer's name, and that key is forgotten together with the return's own. Buyers are refused while the table is at
+//! least half full, which reserves the rest for shops.
 
 use std::sync::Arc;
 
@@ -30,14 +33,14 @@ use crate::{
     Status,
 };
 
-/// The planned changes.
+/// A validated partial return: the changes to make.
 struct Plan<'a> {
     key: KeyHash,
-    /// The key that counts it towards the share of a buyer.
+    /// The quota key that this return occupies, if a buyer made it with a token.
     share: Option<KeyHash>,
     fingerprint: Fingerprint,
     found: Found,
-    /// The order as it is now.
+    /// The order's content before the return.
     content: &'a Content<'a>,
     left: Lines,
     seats: Divided,
@@ -57,7 +60,7 @@ impl Inventory {
             Ok(plan) => plan,
             Err(outcome) => return outcome,
         };
-        // Carry out.
+        // Validation is done: change the state.
         for key in [plan.key].into_iter().chain(plan.share) {
             self.parts.add(key, PartEntry { order: plan.found.at, fingerprint: plan.fingerprint });
             self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
@@ -103,7 +106,7 @@ impl Inventory {
         Ok(Plan { key, share, fingerprint, found, content, left, seats, off })
     }
 
-    /// A key of the buyer's share that no remembered return has.
+    /// Finds an unused key in the buyer's quota of partial returns.
     fn free_share(&self, hashes: &Hashes, buyer: &str) -> Result<KeyHash, Refusal> {
         if self.parts.len() >= MAX_PARTS_BY_TOKENS {
             return Err(Refusal::Capacity { of_buyer: false });
@@ -112,7 +115,7 @@ impl Inventory {
         keys.find(|key| self.parts.get(*key).is_none()).ok_or(Refusal::Capacity { of_buyer: true })
     }
 
-    /// The order, and the lines that it keeps.
+    /// Validates a partial return against its order. Returns the order and the lines that remain.
     fn judge_rest(
         &mut self,
         cx: &mut EntryContext,
@@ -138,7 +141,8 @@ impl Inventory {
         if self.erased.contains(part.step.order) {
             return Err(Refusal::Erased);
         }
-        // The written lines only: a return that names the sale would lower the buyer's count and keep the goods.
+        // Only the order's own lines can be returned. Returning the implied line of a sale would lower the buyer's count but leave the
+        // buyer with the goods.
         let lines = if planted::is(Planted::ReturnImpliedLine) { self.with_implied(&content.lines) } else { content.lines[..].into() };
         let left = rest(&lines, &part.lines)?;
         if phase == Phase::Confirmed {
@@ -147,7 +151,7 @@ impl Inventory {
         Ok((found, left))
     }
 
-    /// Which seats go back, of an order that has these `lines` and the returned units.
+    /// Splits the order's seats into those that are returned and those that it keeps. `lines` are the order's lines before the return.
     fn judge_seats_back(&self, part: &Part<'_>, lines: &[Line], phase: Phase, options: &OrderOptions) -> Result<Divided, Refusal> {
         if !self.could_have(lines, options.seats()) {
             return Err(Refusal::OrderChanged);
@@ -157,7 +161,7 @@ impl Inventory {
         Ok(seats)
     }
 
-    /// Returns the units, and lets the order go on with the rest. Its status stays.
+    /// Returns the units of a partial return that leaves some units in the order. The order's status does not change.
     fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, plan: Plan<'_>, had: &[Seated]) -> Status {
         let Plan { found, content, left, seats: Divided { kept, back }, .. } = plan;
         let (status, from) = match &found.held {
@@ -183,7 +187,7 @@ impl Inventory {
         status
     }
 
-    /// Notes the seats that a reduced order keeps, and records them with those that it gave back.
+    /// Stores the seats that a reduced order keeps, and records an event with the kept and the returned seats.
     fn keep_seats(&mut self, cx: &mut EntryContext, at: Packed, kept: Seats, back: Vec<Seated>) {
         if kept.is_empty() {
             self.maps.holds.remove(at);

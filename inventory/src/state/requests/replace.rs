@@ -1,12 +1,12 @@
-//! An `Order` that replaces another, takes house seats, or both. The buyer has the old order or the new one, never both and never neither:
-//! everything is judged before anything moves.
+//! An `Order` that replaces another, takes house seats, or both. The buyer always has exactly one of the old and the new order, because all
+//! checks run before the state changes:
 //!
-//! 1. The key. A retry gets its order, although the old one has ended by then.
-//! 2. The old order, as by a release or a cancel. A hold and a confirmed order never replace each other, so an edit that loses to a payment
-//!    fails.
-//! 3. The lines (`exchange.rs`) and their seats, with the old units and the house seats counted as free.
+//! 1. The idempotency key. A retry gets the order that it created, although the old order has ended by then.
+//! 2. The old order, checked as for a release or a cancel. A hold and a confirmed order never replace each other, so an edit of a cart
+//!    fails if the payment was applied first.
+//! 3. The lines (`exchange.rs`) and their seats, with the old order's units and the house seats counted as free.
 //!
-//! The new order has a new id. Otherwise an open checkout would pay for a cart that has grown.
+//! The new order has a new id. Otherwise a checkout that is already open could pay the old price for a cart that has grown.
 
 use std::borrow::Cow;
 
@@ -27,13 +27,13 @@ use crate::{
     Seats, Stamp, Transition,
 };
 
-/// The judged order that is replaced.
+/// The order to be replaced, after validation.
 struct Old<'a> {
     found: Found,
     former: &'a Former,
 }
 
-/// The planned changes.
+/// A validated replacement: the changes to make.
 struct Change<'a> {
     old: Option<Old<'a>>,
     house: Vec<Seated>,
@@ -42,7 +42,7 @@ struct Change<'a> {
 }
 
 impl Inventory {
-    /// `do_fit` says whether an order may have the options.
+    /// Validates and applies a replacement or an order for house seats. `do_fit` says whether the options are valid for an order.
     pub(in crate::state) fn replace(
         &mut self,
         cx: &mut EntryContext,
@@ -63,7 +63,7 @@ impl Inventory {
             Err(refusal) => return Outcome::Refused(refusal),
         };
 
-        // Carry out.
+        // Validation is done: change the state.
         let link = old.as_ref().map(|old| self.end_replaced(cx, old, options));
         self.unblock_house(cx, &house);
         let (order, status) = self.accept(cx, proposer, ask, &new);
@@ -137,7 +137,8 @@ impl Inventory {
         Ok(Old { found, former })
     }
 
-    /// Judges the seats of an order as if the `freed` ones were free. They have their use again afterwards.
+    /// Validates an order's seats as if the `freed` seats were free. Marks those seats free temporarily, and restores them before
+    /// returning.
     fn judge_seats_with<'a>(
         &mut self,
         cx: &mut EntryContext,
@@ -156,8 +157,9 @@ impl Inventory {
         judged
     }
 
-    /// How long the new hold lasts. A cart must not renew itself. So the hold ends by `until`, as the old one would, unless it asks for a time.
-    /// It gets that time within the longest hold, counted from the cart's first order.
+    /// Computes how long the replacement's hold lasts. Editing a cart must not renew its hold, so by default the hold ends no later than
+    /// `until`, the old deadline. A request that names a hold time gets it, provided that the cart stays within the longest allowed hold,
+    /// counted from the cart's first order.
     fn judge_rest_of_hold(&self, new: &[Line], old: &[Line], options: &OrderOptions, now: Stamp, until: Stamp) -> Result<Millis, Refusal> {
         let left = until - now;
         if let (Some(ttl), Some(began), Some((longest, sku))) = (options.hold_ttl(), options.cart_began(), self.longest_hold(new)) {
@@ -170,7 +172,7 @@ impl Inventory {
         Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))
     }
 
-    /// Releases or cancels the old order. Returns the position of its annotation, which gets the new order's id when that is known.
+    /// Releases or cancels the old order. Returns the position of its annotation event, so that the caller can fill in the new order's id.
     fn end_replaced(&mut self, cx: &mut EntryContext, Old { found, former }: &Old<'_>, options: &OrderOptions) -> usize {
         let order = found.at.order();
         if found.held.is_some() {

@@ -1,4 +1,4 @@
-//! `Return`: moves units of the session's own slice back to the pool, at most all that it has.
+//! `Return`: moves units from the session's own slice back to the pool. A request for more than the slice has returns the whole slice.
 
 use crate::state::Inventory;
 use crate::state::commands::batch::Proposer;
@@ -9,7 +9,6 @@ impl Inventory {
     pub(in crate::state) fn return_units(&mut self, cx: &mut EntryContext, proposer: Proposer, id: SkuId, units: u64) -> Outcome {
         let slice = self.skus.get(id).map_or(0, |sku| sku.slice(proposer.session));
         let units = units.min(slice);
-        // Carry out.
         if units > 0 {
             self.touch(cx, id, |sku| sku.give_back(proposer.session, units));
             self.sessions.note_slice(proposer.session, id, units < slice);

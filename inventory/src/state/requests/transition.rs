@@ -1,5 +1,6 @@
-//! What the steps in an order's life share: `held → confirmed | released | expired`, `confirmed → cancelled`, and by a late confirm
-//! `expired → confirmed`. Every step goes through [`Inventory::set_phase`], which asserts that it is one of these.
+//! Code shared by all status changes (*steps*) of an order. The legal steps are `held → confirmed | released | expired`, `confirmed →
+//! cancelled`, and by a late confirm `expired → confirmed`. Every step goes through [`Inventory::set_phase`], which asserts that it is
+//! legal.
 
 use std::sync::Arc;
 
@@ -16,13 +17,13 @@ use crate::{
     Status, Transition, Transitioned, Who, seal,
 };
 
-/// The order of a step.
+/// The order that a request refers to, as found in the state.
 pub(in crate::state) struct Found {
     pub(in crate::state) at: Packed,
     pub(in crate::state) record: OrderRecord,
-    /// Its hold, with the content: while it is held, and in the entry that expires it.
+    /// The order's hold, which includes its content. Present while the order is held, and if the lookup has just expired it.
     pub(in crate::state) held: Option<Hold>,
-    /// The seats of that hold.
+    /// The seats of the hold, if it has any.
     pub(in crate::state) seats: Option<Seats>,
 }
 
@@ -47,7 +48,8 @@ impl<'a> From<&'a Content<'_>> for Ended<'a> {
 }
 
 impl Inventory {
-    /// Finds the order of a step that says it has these `seats`. Expires its hold first if that is due, whatever the outcome of the step.
+    /// Finds the order that a request wants to change. `seats` are the order's seats according to the request. If the hold is past its
+    /// deadline, expires it first, even if the request is then refused.
     pub(in crate::state) fn find_for_step(
         &mut self,
         cx: &mut EntryContext,
@@ -76,8 +78,8 @@ impl Inventory {
         Ok(found)
     }
 
-    /// Whether a command carries the order's content as it is now. Otherwise its node read the order before a part of it was returned, and
-    /// would answer with lines that are not the order's any more.
+    /// Whether a command carries the order's current content. If not, the node read the order before a partial return, and its response
+    /// would list outdated lines.
     fn is_up_to_date(&self, found: &Found, content: &Content<'_>, seats: &[Seated]) -> bool {
         match &found.held {
             Some(held) => held.order.lines == content.lines && found.seats.as_deref().unwrap_or_default() == seats,
@@ -95,7 +97,7 @@ impl Inventory {
         step.content.as_ref().filter(|content| hashing::content_fingerprint(self.secret(), content, seats) == record.content)
     }
 
-    /// Ends a hold. Its units and seats become confirmed, or return to the pool and off the buyer's count.
+    /// Ends a hold. Its units and seats either become confirmed, or return to the pool and are subtracted from the buyer's counts.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.held.remove(at) else { return };
         let (order, seats) = (Arc::clone(&held.order), self.maps.holds.remove(at));
@@ -119,10 +121,10 @@ impl Inventory {
         }
     }
 
-    /// Changes the phase of an order, and how long its key is kept. Returns its new record, if it has one.
+    /// Changes an order's phase, and how long its idempotency key is kept. Returns the updated record, or None for a forgotten order.
     ///
     /// # Panics
-    /// If an order cannot go from its phase to this one: units would be returned twice.
+    /// If the change of phase is illegal, because it could return units twice.
     pub(in crate::state) fn set_phase(
         &mut self,
         cx: &EntryContext,
@@ -153,8 +155,8 @@ impl Inventory {
         changed
     }
 
-    /// Returns the units of written lines to the pools on their paths, and subtracts them from the buyer's counts. Every unit that an
-    /// order gives back passes here.
+    /// Returns the units of an order's lines to the pools of their SKUs and of the sales above them, and subtracts them from the buyer's
+    /// counts. Every unit that an order gives back goes through this function.
     pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, at: Packed, buyer: &str, written: &[Line], from: Taken) {
         if from == Taken::Confirmed {
             self.note_cancel(cx, at);
@@ -169,7 +171,7 @@ impl Inventory {
                 self.note_return_of_retired(sale, line.units.into());
             }
         }
-        // An erased order returns only whole.
+        // An erased order can only be returned whole, so its buyer's hash is not needed again.
         let hash = self.erased_buyers.remove(at).unwrap_or_else(|| self.buyer_hash(buyer));
         self.buyers.update(hash, |buyer| {
             for line in lines.iter() {
@@ -195,13 +197,13 @@ impl Inventory {
         cx.annotate_seats(at.order(), seats);
     }
 
-    /// Records who has returned these units of an order in the phase `from`: for a line, and an operator in the log of acts. All replicas
-    /// must write the same words: changing one needs a new level.
+    /// Records who returned these units of an order that was in the phase `from`. A waiting line needs this for its offers, and a return by
+    /// an operator gets an audit entry. All replicas must write the same text, so changing it requires a new level.
     pub(in crate::state) fn record_return(&mut self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
         self.record_act(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
     }
 
-    /// Like [`record_return`](Self::record_return), with the name of the act.
+    /// Like [`record_return`](Self::record_return), but `what` names the action in the audit entry.
     pub(super) fn record_act(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
         self.note_return_of_offer(order, lines, by);
         if let Author::Operator(who) = by {
@@ -209,7 +211,7 @@ impl Inventory {
         }
     }
 
-    /// Records who has changed the stock by these units with a request, if the request names anybody.
+    /// Writes an audit entry for a request that changed the stock by these units, if the request names a caller to audit.
     pub(in crate::state) fn audit(
         &self,
         cx: &mut EntryContext,
@@ -235,12 +237,12 @@ impl Inventory {
     }
 }
 
-/// The seats of a request, for an event. None if there are none.
+/// Copies a request's seats into the shared form that events use. None if there are no seats.
 pub(in crate::state) fn shared(seats: &[Seated]) -> Option<Seats> {
     (!seats.is_empty()).then(|| seats.into())
 }
 
-/// The outcome of a step: the order has the requested status.
+/// The outcome of a successful status change. `changed` is false if the order already had that status.
 pub(in crate::state) fn transitioned(order: OrderRef, status: Status, changed: bool) -> Outcome {
     Outcome::Transitioned(Transitioned { order, status, changed })
 }

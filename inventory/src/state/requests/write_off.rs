@@ -1,7 +1,8 @@
-//! Keeps returned units off sale: it removes them from the stock, or blocks their seats. Both are ordinary adjustments, with their events.
+//! Write-offs keep returned units off sale, by removing them from the stock or by blocking their seats. Both are ordinary adjustments and
+//! record the usual events.
 //!
-//! Seats change the stock of the SKU that has the plan, also if that is a sale: a hall's pool must equal its free seats. Retired SKUs sell
-//! nothing any more, and are skipped.
+//! Blocking seats changes the stock of the SKU that owns the seating plan, even if that SKU is a sale, because a hall's pool must equal its
+//! free seats. Retired SKUs are skipped, because they sell nothing any more.
 
 use super::exchange::{line_of, units_of};
 use crate::planted::{self, Planted};
@@ -9,10 +10,10 @@ use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{Line, OrderOptions, OrderRef, Refusal, Seated, seal};
 
-/// The reason of its adjustments. All replicas must write the same words: changing one needs a new level.
+/// The reason recorded in a write-off's adjustments. All replicas must write the same text, so changing it requires a new level.
 const REASON: &str = "returned and not restocked";
 
-/// What stays off sale. Each unit is in one of the two lists.
+/// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
 #[derive(Default)]
 pub(super) struct WriteOff {
     units: Vec<Line>,
@@ -20,7 +21,7 @@ pub(super) struct WriteOff {
 }
 
 impl Inventory {
-    /// Judges returned lines, which have these seats.
+    /// Validates the write-off of returned `lines` with their `seats`, and splits it into units to remove and seats to block.
     pub(super) fn judge_write_off(&self, lines: &[Line], seats: &[Seated]) -> Result<WriteOff, Refusal> {
         let mut off = WriteOff::default();
         for &line in lines {
@@ -40,7 +41,7 @@ impl Inventory {
         Ok(off)
     }
 
-    /// Judges what the lines and seats of an old order have, and those of its replacement lack.
+    /// Validates the write-off for a replacement: the units and seats that the `old` order has and the `new` one does not.
     pub(super) fn judge_given_up(&self, old: (&[Line], &[Seated]), new: (&[Line], &[Seated])) -> Result<WriteOff, Refusal> {
         let given_up = |seated: &Seated| {
             let same = || new.1.iter().filter(|kept| (kept.map, kept.journey) == (seated.map, seated.journey));
@@ -55,7 +56,7 @@ impl Inventory {
         if lines.is_empty() { Err(Refusal::NothingGivenUp) } else { self.judge_write_off(&lines, &seats) }
     }
 
-    /// Carries it out, after `order` has returned the units. The adjustments have its id as their reference.
+    /// Applies a write-off, after `order` has returned the units. The adjustments carry the order's id as their reference.
     pub(super) fn write_off(
         &mut self,
         cx: &mut EntryContext,
