@@ -1,11 +1,11 @@
 //! The stage before apply: hashes the orders of a large entry on another thread, while the entry is synced and replicated. In a replay it
 //! hashes the next entries while one is applied.
 //!
-//! It changes no result and no order. An entry that it has not begun to hash when its turn comes is hashed by apply itself, so apply never
-//! waits for a free thread. Entries are hashed side by side, so this stage does not limit the rate of a node.
+//! This stage changes neither the results nor the sequence of entries. If hashing has not begun when an entry is due, apply hashes the
+//! entry itself, so apply never waits for a free thread. Entries are hashed in parallel, so this stage does not limit the rate of a node.
 //!
-//! There is no stage behind apply. Answering a batch reads the state, so it could not run while the next entry is applied, and an answer
-//! must follow its history.
+//! There is no stage after apply. Answering a batch reads the state, so it could not run while the next entry is applied, and a response
+//! must not be sent before its events are in the order log.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,20 +27,20 @@ pub(crate) struct Ahead(Arc<Mutex<Jobs>>);
 
 #[derive(Default)]
 struct Jobs {
-    /// None before the bootstrap.
+    /// The key of the hashes. `None` until the cluster's bootstrap command has been applied.
     secret: Option<Secret>,
-    /// A truncated entry stays until its index is appended again or applied.
+    /// The jobs by log index. The job of a truncated entry stays until that index is appended again or applied.
     by_index: BTreeMap<u64, (LogId, Arc<Mutex<Job>>)>,
 }
 
-/// Locked while it is hashed.
+/// The hashing of one entry. The hashing thread holds the job's lock while it works, so locking the job waits for the result.
 enum Job {
     Waiting(Secret, Bytes),
     Ended(Option<BatchHashes>),
 }
 
 impl Ahead {
-    /// Hashes under the secret of this state from now on.
+    /// Takes the hash key from `state`, and uses it for all later entries.
     pub(crate) fn follow(&self, state: &Inventory) {
         locked(&self.0).secret = state.is_bootstrapped().then(|| *state.secret());
     }
@@ -82,7 +82,7 @@ impl Ahead {
     }
 }
 
-/// Leaves an entry that does not decode to apply, which reports it.
+/// Hashes the job's entry. A decoding error is ignored here, because apply decodes the entry again and reports the error.
 fn run(job: &Mutex<Job>) {
     let mut job = locked(job);
     let Job::Waiting(secret, entry) = &*job else { return };

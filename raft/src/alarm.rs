@@ -6,7 +6,7 @@ use tokio::sync::watch;
 
 use crate::Fatal;
 
-/// Raised once at most; cheap to clone.
+/// Holds the first reason for which this node must stop. Clones share that reason.
 #[derive(Clone, Debug)]
 pub(crate) struct Alarm(Arc<watch::Sender<Option<Fatal>>>);
 

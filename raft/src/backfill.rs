@@ -1,5 +1,5 @@
-//! Fetches missing pages of the order log from any peer that has them. Pages are missing after a snapshot has replaced the log entries
-//! behind them.
+//! Fetches missing pages of the order log from any peer that has them. Pages are missing when this node has installed a snapshot instead of
+//! applying the entries that produce them.
 //!
 //! Each block is durable before the next is requested, so that a restart continues where this stopped. Sales do not wait for the peer. But
 //! applying may wait for a read of the order log, whose unwritten items are locked while a fetched page is merged with newer statuses.
@@ -19,7 +19,8 @@ use crate::network::Calls;
 use crate::wire::{CallBody, MemberAnswer, MemberReply, MemberRequest};
 use crate::{LeaderView, limits};
 
-/// Runs until the node stops. Asks the leader last: its answers would share a connection with the batches that this node sends it.
+/// Fetches missing pages until the node stops. Asks the leader last, because the leader's responses would share a connection with the
+/// batches of orders that this node forwards.
 pub(crate) async fn run(orders: OrderLog, calls: Arc<Calls>, dialer: Dialer, leader: watch::Receiver<LeaderView>, alarm: Alarm) {
     let pause = Duration::from_millis(limits::BACKFILL_PAUSE_MS);
     loop {
@@ -35,8 +36,8 @@ pub(crate) async fn run(orders: OrderLog, calls: Arc<Calls>, dialer: Dialer, lea
     }
 }
 
-/// Fetches what peers have of the missing range that ends with entry `through`. If none has its begin, the begin becomes a range of its own: it
-/// may be lost, and what follows is not.
+/// Fetches what peers have of the missing range that ends with entry `through`. If no peer has the start of the range, splits the range:
+/// the start may be lost for good, but the rest can still be fetched.
 async fn fill_range(orders: &OrderLog, calls: &Calls, dialer: &Dialer, peers: &[u64], through: LogIndex) -> io::Result<()> {
     while let Some(missing) = orders.missing().into_iter().find(|range| range.through == through) {
         if fill(orders, calls, peers, missing).await? {
@@ -50,11 +51,11 @@ async fn fill_range(orders: &OrderLog, calls: &Calls, dialer: &Dialer, peers: &[
     Ok(())
 }
 
-/// The first entry within `missing` from which on a peer has history that lacks the begin of `missing` too.
+/// Among the peers that also lack the start of `missing`, finds the lowest index within `missing` at which a peer's history resumes.
 async fn held_again(calls: &Calls, dialer: &Dialer, peers: &[u64], missing: Missing) -> Option<LogIndex> {
     let limit = Duration::from_millis(limits::HISTORY_MS);
     let mut first: Option<LogIndex> = None;
-    // Older builds do not know the question.
+    // Older builds do not know the `History` request.
     for peer in peers.iter().filter(|peer| dialer.known_level(**peer) >= Some(Level::MEMBERS)) {
         let Ok(Some(answer)) = calls.call(*peer, CallBody::Members(MemberRequest::History), limit).await else { continue };
         let Ok(Ok(MemberReply::History(held))) = codec::decode::<MemberAnswer>(&answer) else { continue };

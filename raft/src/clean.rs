@@ -39,24 +39,25 @@ pub(crate) enum Need {
 #[derive(Clone, Copy)]
 enum Step {
     Clean,
-    /// Waits until erasures pause, so that one cleaning covers a row of them. This node saw the `last` one at `seen`.
+    /// A cleaning is due, and waits until erasures pause so that it covers a whole series. This node saw the `last` erasure at `seen`.
     Due {
         since: Instant,
         last: LogIndex,
         seen: Instant,
     },
-    /// Will cover the erasures up to `through`. A request that had read the texts before a later one may not be logged yet.
+    /// The log has stopped reusing files. This cleaning covers only the erasures up to `through`, because a request that read the texts
+    /// before a later erasure may not be logged yet.
     NotReusing {
         through: LogIndex,
     },
-    /// The erasures up to `through` are covered when the first `entries` are gone.
+    /// The log continues in a new file. The erasures up to `through` are covered once the first `entries` entries are purged.
     Renewed {
         through: LogIndex,
         entries: u64,
     },
 }
 
-/// Takes the steps.
+/// The state machine that carries out the steps of a cleaning.
 pub(crate) struct Cleaner {
     data: DataDir,
     replica: Replica,

@@ -7,31 +7,33 @@ use holdfast_inventory::{EntryAt, LogIndex, Stamp};
 use holdfast_storage::CleaningNote;
 use serde::{Deserialize, Serialize};
 
-/// How far the parts of a data directory are free of erased texts. Sent between nodes as it is: never add a field.
+/// How far the parts of a data directory are free of erased texts. Nodes exchange this type, so the serialized layout is frozen: never add
+/// a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cleanliness {
-    /// The Raft log and the snapshots. The running node cleans them.
+    /// The status of the Raft log and the snapshots, which the running node cleans.
     pub log: Cleaned,
     /// The order log, and what was set aside as damaged. A [`scrub`](crate::scrub()) cleans them; from level 12 on the running
     /// node cleans the order log.
     pub orders: Cleaned,
 }
 
-/// How far one part is free of erased texts. Sent between nodes as it is: never add a field.
+/// How far one part of a data directory is free of erased texts. Nodes exchange this type, so the serialized layout is frozen: never add a
+/// field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cleaned {
-    /// It has no text that was erased up to this entry.
+    /// The part has no text that was erased at or before this log index.
     pub through: LogIndex,
-    /// Cluster time of the first later erasure; none if there was none.
+    /// Cluster time of the first erasure after `through`. `None` if there is no such erasure.
     pub due_since: Option<Stamp>,
 }
 
 /// What the task that cleans shares with the rest of the node.
 #[derive(Default)]
 pub(crate) struct Cleaning {
-    /// As it is on disk.
+    /// The progress of cleaning, as stored in the data directory.
     note: Mutex<CleaningNote>,
-    /// Whether a snapshot is needed, however little log it saves.
+    /// Whether the cleaning needs a snapshot, even if too little was logged for a regular one.
     pub(crate) wants_snapshot: AtomicBool,
     /// Whether the directory has a damaged order log or snapshot that was set aside.
     pub(crate) has_set_aside: AtomicBool,
@@ -46,12 +48,13 @@ impl Cleaning {
         *self.note.lock().unwrap_or_else(PoisonError::into_inner) = note;
     }
 
-    /// How far the order log, which is `scrubbed` up to that entry, counts as clean. What was set aside may have any text.
+    /// The index up to which the order log counts as clean: `scrubbed`, or 0 if damaged files were set aside, since those may hold any
+    /// text.
     pub(crate) fn orders_through(&self, scrubbed: LogIndex) -> LogIndex {
         if self.has_set_aside.load(Ordering::Relaxed) { LogIndex(0) } else { scrubbed }
     }
 
-    /// With an order log that is `scrubbed` up to that entry, after the `last` erasure.
+    /// The node's status, given that the order log is scrubbed up to `scrubbed` and that `last` is the latest erasure.
     pub(crate) fn cleanliness(&self, scrubbed: LogIndex, last: Option<EntryAt>) -> Cleanliness {
         let scrubbed = self.orders_through(scrubbed);
         let note = up_to_date(self.note(), scrubbed, last);
@@ -60,8 +63,8 @@ impl Cleaning {
     }
 }
 
-/// The note with the first erasure that each part misses. The state knows only the last one, and by its age a shop that erases every day would
-/// never be overdue.
+/// Updates `note` with the oldest erasure that each part has not been cleaned of. The state knows only the latest erasure. Measured by that
+/// one, the cleaning of a shop that erases every day would never be overdue.
 pub(crate) fn up_to_date(note: CleaningNote, scrubbed: LogIndex, last: Option<EntryAt>) -> CleaningNote {
     let last = last.map(|last| (last.index, last.stamp));
     let due = |noted: Option<(LogIndex, Stamp)>, through| noted.into_iter().chain(last).find(|(index, _)| *index > through);

@@ -12,11 +12,11 @@ use crate::net::PeerListener;
 /// Addresses and disk of a member. Membership entries contain it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PeerNode {
-    /// `host:port` of its peer listener.
+    /// `host:port` of the member's peer listener.
     pub peer: String,
-    /// `host:port` of its HTTP listener.
+    /// `host:port` of the member's API listener.
     pub api: String,
-    /// `host:port` of its admin listener.
+    /// `host:port` of the member's admin listener.
     pub admin: String,
     /// Its disk id: 0 in a configuration, set when the cluster is founded.
     pub disk: u128,
@@ -40,8 +40,8 @@ impl PeerNode {
 pub struct RaftConfig {
     /// The id of this node.
     pub node: NodeId,
-    /// All configured members, with this one. The addresses here win over those in the log. The log decides which nodes are members, once
-    /// there is one.
+    /// All configured members, including this node. These addresses override those in the log. Once a log exists, it decides which nodes
+    /// are members.
     pub members: BTreeMap<NodeId, PeerNode>,
     /// The bound socket for peers.
     pub listener: PeerListener,
@@ -57,24 +57,24 @@ pub struct RaftConfig {
     pub cluster_name: String,
     /// Authenticates peer connections, which are encrypted unless it is empty. Every other member must accept it.
     pub cluster_secret: String,
-    /// A second secret that this node accepts and never proves with, during a rotation.
+    /// A second secret for a rotation. This node accepts it from peers, but never authenticates itself with it.
     pub other_secret: Option<String>,
-    /// With a secret, make and admit no plain connection at any level. So nobody in between can force founders to fall back.
+    /// If there is a secret, neither make nor accept unencrypted connections at any level. This prevents a downgrade attack on founders.
     pub tls_only: bool,
-    /// A restored cluster that does not stop this one, although it was made to.
+    /// The id of a restored cluster that supersedes this one. This node ignores that claim and keeps selling.
     pub ignore_successor: Option<ClusterId>,
     /// Heartbeat and election timeouts.
     pub timing: Timing,
-    /// When snapshots are made, and how much log is kept behind them.
+    /// When snapshots are made, and how much log is kept after a snapshot.
     pub snapshots: SnapshotPolicy,
 }
 
 /// How a node joins a running cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Join {
-    /// Whether it shall vote once it has caught up.
+    /// Whether the node becomes a voter once it has caught up.
     pub vote: bool,
-    /// The member whose place it takes, with its vote.
+    /// The member that the node replaces. The node inherits that member's vote.
     pub replaces: Option<NodeId>,
 }
 
@@ -107,12 +107,12 @@ impl Timing {
         2 * self.lease_ms()
     }
 
-    /// A round trip of this length leaves little of the lease. From the whole lease on, nothing commits.
+    /// The round-trip time from which a link counts as too slow: 80 % of the lease. If a round trip takes the whole lease, nothing commits.
     pub(crate) fn too_slow(&self) -> Duration {
         self.lease() * 4 / 5
     }
 
-    /// A link that is bad for this long has a fault. A lost packet, a pause and a new connection over a slow network take less.
+    /// How long a link must stay bad to count as faulty. A lost packet, a pause or a reconnect over a slow network takes less time.
     pub(crate) fn lasting(&self) -> Duration {
         self.lease() * 6
     }
@@ -136,8 +136,8 @@ pub struct SnapshotPolicy {
     /// Entries that are kept in the log although the newest snapshot holds them, for members that lag a little. The log always goes back to
     /// the snapshot before, if `keep_bytes` allows.
     pub keep_entries: u64,
-    /// Most bytes of log. Snapshots are made so often that a [part](limits::SNAPSHOTS_IN_LOG) of them is in no snapshot at most. With a
-    /// [small snapshot](limits::LOG_KEEP_SMALL_BYTES) less is kept.
+    /// Maximum size of the log in bytes. Snapshots are made often enough that at most a [fraction](limits::SNAPSHOTS_IN_LOG) of this size
+    /// follows the newest snapshot. With a [small snapshot](limits::LOG_KEEP_SMALL_BYTES), less log is kept.
     pub keep_bytes: u64,
     /// A new member has caught up when it lags by no more entries than this. Must be above `every_entries`.
     pub lag_entries: u64,

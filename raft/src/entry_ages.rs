@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::limits;
 
-/// The times of one log; a cheap handle.
+/// The append times of one Raft log. Clones share the data.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EntryAges(Arc<Mutex<Vec<Span>>>);
 
@@ -42,7 +42,8 @@ impl EntryAges {
         }
     }
 
-    /// The age of the entry at `index`. One that an earlier process appended counts from the first entry of this one.
+    /// The age of the entry at `index`. An entry from before this process started gets the age of the first entry that this process
+    /// appended.
     pub(crate) fn age(&self, index: u64) -> Duration {
         let spans = self.lock();
         let appended = spans.iter().rfind(|span| span.index <= index).map(|span| span.last);

@@ -31,7 +31,7 @@ pub enum StartError {
         /// Why, and what to do.
         reason: String,
     },
-    /// A member refused this node's disk in a hello. The text names that member.
+    /// A member refused this node's disk during the handshake. The text names that member.
     #[error("{0}")]
     RefusedDisk(String),
     /// The configuration contradicts itself or the data directory.
@@ -52,7 +52,7 @@ pub enum StartError {
         /// The directory of snapshots.
         dir: String,
     },
-    /// The newest snapshot belongs to a cluster of other disks. Using it would remove this node's own log.
+    /// The newest snapshot, at this path, belongs to another cluster. Installing it would remove this node's own log.
     #[error("snapshot {0} belongs to another cluster: move it out of the directory, and start again")]
     ForeignSnapshot(String),
     /// Consensus did not start.
@@ -126,13 +126,13 @@ pub enum Fatal {
     /// A member refused this node's disk.
     #[error("{0}")]
     Refused(String),
-    /// The process is stuck although its disk works. A restart cures that.
+    /// The process is stuck although its disk works. A restart fixes that.
     #[error("{0}")]
     Stuck(String),
 }
 
 impl Fatal {
-    /// 1 if a restart helps, 3 for a fault, 4 for a refusal.
+    /// The exit code of the process: 1 if a restart helps, 3 for a fault, 4 for a refusal.
     pub fn exit_code(&self) -> u8 {
         match self {
             Fatal::Stuck(_) => 1,
@@ -142,20 +142,20 @@ impl Fatal {
     }
 }
 
-/// Why the members were not changed. Only after `Unknown` the change may have been made; it can be repeated without further effect. Written as
-/// it is: append variants, never fields.
+/// Why a membership change failed. Only after `Unknown` may the change have been made; repeating it is harmless. The serialized layout is
+/// frozen: append variants, never add fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MemberError {
-    /// The member records do not allow it.
+    /// The member records do not allow the change.
     #[error(transparent)]
     Refused(MemberRefusal),
     /// Another change of votes is not complete.
     #[error("{}", Objection::Busy(*.0))]
     Busy(Pending),
-    /// It could not be completed, and might leave a cluster that never commits again, or one without its history.
+    /// The change could not be completed now, and might leave the cluster unable to commit or without its order history.
     #[error("{0}")]
     Blocked(Pending),
-    /// Fewer than three voters would be left, of which none may fail.
+    /// Fewer than three voters would be left, so the cluster would survive no failure.
     #[error("{}", Objection::NoSpare { node: *.node })]
     NoSpare {
         /// The member that would lose its vote.
@@ -170,7 +170,8 @@ pub enum MemberError {
         /// The requested leader.
         node: NodeId,
     },
-    /// No voter, or not the requested one, has just answered with the whole log, or the requested one would lead badly.
+    /// No suitable successor exists: the requested voter (or every voter) is unresponsive or lacks log entries, or the requested voter has
+    /// bad links or a slow disk.
     #[error("{}", NoNextLeader(.node))]
     NoNextLeader {
         /// The requested leader, if one was requested.

@@ -1,4 +1,4 @@
-//! Promises about arbitrary bytes from a peer or a disk. The targets in the repository's `fuzz/` folder check them.
+//! Fuzz targets: properties that must hold for arbitrary bytes from a peer or a disk. The repository's `fuzz/` folder runs them.
 
 #[path = "../../fuzz/target.rs"]
 mod target;
@@ -126,7 +126,7 @@ fn log_record(bytes: &[u8]) {
 }
 
 fn records() -> Vec<LogRecord> {
-    // Term 3, leader 2; blank, with a payload, the members.
+    // Records of term 3 and leader 2: a blank one, one with a payload, and a membership.
     let head = |kind| to_disk(&(3_u64, 2_u64, kind));
     let members = to_disk(&(vec![vec![1_u64]], vec![(1_u64, ("peer:1", "api:1", "admin:1", 9_u128, 1_u32))]));
     let payloads = [(0_u32, Bytes::new()), (1, Bytes::from_static(b"payload")), (2, members)];

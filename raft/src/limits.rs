@@ -3,11 +3,12 @@
 /// A snapshot is made after this many log entries.
 pub const SNAPSHOT_EVERY_ENTRIES: u64 = 100_000;
 
-/// A snapshot is made after this many bytes of log, however few entries they are. They hold some two million orders from large batches,
-/// which a start applies in four seconds.
+/// A snapshot is made after this many bytes of log, however few entries they are. That is about two million orders in large batches, which
+/// a restart replays in four seconds.
 pub const SNAPSHOT_TAIL_BYTES: u64 = 128 << 20;
 
-/// After a large snapshot the next one waits for one part in this many of its size, because each is written whole.
+/// After a large snapshot, the next one waits until the log has grown by the snapshot's size divided by this number, because every snapshot
+/// is written in full.
 pub const SNAPSHOT_TAIL_PART: u64 = 8;
 
 /// A snapshot below this size is cheap: the next one is made after `SNAPSHOT_EVERY_ENTRIES`, however few bytes they are.
@@ -16,8 +17,8 @@ pub const SNAPSHOT_SMALL_BYTES: u64 = 64 << 20;
 /// Most bytes of log that are kept once a snapshot holds the older entries.
 pub const LOG_KEEP_BYTES: u64 = 4 << 30;
 
-/// Most bytes of log that are kept if the newest snapshot is small; if it is large, half its size. While a member catches up by a snapshot,
-/// `LOG_KEEP_BYTES` are kept, which is the upper bound in all cases.
+/// Most bytes of log that are kept if the newest snapshot is small. With a large snapshot, the limit is half the snapshot's size. While a
+/// member catches up from a snapshot, the limit is `LOG_KEEP_BYTES`, which is the upper bound in all cases.
 pub const LOG_KEEP_SMALL_BYTES: u64 = 512 << 20;
 
 /// Interval between two checks of the log's size.
@@ -29,10 +30,10 @@ pub const CLEAN_EVERY_MS: u64 = 86_400_000;
 /// A cleaning begins when nothing was erased for this long. A buyer with many orders takes several entries.
 pub const CLEAN_QUIET_MS: u64 = 3_000;
 
-/// Longest wait for such a pause.
+/// Longest time that a cleaning waits for erasures to pause.
 pub const CLEAN_QUIET_MOST_MS: u64 = 600_000;
 
-/// Entries that are kept in the log behind a snapshot.
+/// Entries that stay in the log although a snapshot covers them, so that a slightly lagging member needs no snapshot.
 pub const LOG_KEEP_ENTRIES: u64 = 10_000;
 
 /// Longest entry that can be proposed, with its stamp. Frames and the codec allow more.
@@ -47,13 +48,13 @@ pub const APPEND_ENTRIES: u64 = 1_024;
 /// Rate at which a new member gets the log: some 50,000 orders a second.
 pub const CATCH_UP_BYTES_PER_SECOND: u64 = 2 << 20;
 
-/// It gets the log in pieces of this size, plus the rest of the last entry.
+/// A new member receives the log in pieces of this size, rounded up to a whole entry.
 pub const CATCH_UP_PIECE_BYTES: usize = 32 << 10;
 
-/// Longest pause after a piece. A member that gets its vote during a pause waits no longer than this.
+/// Longest pause between two pieces of log for a new member. A member that becomes a voter during a pause waits no longer than this.
 pub const CATCH_UP_PAUSE_MS: u64 = 50;
 
-/// A new member gets the log faster if that rate would not bring it level within this time.
+/// A new member receives the log faster than [`CATCH_UP_BYTES_PER_SECOND`] if it would otherwise not catch up within this time.
 pub const CATCH_UP_MS: u64 = 15_000;
 
 /// Most entries that are applied before their proposers and the observer are notified.
@@ -70,16 +71,16 @@ pub const AHEAD_BYTES: usize = if cfg!(feature = "simulation") { 128 } else { 16
 /// Most entries that are hashed ahead and not yet applied. The hashes of an order take 48 bytes.
 pub const AHEAD_ENTRIES: usize = 16;
 
-/// Committed entries behind the current one that are hashed ahead, in a replay or a backlog.
+/// How many committed entries after the current one are hashed ahead, during a replay or a backlog.
 pub const AHEAD_COMMITTED: usize = 3;
 
 /// Bytes that each event counts for in `APPLY_BYTES`: a tick of a few bytes may end 2,048 holds.
 pub const APPLY_EVENT_BYTES: usize = 64;
 
-/// Longest frame during the hello.
+/// Longest frame during the handshake.
 pub const MAX_HELLO_BYTES: usize = 1_024;
 
-/// Longest frame after the hello: an append of one longest entry or of `APPEND_BYTES`, with room to spare.
+/// Longest frame after the handshake: an append of one longest entry or of `APPEND_BYTES`, with room to spare.
 pub const MAX_FRAME_BYTES: usize = 12 << 20;
 
 /// Longest body of a call to another node.
@@ -95,19 +96,20 @@ pub const READ_BUFFER_BYTES: usize = 64 << 10;
 /// packet twice in less.
 pub const RECORD_STALL_MS: u64 = 1_000;
 
-/// More than the requests that a peer repeats in [`RECORD_STALL_MS`], and less than any usable link carries.
+/// Bytes that count as progress of an incomplete TLS record. This is more than a peer's retries add up to in [`RECORD_STALL_MS`], and less
+/// than any usable link carries in that time.
 pub const RECORD_PROGRESS_BYTES: usize = 4 << 10;
 
 /// Entries that are appended within this time have the same age.
 pub const AGE_GRAIN_MS: u64 = 100;
 
-/// The age of an old entry is too low by one part in this many at most.
+/// The reported age of an old entry is too low by at most the age divided by this number.
 pub const AGE_ERROR_PART: u32 = 16;
 
 /// Spans of entries whose age is kept before old ones are merged. After ten years, merging leaves some 700 at most.
 pub const AGE_SPANS: usize = 1_024;
 
-/// The typical time of a sync is the median of this many.
+/// The typical duration of a disk sync is the median of this many samples.
 pub const SYNC_SAMPLES: usize = 15;
 
 /// Frames that a connection buffers before it writes them.
@@ -128,10 +130,10 @@ pub const SNAPSHOT_STALL_MS: u64 = 10_000;
 /// Pause before a snapshot is sent again to a node that refused it, probably because its disk is full.
 pub const SNAPSHOT_REFUSED_PAUSE_MS: u64 = 5_000;
 
-/// The pause is shorter after a cheap attempt: so many times as long as that took. One failed write then costs a small node little time.
+/// If the refused attempt was quick, the pause is only this multiple of its duration. So one failed write costs a small node little time.
 pub const SNAPSHOT_REFUSED_PAUSE_FACTOR: u32 = 4;
 
-/// Shortest such pause.
+/// Shortest pause before a refused snapshot is sent again.
 pub const SNAPSHOT_REFUSED_PAUSE_LEAST_MS: u64 = 1_000;
 
 /// The log is kept for the receiver of a snapshot until it has made no progress for this long.
@@ -140,10 +142,10 @@ pub const RECEIVER_STALL_MS: u64 = 10_000;
 /// Longest wait for a receiver to install a snapshot.
 pub const SNAPSHOT_INSTALL_MS: u64 = 120_000;
 
-/// Time limit for connecting, TLS and the hello together. The first hello after a start syncs a file on both nodes.
+/// Time limit for TCP connect, TLS and the handshake together. The first handshake after a start syncs a file on both nodes.
 pub const CONNECT_MS: u64 = 5_000;
 
-/// An attempt to connect that takes longer gets a second one beside it.
+/// If a connection attempt takes longer than this, a second attempt starts in parallel.
 pub const SECOND_DIAL_MS: u64 = 1_000;
 
 /// Time limit for connecting alone. Linux repeats its attempt after 1 s and 3 s, so a new attempt finds a healed link sooner.
@@ -152,7 +154,7 @@ pub const TCP_CONNECT_MS: u64 = 2_000;
 /// Longest wait for the addresses of a host name that has never been resolved.
 pub const LOOKUP_MS: u64 = 1_500;
 
-/// The same if the peer has connected to this node, which can try that address instead.
+/// Replaces [`LOOKUP_MS`] if the peer has connected to this node, because this node can then try that connection's source address.
 pub const LOOKUP_BEFORE_SOURCE_MS: u64 = 100;
 
 /// Shortest interval between two lookups of one host name.
@@ -164,7 +166,7 @@ pub const CONTROL_RESPONSE_MS: u64 = 3_000;
 /// Pause between two pings to one member.
 pub const PING_EVERY_MS: u64 = 1_000;
 
-/// The same while the member cannot be reached, or its link has just become worse.
+/// Pause between two pings while the member is unreachable, or its link has just become worse.
 pub const PING_AGAIN_MS: u64 = 250;
 
 /// Padding of a large ping and of its response: more than a jumbo frame, and less than TCP sends before it waits for an acknowledgement.
@@ -173,7 +175,7 @@ pub const PING_BYTES: usize = 9_000;
 /// A link that has been bad for this long is an alarm.
 pub const LINK_ALARM_MS: u64 = 5_000;
 
-/// A meeting with another cluster is an alarm for this long. Nodes that run dial each other far more often.
+/// How long the alarm lasts after a handshake with a node of another cluster. Running nodes dial each other far more often.
 pub const MEETING_ALARM_MS: u64 = 30_000;
 
 /// Most idle connections of one purpose to one peer.
@@ -197,37 +199,38 @@ pub const STEADY_MS: u64 = 1_000;
 /// Time that a new leader has for its first commit, before a lack of progress counts against it.
 pub const FIRST_ANSWERS_MS: u64 = 3_000;
 
-/// Longest time without progress for which a leader is excused because a voter catches up, perhaps by a snapshot.
+/// Longest time that a leader without progress stays in office because a voter is catching up, perhaps from a snapshot.
 pub const CATCH_UP_EXCUSES_MS: u64 = SNAPSHOT_INSTALL_MS;
 
-/// Longest wait of the leader until a majority has confirmed it for a read.
+/// Longest time that the leader waits for a quorum to confirm its leadership for a read index.
 pub const READ_INDEX_MS: u64 = 1_000;
 
-/// Pause before the leader proposes a command again that was refused between two answers of the majority.
+/// Pause before the leader retries a proposal that openraft refused because the lease lapsed between two heartbeat responses.
 pub const LEASE_RETRY_MS: u64 = 10;
 
 /// A disk that completes no write to the log for this long is stalled, not slow.
 pub const DISK_STALL_MS: u64 = 1_000;
 
-/// Longest wait of a starting node for each member that may know a later start of its disk.
+/// How long a starting node waits for each member when it asks whether its own disk is an outdated copy.
 pub const INQUIRY_MS: u64 = 1_000;
 
-/// Longest inquiry at a caller's address. The caller's hello waits for it, and must still end within [`CONNECT_MS`].
+/// Time limit for calling a connecting peer back at its known address, to verify that it is not a copy. The peer's handshake waits for this
+/// check, and must still end within [`CONNECT_MS`].
 pub const CALL_BACK_MS: u64 = 3_000;
 
 /// Shortest interval between two checks of a caller's claim that this node must stop.
 pub const CLAIM_CHECK_EVERY_MS: u64 = 250;
 
-/// A claim that could not be checked is an alarm for this long. Its caller repeats it far more often.
+/// How long the alarm lasts after a peer's claim that this node must stop could not be verified. The peer repeats it far more often.
 pub const CLAIM_ALARM_MS: u64 = 30_000;
 
 /// A readmission raises the term of a directory by this much. No copy has had so many elections.
 pub const READMISSION_TERMS: u64 = 1_000_000;
 
-/// A look of the election timer that is delayed by this much is late.
+/// A wake-up of the election timer counts as late if it is delayed by this much.
 pub const LATE_TIMER_MS: u64 = 25;
 
-/// A node is short of processor time if so many of its latest 64 looks were late.
+/// A node is short of processor time if this many of its election timer's latest 64 wake-ups were late.
 pub const LATE_LOOKS: u32 = 48;
 
 /// Pause between two attempts to send entries to an unreachable peer. Without it, a node would dial a dead peer thousands of times a
@@ -237,10 +240,12 @@ pub const REDIAL_MS: u64 = 50;
 /// Shortest interval between two warnings about one unreachable peer.
 pub const PEER_WARNING_EVERY_MS: u64 = 5_000;
 
-/// Longest time that the notice of a commit waits for the next entries, if its node does not wait for it. Timers add up to a millisecond.
+/// Longest time that a commit notification is held back to travel with the next entries, if the follower is not waiting for it. Timers add
+/// up to a millisecond.
 pub const NOTICE_DELAY_MS: u64 = 2;
 
-/// A node counts as waiting for this long after it has sent a batch. Beside a slower commit, [`NOTICE_DELAY_MS`] does not matter.
+/// A follower counts as waiting for a commit for this long after it has sent a batch. If the commit takes longer, the extra
+/// [`NOTICE_DELAY_MS`] does not matter.
 pub const BATCH_AWAITED_MS: u64 = 100;
 
 /// A stream of entries ends if a response takes longer than this. A sync of a slow disk takes less.
@@ -283,8 +288,8 @@ pub const BACKFILL_PAUSE_MS: u64 = 500;
 /// Pause between two attempts of a new leader to propose the first command of a cluster.
 pub const FIRST_COMMAND_RETRY_MS: u64 = 100;
 
-/// The part of the largest log that may follow the newest snapshot: one in this many. The log goes back to the snapshot before it, so it holds
-/// two such parts, and what is appended while a snapshot is written.
+/// At most the log's size limit divided by this number may follow the newest snapshot. The log reaches back to the previous snapshot, so it
+/// holds two such parts, plus what is appended while a snapshot is written.
 pub const SNAPSHOTS_IN_LOG: u64 = 3;
 
 /// Interval at which the leader checks whether the membership follows the member records. A changed record wakes it at once.
@@ -299,19 +304,19 @@ pub const LEVEL_ENTRIES: u64 = 100;
 /// How long a drained or leaving member may finish its orders before the leader closes its session.
 pub const DRAIN_MS: u64 = 10_000;
 
-/// The same for a member that has returned its units. A request lives shorter by default.
+/// Replaces [`DRAIN_MS`] for a member that has already returned its units. By default, a request times out sooner.
 pub const REST_MS: u64 = 3_000;
 
 /// A change or a transfer is refused for a silent member only if it stays silent for this long: on a busy machine an answer may be late.
 pub const SILENCE_MS: u64 = 1_000;
 
-/// Longest wait for one step of a change of members. The next look finds out what became of it.
+/// Longest wait for one step of a membership change. After a timeout, the steward's next round finds out whether the step took effect.
 pub const STEP_MS: u64 = 10_000;
 
 /// Longest wait for the next leader after the leadership was handed over.
 pub const HAND_OVER_MS: u64 = 5_000;
 
-/// How often a stopping node looks whether the other voters have ended.
+/// Interval at which a stopping node checks whether the other voters have stopped too.
 pub const ENDED_LOOK_MS: u64 = 100;
 
 /// Longest wait for the leader's answer to an operator, elections included.
@@ -326,12 +331,12 @@ pub const MEMBER_RETRY_MS: u64 = 50;
 /// Longest wait for a member to say how much history it has.
 pub const HISTORY_MS: u64 = 1_000;
 
-/// A member that has not answered the leader for this long does not keep the level from rising for a change of members: it sells nothing, and
-/// no connection is left on which it would get an entry that an older build cannot read.
+/// A membership change may raise the level without a member that has not responded to the leader for this long. Such a member sells
+/// nothing, and has no connection left on which it could receive an entry that an older build cannot read.
 pub const PASSED_OVER_MS: u64 = APPEND_RESPONSE_MS + CONNECT_MS;
 
-/// A member that is removed or replaced, and has not answered for this long, has lost its disk. If no other member has some range of history
-/// either, no change of votes waits for that range.
+/// A member that is removed or replaced, and has not answered for this long, is assumed to have lost its disk. If no other member has some
+/// range of history either, no change of votes waits for that range.
 pub const LOST_MS: u64 = 60_000;
 
 /// Interval at which a member without a vote or a leader asks whether it was removed.
@@ -369,14 +374,17 @@ pub const BACKUP_READERS: usize = 16;
 /// A restore raises the log index by at least this much, whatever the clock says.
 pub const RESTORE_LEAP_ENTRIES: u64 = 1_000_000_000;
 
-/// It adds this much for each millisecond since the backup. No cluster logs 100,000 entries a second: each node has one batch in flight.
+/// A restore also raises the log index by this much for each millisecond since the backup. No cluster logs 100,000 entries a second,
+/// because each node has one batch in flight.
 pub const RESTORE_LEAP_ENTRIES_PER_MS: u64 = 100;
 
-/// No restored cluster begins below the index that this rate gives since the start of 2026. Never make this later, or the rate lower.
+/// The start of 2026 in Unix milliseconds. A restored cluster's first index is at least [`RESTORE_LEAP_ENTRIES_PER_MS`] times the
+/// milliseconds since then. Never move this date later or lower that rate.
 pub const RESTORE_ORIGIN_MS: u64 = 1_767_225_600_000;
 
-/// A backup whose cluster time is further ahead of the clock that restores it has a wrong time.
+/// A backup's cluster time counts as wrong if it is further ahead than this of the restoring machine's clock.
 pub const RESTORE_AHEAD_MS: u64 = 60_000;
 
-/// Highest index at which a restored cluster begins: half of what an order id can hold. The rate reaches it after 44 years.
+/// Highest index at which a restored cluster begins: half of what an order id can hold. [`RESTORE_LEAP_ENTRIES_PER_MS`] reaches it after 44
+/// years.
 pub const RESTORE_MAX_INDEX: u64 = 1 << 47;

@@ -1,10 +1,11 @@
 //! How well each link to another member works, from the results of `pings`. It reads no clock.
 //!
-//! Heartbeats are small, and go one way. They pass a link that loses large packets, that one side cannot dial, or whose round trip uses up the
-//! leader's lease. Such a link is *bad*. All bounds are parts of the lease, so a cluster with longer timeouts bears slower links.
+//! Heartbeats are small, and go one way. They pass a link that loses large packets, that one side cannot dial, or whose round trip uses up
+//! the leader's lease. Such a link is *bad*. All thresholds are fractions of the lease, so a cluster with longer timeouts tolerates slower
+//! links.
 //!
-//! Between *good* and *bad* lies a gap. A leader is replaced only if its links are bad and the others' are good, so a cluster that is equally
-//! slow or busy everywhere never meets both conditions.
+//! Between *good* and *bad* lies a gap. A leader is replaced only if its links are bad and the others' are good, so a cluster that is
+//! equally slow or busy everywhere never meets both conditions.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,16 +20,16 @@ use crate::planted::{self, Planted};
 use crate::types::Membership;
 use crate::{Timing, limits};
 
-/// What is wrong with a link. Written as it is: append variants, never fields.
+/// What is wrong with a link. The serialized layout is frozen: append variants, never add fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkFault {
     /// No connection, or no response.
     Unreachable,
     /// A small ping returns, and a large one does not.
     LosesLarge,
-    /// A small ping takes so many milliseconds.
+    /// The round trip of a small ping is too slow. Holds its duration in milliseconds.
     Slow(u64),
-    /// A small ping is quick, and a large one takes so many milliseconds.
+    /// The link has too little bandwidth: a small ping is quick, but a large one takes this many milliseconds.
     Thin(u64),
 }
 
@@ -39,14 +40,14 @@ pub struct BadLink {
     pub node: NodeId,
     /// What is wrong.
     pub fault: LinkFault,
-    /// Whether only that member's pings show it.
+    /// Whether only the other member's pings show the fault, and this node's own pings do not.
     pub is_inbound: bool,
 }
 
 /// The result of a small and a large ping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Grade {
-    /// A leader could commit over it, with room to spare.
+    /// A leader could commit over this link with time to spare.
     Good,
     Fair,
     Bad(LinkFault),
@@ -62,13 +63,13 @@ pub(crate) struct Links {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Link {
-    /// The last result, and since when the results have been alike.
+    /// The latest grade, and when the current run of similar grades began.
     grade: Option<(Grade, Instant)>,
     /// When the link was last seen bad.
     bad_at: Option<Instant>,
     /// The first and the last of the peer's own pings, without a long pause in between.
     pinged: Option<(Instant, Instant)>,
-    /// The lasting fault that the peer's pings show, and since when it has said so.
+    /// The lasting fault that the peer reports from its own pings, and when it first reported one.
     inbound: Option<(LinkFault, Instant)>,
     /// Whether the peer says that it has no working links to a majority.
     lacks_majority: bool,
@@ -90,7 +91,8 @@ impl Grade {
         }
     }
 
-    /// A link that answers again after none came begins anew: its first response is late by the length of the outage.
+    /// Whether this grade continues the run of `before`. The first response after an outage starts a new run, because it is late by the
+    /// length of the outage.
     fn continues(self, before: Self) -> bool {
         match (before, self) {
             (Self::Bad(LinkFault::Unreachable), now) => now == before,
@@ -116,7 +118,7 @@ impl Links {
         Self { own, timing, all: Arc::default() }
     }
 
-    /// Records the result of pings that `began` then. Returns since when the results have been alike.
+    /// Records the grade of the pings that started at `began`. Returns when the current run of similar grades began.
     pub(crate) fn record(&self, peer: u64, grade: Grade, began: Instant, now: Instant) -> Instant {
         let mut all = self.lock();
         let link = all.entry(peer).or_default();
@@ -128,7 +130,7 @@ impl Links {
         since
     }
 
-    /// A step that `began` then is late. The link counts as bad until its result is known.
+    /// Records that a connect or a ping that started at `began` is overdue. The link counts as bad until the result is known.
     pub(crate) fn overdue(&self, peer: u64, fault: LinkFault, began: Instant) {
         let mut all = self.lock();
         let link = all.entry(peer).or_default();
@@ -137,7 +139,7 @@ impl Links {
         }
     }
 
-    /// Records a ping of the peer.
+    /// Records that the peer has pinged this node.
     pub(crate) fn pinged(&self, peer: u64, now: Instant) {
         let mut all = self.lock();
         let link = all.entry(peer).or_default();
@@ -157,17 +159,17 @@ impl Links {
         self.lock().entry(peer).or_default().lacks_majority = !reaches_majority;
     }
 
-    /// Whether the peer has last said that it has none.
+    /// Whether the peer last reported that it has no working links to a majority.
     pub(crate) fn lacks_majority(&self, peer: u64) -> bool {
         self.lock().get(&peer).is_some_and(|link| link.lacks_majority)
     }
 
-    /// This node pings the peer no longer.
+    /// Drops the data of a peer that this node no longer pings.
     pub(crate) fn forget(&self, peer: u64) {
         self.lock().remove(&peer);
     }
 
-    /// The fault of a link that has been bad for too long to be chance.
+    /// The fault of the link to `peer`, if it has lasted too long to be transient.
     pub(crate) fn fault(&self, peer: u64, now: Instant) -> Option<LinkFault> {
         self.lock().get(&peer)?.fault(now, self.timing.lasting())
     }

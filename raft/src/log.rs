@@ -1,8 +1,8 @@
 //! Implements openraft's log traits on the Raft log of the storage crate.
 //!
 //! Entries are readable when `append` returns, and durable when its callback runs, on the writer's thread. Votes and entries go through one
-//! queue and keep their order. `append` never blocks a worker thread; the head of `machine` says why. Known limit: cutting off more entries
-//! than the log keeps in memory (16 MiB) reads one record on a worker thread.
+//! queue and keep their order. `append` never blocks a worker thread; the module documentation of `machine` says why. Known limit: cutting
+//! off more entries than the log keeps in memory (16 MiB) reads one record on a worker thread.
 
 use std::fmt::Debug;
 use std::io;
@@ -101,7 +101,7 @@ impl Log {
             let store = self.store.clone();
             blocking(move || store.read(start, end, limits::APPEND_BYTES)).await??
         };
-        // A failed log refuses appends, and openraft learns that late. It would take the missing entries as applied.
+        // A failed log refuses appends, and openraft notices that late. Without this error it would treat the missing entries as applied.
         if records.is_empty()
             && let Some(reason) = self.store.poisoned()
         {
@@ -235,7 +235,7 @@ pub(crate) fn to_record(entry: &LogEntry) -> LogRecord {
     LogRecord { index: entry.log_id.index(), head, payload }
 }
 
-/// The entry that [`to_record`] was given.
+/// Decodes a stored record into an entry: the inverse of [`to_record`].
 pub(crate) fn to_entry(record: LogRecord) -> io::Result<LogEntry> {
     let head: HeadV1 = from_disk(&record.head).map_err(damaged)?;
     let body = match head.kind {

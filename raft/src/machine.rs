@@ -69,7 +69,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// Starts with an empty state. `loaded` saves reading the newest snapshot again when consensus installs it.
+    /// Starts with an empty state. `loaded` saves reading the newest snapshot again when openraft installs it.
     pub(crate) fn new(replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
         let (membership, records) = (StoredMembership::default(), Arc::default());
         Self { replica, last: None, membership, level: Level::RELEASED, records, erased: (LogIndex(0), 0), applied_bytes: 0, loaded }

@@ -23,42 +23,42 @@ const VERSION: u8 = 1;
 /// Why a backup was not read or not restored.
 #[derive(Debug, Error)]
 pub enum BackupError {
-    /// It is some other file.
+    /// The file does not begin with the magic bytes of a backup.
     #[error("it is not a Holdfast backup; if it is compressed or encrypted, unpack it first")]
     NotABackup,
-    /// A newer build wrote it.
+    /// The file has this unknown format version, so a newer build wrote it.
     #[error("it has format version {0}, which this build does not read: use a newer build")]
     Version(u8),
-    /// Its cluster used more than this build knows.
+    /// The backed-up cluster ran at this level, which this build does not know.
     #[error("it is of level {0}, and this build knows levels up to {newest}: use a newer build", newest = Level::NEWEST)]
     Level(Level),
-    /// Its end is missing.
+    /// The file is truncated after this many bytes.
     #[error("it is cut off after {0} bytes: copy it again, or take another backup")]
     Cut(u64),
-    /// It is not as it was written.
+    /// The file is corrupted: a checksum, a length or the content is invalid.
     #[error("it is damaged before byte {before} ({reason}): copy it again, or take another backup")]
     Damaged {
-        /// Bytes that were read.
+        /// The number of bytes that had been read when the corruption was detected.
         before: u64,
         /// What is wrong.
         reason: String,
     },
-    /// A file of a folder has another index than its name.
+    /// The name of a file in a backup folder does not match the log indexes in the file.
     #[error("it was renamed: its name is not that of its entries")]
     Renamed,
-    /// Entries do not belong to the state before them.
+    /// Applying the entries of a log file does not produce the digest that the cluster recorded.
     #[error("its entries do not give the digest that the cluster had: restore an earlier time with --until")]
     Diverged,
-    /// A folder has no base.
+    /// The backup folder has no base (a full backup).
     #[error("it has no file base-INDEX")]
     NoBase,
-    /// All its bases are too new.
+    /// Every base in the folder is later than the requested time.
     #[error("its oldest base is later than that time")]
     NoBaseBefore,
-    /// It has these two files.
+    /// The folder has files of two clusters. Holds one file of each, with its cluster id.
     #[error("{} is of cluster {}, but {} of cluster {}: move one cluster's files away", .0[0].1.display(), .0[0].0, .0[1].1.display(), .0[1].0)]
     TwoClusters(Box<[(ClusterId, PathBuf); 2]>),
-    /// The fault of one of its files.
+    /// An error in one file of a folder, with the path of that file.
     #[error("{}: {}", .0.display(), .1)]
     File(PathBuf, Box<Self>),
     /// Order ids have no room for the index of the new cluster.
@@ -94,12 +94,12 @@ pub(super) enum Kind {
     Entries = 6,
 }
 
-/// The longest part of a kind.
+/// The maximum length of a part of this kind, in bytes.
 fn most_bytes(kind: u8) -> u32 {
     if kind == Kind::Entries as u8 { BACKUP_LOG_PART_BYTES } else { BACKUP_PART_BYTES }
 }
 
-/// Makes the bytes of one part after the other.
+/// Encodes the parts of a file in sequence, and keeps the running checksum.
 #[derive(Default)]
 pub(super) struct PartWriter(Hasher);
 
@@ -121,7 +121,7 @@ impl PartWriter {
     }
 }
 
-/// Reads and checks one part after the other.
+/// Reads the parts of a file in sequence, and validates their checksums and their order.
 pub(super) struct PartReader<R> {
     file: R,
     sum: Hasher,

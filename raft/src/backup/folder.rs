@@ -1,6 +1,7 @@
 //! The folder of a continuous backup: files `base-INDEX` and `log-FROM-THROUGH`.
 //!
-//! A file gets its name only after it was checked, and never changes. So the names say everything about the folder, and any copy of it is one too.
+//! A file gets its name only after it was checked, and never changes. So the names fully describe the folder, and any copy of the folder is
+//! a valid backup too.
 
 use std::fs::{self, File};
 use std::io::{self, BufReader};
@@ -13,22 +14,22 @@ use super::log_file::LogReader;
 use super::{BackupError, LogHead, Manifest, read};
 use crate::planted::{self, Planted};
 
-/// The files of a folder at one moment. It ignores other names.
+/// A listing of a backup folder at one moment. Files that are neither bases nor log files are ignored.
 #[derive(Clone, Debug)]
 pub struct Folder {
     path: PathBuf,
-    /// Oldest first.
+    /// The log index of each base (a full backup), oldest first.
     pub(super) bases: Vec<LogIndex>,
-    /// Ordered by their first entries.
+    /// The range of entries in each log file, sorted by first entry.
     pub(super) logs: Vec<Span>,
 }
 
-/// The entries of a log file.
+/// The range of log entries in one log file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span {
-    /// The entry before the first one.
+    /// The index of the entry just before the file's first entry.
     pub after: LogIndex,
-    /// The last one.
+    /// The index of the file's last entry.
     pub through: LogIndex,
 }
 
@@ -47,7 +48,7 @@ impl Folder {
         Ok(folder)
     }
 
-    /// Where it is.
+    /// The path of the folder.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -85,12 +86,12 @@ impl Folder {
         chain
     }
 
-    /// The last entry that a restore would have; none without a base.
+    /// The index of the last entry that a restore of this folder would include. `None` if the folder has no base.
     pub fn reach(&self) -> Option<LogIndex> {
         self.chain().last().map(|span| span.through).or(self.newest_base())
     }
 
-    /// The files that are not needed if so many bases are kept, and all entries since the oldest of them.
+    /// The files that can be deleted while keeping the newest `bases` bases and all entries since the oldest of those.
     pub fn expired(&self, bases: usize) -> Vec<PathBuf> {
         let (older, kept) = self.bases.split_at(self.bases.len().saturating_sub(bases));
         let Some(oldest) = kept.first() else { return Vec::new() };
@@ -98,7 +99,7 @@ impl Folder {
         older.iter().map(|index| self.base(*index)).chain(logs).collect()
     }
 
-    /// The cluster of all files whose beginning can be read. Fails if they are of two. Blocks.
+    /// The cluster id in the headers of the folder's files. Skips unreadable files, and fails if two files name different clusters. Blocks.
     pub fn cluster(&self) -> Result<Option<ClusterId>, BackupError> {
         let of_base = |path: &Path| Some(read::open(open(path).ok()?).ok()?.1.cluster);
         let of_log = |path: &Path| Some(LogReader::open(open(path).ok()?).ok()?.head.cluster);
@@ -112,13 +113,13 @@ impl Folder {
         }
     }
 
-    /// Checks all checksums of a base, and its name. Blocks.
+    /// Validates all checksums of a base, and that its name matches its index. Blocks.
     pub fn check_base(&self, index: LogIndex) -> Result<(), BackupError> {
         let manifest = Manifest::of_whole(open(&self.base(index))?)?;
         if manifest.index == index { Ok(()) } else { Err(BackupError::Renamed) }
     }
 
-    /// The same for a log file.
+    /// Validates all checksums of a log file, and that its name matches its range of entries. Blocks.
     pub fn check_log(&self, span: Span) -> Result<(), BackupError> {
         let LogHead { after, through, .. } = LogHead::of_whole(open(&self.log(span))?)?;
         if (Span { after, through }) == span { Ok(()) } else { Err(BackupError::Renamed) }

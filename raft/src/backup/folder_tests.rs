@@ -1,4 +1,4 @@
-//! Folders of continuous backups that are written, spoilt and restored, without a running node.
+//! Folders of continuous backups that are written, corrupted and restored, without a running node.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -39,7 +39,7 @@ fn span(after: u64, through: u64) -> Span {
 }
 
 impl Shop {
-    /// Has one more order in each entry up to 14.
+    /// Creates the node, and adds one order in each entry up to index 14.
     fn open() -> Self {
         let (root, (state, entries, events)) = (tempdir().unwrap(), history());
         fs::create_dir(root.path().join("folder")).unwrap();
@@ -103,7 +103,7 @@ impl Shop {
         path
     }
 
-    /// Bases at 9 and 12, each within a log file.
+    /// A node whose folder has bases at indexes 9 and 12. Each base lies within the range of a log file.
     fn backed_up() -> Self {
         let shop = Self::open();
         for index in [9, 12] {
@@ -115,7 +115,7 @@ impl Shop {
         shop
     }
 
-    /// The index of what is recovered, which must be the state at that index.
+    /// Recovers the folder, asserts that the result equals the node's state at that index, and returns the index and the shortfall.
     fn recovers(&self, until: Option<Stamp>) -> (u64, Option<Shortfall>) {
         let Recovered { backup, shortfall, .. } =
             self.folder().recover(until).unwrap_or_else(|error| panic!("nothing is recovered: {error}"));
@@ -248,14 +248,14 @@ fn a_raised_level_and_an_erasure_in_the_log_reach_the_restored_history() {
     let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
     shop.apply(None, Command::RaiseWithMembers { to: Level::NEWEST, records });
     shop.apply(Some(second(20) + Millis(2 * Params::default().idempotency_ttl.0)), Command::Tick);
-    // One order of the base, one of a log file, and one that stays.
+    // Erases one order in the base and one in a log file. The third order is not erased.
     let orders = [9, 13, 14].map(|index| OrderRef { index: LogIndex(index), position: 0 });
     let erase = OperatorCommand::Erase(Erasure { orders: orders[..2].to_vec(), places: Vec::new() });
     let outcome = shop.apply(None, Command::Operate(Box::new(erase)));
     assert!(matches!(outcome, CommandOutcome::Upkeep(Ok(UpkeepDone { orders: 2, .. }))), "{outcome:?}");
     shop.log(CLUSTER, 14, 17);
     let (count, root) = shop.restored_orders(None);
-    // Without the erased set, a log shows what it has stored.
+    // An order log that is opened without the set of erased orders masks nothing, so it shows what is really on disk.
     let stored = directory(&root, "1").orders().unwrap();
     assert_eq!((count, orders.map(|order| stored.order(order).unwrap().unwrap().order.is_erased())), (8, [true, true, false]));
 }

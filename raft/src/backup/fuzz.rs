@@ -6,10 +6,10 @@ use holdfast_storage::PageBlock;
 use super::file::{Kind, PartReader, PartWriter};
 use super::{Backup, LogHead, Manifest};
 
-/// A file is refused, or both readers find the same manifest, and its state is the one that the manifest names. A log file is refused, or has
-/// the entries that it names.
+/// Checks that a backup file is either rejected, or gives both readers the same manifest and a state that matches it. A log file must
+/// either be rejected or hold the entries that its header names.
 ///
-/// The file is also tried with correct checksums, because otherwise almost nothing would pass them.
+/// The file is also tried with corrected checksums, because almost no random input would pass them.
 pub(crate) fn backup_file(bytes: &[u8]) {
     for file in [bytes, &resealed(bytes)] {
         if let Ok(Backup { manifest, state, .. }) = Backup::read(file) {
@@ -31,7 +31,7 @@ pub(crate) fn backup_files() -> Vec<Vec<u8>> {
     vec![include_bytes!("../../tests/fixtures/backup-v1.bin").to_vec()]
 }
 
-/// The whole parts of a file, written again.
+/// Re-encodes the complete parts of a file with correct checksums.
 fn resealed(bytes: &[u8]) -> Vec<u8> {
     let (mut writer, mut file) = (PartWriter::default(), Vec::new());
     let mut rest = bytes.get(b"HFBACKUP\x01".len()..).unwrap_or_default();

@@ -13,27 +13,28 @@ use crate::log::to_entry;
 use crate::mirror::EntryV1;
 use crate::types::{LogEntry, log_index};
 
-/// The first part of a log file. Written as it is: another field needs another version of the file.
+/// The header of a log file. The serialized layout is frozen: a new field needs a new file version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogHead {
-    /// The cluster that it was made of.
+    /// The cluster that was backed up.
     pub cluster: ClusterId,
-    /// The node that it was made of.
+    /// The node that supplied the entries.
     pub node: NodeId,
-    /// The entry before its first one.
+    /// The index of the entry just before the file's first entry.
     pub after: LogIndex,
-    /// Its last entry. The file has none if this is `after`.
+    /// The index of the file's last entry. Equals `after` if the file has no entries.
     pub through: LogIndex,
-    /// Cluster time at that entry.
+    /// Cluster time at the entry `through`.
     pub clock: Stamp,
-    /// The level of the cluster at that entry.
+    /// The level of the cluster at the entry `through`.
     pub level: Level,
-    /// Digest of the state at that entry.
+    /// The digest of the state after the entry `through`.
     pub digest: u128,
 }
 
 impl LogHead {
-    /// The head of a file whose checksums are all right, and which has exactly the entries that it names. Needs little memory. Blocks.
+    /// Reads a whole log file and returns its header. Validates all checksums, and that the file has exactly the entries that the header
+    /// names. Needs little memory. Blocks.
     pub fn of_whole(file: impl Read) -> Result<Self, BackupError> {
         let mut reader = LogReader::open(file)?;
         while reader.entries()?.is_some() {}
@@ -41,7 +42,7 @@ impl LogHead {
     }
 }
 
-/// The bytes of a log file. Each step may block on the disk. Nothing follows an error.
+/// An iterator over the bytes of a log file, in chunks. Each step may block on the disk. The iterator ends after an error.
 pub struct LogChunks {
     head: LogHead,
     log: LogStore,
@@ -60,7 +61,7 @@ impl LogChunks {
         Self { head, log, parts: PartWriter::default(), next: Next::Head }
     }
 
-    /// What the file will say about itself.
+    /// The header of the file that is being produced.
     pub fn head(&self) -> &LogHead {
         &self.head
     }
@@ -80,7 +81,8 @@ impl LogChunks {
         Ok(Some(bytes))
     }
 
-    /// At least one entry. The log counts from 0, so the entry after `last` has that number there.
+    /// Reads at least one entry after `last`. The Raft log counts from 0 and [`LogIndex`] from 1, so the next entry has the index `last.0`
+    /// in the Raft log.
     fn entries_after(&self, last: LogIndex) -> io::Result<Vec<EntryV1>> {
         let records = self.log.read(last.0, self.head.through.0, BACKUP_PAGES_BYTES)?;
         if records.first().is_none_or(|first| first.index != last.0) {

@@ -1,4 +1,4 @@
-//! What a backup says about itself. Both types are written as they are: another field needs another version of the file.
+//! The metadata of a backup. The serialized layout of both types is frozen: a new field needs a new file version.
 
 use holdfast_inventory::{Level, LogIndex, NodeId, Stamp};
 use holdfast_storage::{ClusterId, Missing};
@@ -7,21 +7,21 @@ use serde::{Deserialize, Serialize};
 /// The first part of a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// The cluster that it was made of.
+    /// The cluster that was backed up.
     pub cluster: ClusterId,
-    /// The node that it was made of.
+    /// The node that made the backup.
     pub node: NodeId,
-    /// The last log entry in it.
+    /// The index of the last log entry that the backup includes.
     pub index: LogIndex,
-    /// Cluster time at that entry.
+    /// Cluster time at the entry `index`.
     pub clock: Stamp,
     /// The level of the cluster.
     pub level: Level,
     /// Digest of the state.
     pub digest: u128,
-    /// History that the node lacked.
+    /// The ranges of the order log that the node lacked, and that the backup therefore lacks too.
     pub gaps: Vec<Missing>,
-    /// Only if the node was stopped: then nobody confirmed that it had every entry.
+    /// The end of the node's Raft log. Set only in the backup of a stopped node, because no leader confirmed that it had every entry.
     pub log_end: Option<LogEnd>,
 }
 
@@ -32,6 +32,6 @@ pub struct LogEnd {
     pub term: u64,
     /// The leader that wrote it. Within a term, a higher id succeeds a lower one.
     pub leader: u64,
-    /// Its index.
+    /// The log index of the entry.
     pub index: u64,
 }

@@ -8,17 +8,17 @@ use holdfast_inventory::{Inventory, LogIndex, SnapshotReader, codec};
 use super::file::{Kind, PartReader};
 use super::{BackupError, Manifest};
 
-/// A backup that was found whole. Its history stays in the file.
+/// A backup that has been read and validated. The state is in memory; the order history stays in the file.
 pub struct Backup {
-    /// What it says about itself.
+    /// The metadata of the backup.
     pub manifest: Manifest,
-    /// The state in it.
+    /// The replicated state at the manifest's index.
     pub state: Inventory,
-    /// Recognises the file when it is read again.
+    /// The checksum of the backup file. A restore reads the file again, and uses this to detect a change.
     pub(super) sum: u32,
-    /// The last entry in that file.
+    /// The index of the last entry in the backup file.
     pub(super) base: LogIndex,
-    /// The log files with the entries after it.
+    /// The log files that supplied the entries after `base`.
     pub(super) logs: Vec<PathBuf>,
 }
 
@@ -46,7 +46,7 @@ impl Backup {
 }
 
 impl Manifest {
-    /// The manifest of a file whose checksums are all right. Needs little memory. Blocks.
+    /// Validates all checksums of a backup file, and returns its manifest. Needs little memory. Blocks.
     pub fn of_whole(file: impl Read) -> Result<Self, BackupError> {
         let (mut parts, manifest) = open(file)?;
         while parts.part()?.0 != Kind::End {}

@@ -1,7 +1,7 @@
-//! Makes one backup of a folder: the newest base that fits, and the entries of the log files after it.
+//! Recovers one backup from a folder: takes the newest usable base, and applies the entries of the log files after it.
 //!
-//! A file's checksums are checked before any of its entries is applied, so a damaged file leaves the state whole. The digest is compared at the
-//! end of every file, also if the wanted time lies within it.
+//! A file's checksums are checked before any of its entries is applied, so a damaged file leaves the state intact. The digest is compared
+//! at the end of every file, also if the wanted time lies within it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -15,11 +15,11 @@ use super::{Backup, BackupError, Folder, Manifest, read};
 use crate::planted::{self, Planted};
 use crate::types::{log_index, to_state_entry};
 
-/// What a folder has.
+/// The result of [`Folder::recover`].
 pub struct Recovered {
     /// The state after the last entry that was applied.
     pub backup: Backup,
-    /// The base that it began with, which [`Backup::restore`] reads again.
+    /// The path of the base from which the recovery started. [`Backup::restore`] reads that file again.
     pub base: PathBuf,
     /// The files that could not be used, each with the reason.
     pub refused: Vec<BackupError>,
@@ -30,14 +30,15 @@ pub struct Recovered {
 /// Why a folder's backup ends too early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shortfall {
-    /// The next entry is in no sound file, although the folder goes on up to this index.
+    /// No valid file has the next entry, although the folder has later entries, up to this index.
     Gap(LogIndex),
-    /// The folder has no entry after the wanted time, so there may be more before it.
+    /// The folder has no entry after the requested time (this stamp), so it may also lack entries before that time.
     EndsBefore(Stamp),
 }
 
 impl Folder {
-    /// The backup with all entries up to the cluster time `until`, or with all. Needs as much memory as the state took on a node. Blocks.
+    /// Recovers the state with all entries up to the cluster time `until`, or with all entries if that is `None`. Needs as much memory as
+    /// the state took on a node. Blocks.
     pub fn recover(&self, until: Option<Stamp>) -> Result<Recovered, BackupError> {
         self.cluster()?;
         let mut refused = Vec::new();
@@ -62,7 +63,7 @@ impl Folder {
         Ok(Recovered { backup, base, refused, shortfall: end.map(Shortfall::Gap).or(until.map(Shortfall::EndsBefore)) })
     }
 
-    /// The newest sound base that is not later than `until`.
+    /// The newest valid base that is not later than `until`. Adds the errors of unusable bases to `refused`.
     fn fitting_base(&self, until: Option<Stamp>, refused: &mut Vec<BackupError>) -> Option<(PathBuf, Backup)> {
         let read = |path: &Path| -> Result<Option<Backup>, BackupError> {
             let (_, manifest) = read::open(open(path)?)?;
@@ -79,7 +80,7 @@ impl Folder {
 }
 
 impl Backup {
-    /// The log files whose entries it has after those of its base.
+    /// The log files whose entries were applied on top of the base.
     pub fn logs(&self) -> &[PathBuf] {
         &self.logs
     }
@@ -117,7 +118,8 @@ impl Backup {
         Ok(is_reached)
     }
 
-    /// Applies the same entries again to the state of the base, and appends their events to each order log. They would not fit into memory.
+    /// Applies the log files to the base's `state` a second time, and appends the events to each order log. The first pass does not keep
+    /// the events, because they would not fit into memory.
     pub(super) fn replay(&self, mut state: Inventory, histories: &[OrderLog]) -> Result<Inventory, BackupError> {
         for path in &self.logs {
             replay_file(&mut state, path, self.manifest.index, histories).map_err(|error| error.of(path))?;

@@ -1,12 +1,12 @@
 //! Writes the data directories of a new cluster from a backup.
 //!
-//! Each looks like that of a member that has just installed a snapshot and purged its whole log. So a start needs no special case. Each gets the
-//! whole history: otherwise it would rest on one disk until the others had fetched it.
+//! Each directory looks like that of a member that has just installed a snapshot and purged its whole log. So a start needs no special
+//! case. Each directory gets the whole order history: otherwise the history would exist on only one disk until the others had fetched it.
 //!
-//! **The log index leaps.** Ids of orders and events are log positions. The old cluster gave out ids after the backup, and shops still have them.
-//! None of them may come to mean another order. The leap grows with the age of the backup, faster than any log does. By age alone, a newer
-//! backup that is found later would begin below the cluster of an older one, and readers of the feed would wait for ever. So the index is also at
-//! least one that follows from the wall clock alone.
+//! **The log index leaps.** Ids of orders and events are log positions. The old cluster gave out ids after the backup, and shops still have
+//! them. The new cluster must never reuse such an id, so it skips a range of indexes (the leap). The leap grows with the age of the backup,
+//! faster than any log does. By age alone, a newer backup that is found later would begin below the cluster of an older one, and readers of
+//! the feed would wait for ever. So the index also has a lower bound that depends only on the wall clock.
 //!
 //! If cluster time was wrong, the age of the backup is unknown. The leap then assumes the greatest age that it can have.
 
@@ -25,21 +25,21 @@ use crate::members::bootstrap::roster_of;
 use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
 use crate::types::{Membership, SnapshotMeta, StoredMembership, Vote};
 
-/// The first snapshot is of this term and this leader. No member has that id, so all begin as followers.
+/// The term and the leader id of the first snapshot. No member has that id, so all members start as followers.
 const FIRST_TERM: u64 = 1;
 const NO_MEMBER: u64 = 0;
 
 /// The cluster that a restore founds.
 pub struct NewCluster {
-    /// Its name.
+    /// The name of the cluster, on which its id depends.
     pub name: String,
-    /// Its members. All vote.
+    /// The initial members. All of them are voters.
     pub founders: Vec<Founder>,
     /// Replaces the access policy of the backup, if that has one.
     pub policy: Option<Vec<u8>>,
-    /// The wall clock.
+    /// The wall-clock time of the restore.
     pub now: Stamp,
-    /// Whether cluster time was wrong. If it is ahead of `now`, it is set back to that.
+    /// Whether the backup's cluster time was wrong. If so, a cluster time that is ahead of `now` is set back to `now`.
     pub reset_time: bool,
     /// The cluster that must stop selling when it meets the new one.
     pub supersedes: Option<ClusterId>,
@@ -47,11 +47,11 @@ pub struct NewCluster {
 
 /// A member of the new cluster.
 pub struct Founder {
-    /// Its id.
+    /// The member's node id.
     pub node: NodeId,
-    /// Its addresses and its weight.
+    /// The member's addresses and weight.
     pub member: PeerNode,
-    /// Its empty directory.
+    /// The empty data directory that the restore fills.
     pub data: DataDir,
 }
 
@@ -60,7 +60,7 @@ pub struct Founder {
 pub struct Restored {
     /// Id of the new cluster.
     pub cluster: ClusterId,
-    /// Its log goes on after this index.
+    /// The log index of the restored state. The new cluster's log continues after it.
     pub index: LogIndex,
 }
 
@@ -90,7 +90,7 @@ impl Backup {
         Ok(Restored { cluster: roster.cluster, index })
     }
 
-    /// Whether its cluster time is further ahead of `now` than two good clocks differ.
+    /// Whether the backup's cluster time is ahead of `now` by more than normal clock skew explains.
     pub fn is_ahead_of(&self, now: Stamp) -> bool {
         self.manifest.clock - now > Millis(RESTORE_AHEAD_MS)
     }
@@ -98,7 +98,7 @@ impl Backup {
     fn index_after_leap(&self, new: &NewCluster) -> Result<LogIndex, BackupError> {
         let entries_since = |ms| new.now.0.saturating_sub(ms).saturating_mul(RESTORE_LEAP_ENTRIES_PER_MS);
         let by_clock = entries_since(RESTORE_ORIGIN_MS);
-        // A log that has never leapt is below `by_clock` at any age.
+        // The index of a cluster that was never restored is always below `by_clock`, so the age of its backup does not matter.
         let is_age_unknown = (new.reset_time || self.is_ahead_of(new.now)) && self.manifest.index.0 >= RESTORE_LEAP_ENTRIES;
         let leap = if is_age_unknown { by_clock } else { entries_since(self.manifest.clock.0) }.saturating_add(RESTORE_LEAP_ENTRIES);
         let index = self.manifest.index.0.saturating_add(leap).max(by_clock);
@@ -126,7 +126,7 @@ impl Backup {
         histories.iter().try_for_each(|orders| orders.jump_to(self.base))?;
         let has_logs = !self.logs.is_empty();
         if has_logs {
-            // The replay makes it again, and two states may not fit into memory.
+            // Free the state first. The replay rebuilds it, and two states may not fit into memory.
             self.state = Inventory::new();
         }
         let (mut parts, mut base) = (PartReader::open(file)?, SnapshotReader::new());
@@ -147,7 +147,7 @@ impl Backup {
     }
 }
 
-/// Adds the next block. A gap before it stays missing.
+/// Adds the next block of pages to the order log. A gap before the block stays marked as missing.
 fn install(orders: &OrderLog, block: &PageBlock) -> io::Result<()> {
     if let Some(rest) = orders.missing().pop().filter(|rest| rest.from < block.from) {
         orders.divide(rest, block.from.0);

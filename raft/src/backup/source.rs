@@ -1,7 +1,8 @@
 //! A node's Raft log as the source of log files, and the entries that are kept for their readers.
 //!
-//! A reader tells every node where it is, so that it can go on at another one. No reader can hold the log up for long: whatever it says, an entry
-//! is kept for [`BACKUP_HOLD_MS`] after it was applied, and no longer. Nothing of this is stored, because readers repeat it.
+//! A reader (a continuous backup) reports its position to every node, so that it can fail over to another node. No reader can delay purging
+//! for long: whatever position it reports, an entry is kept for [`BACKUP_HOLD_MS`] after it was applied, and no longer. The positions are
+//! not persisted, because readers resend them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,11 +28,11 @@ pub struct LogSource {
 
 #[derive(Default)]
 struct Readers {
-    /// The last entry that each has, and until when it counts.
+    /// For each reader, the last entry that it has, and when its hold expires.
     known: BTreeMap<u32, (LogIndex, Instant)>,
-    /// What this node had applied at moments of the last [`HOLD`], oldest first.
+    /// Samples of this node's applied index during the last [`HOLD`], oldest first.
     applied: VecDeque<(Instant, LogIndex)>,
-    /// What it had applied before those.
+    /// The applied index of at least [`HOLD`] ago. Entries up to it are no longer kept for readers.
     overdue: LogIndex,
 }
 
@@ -41,12 +42,12 @@ impl LogSource {
         Self { log, readers: Arc::default() }
     }
 
-    /// Whether no entry after `index` is purged.
+    /// Whether the log still has all entries after `index`.
     pub fn has_after(&self, index: LogIndex) -> bool {
         last_purged(&self.log) <= index
     }
 
-    /// Keeps the entries after `index` for a reader, in place of those that it has asked for before.
+    /// Keeps the entries after `index` for `reader`, for at most `time`. Replaces that reader's previous hold.
     pub fn hold(&self, reader: u32, index: LogIndex, time: Duration) {
         self.readers().hold(reader, index, Instant::now() + time.min(HOLD));
     }
@@ -61,7 +62,8 @@ impl LogSource {
         LogChunks::new(head, self.log.clone())
     }
 
-    /// The last entry that every reader has for which the log is kept; none if there is no such reader. Call it about once a second.
+    /// The lowest position among the readers for which the log is kept: the entries after it must not be purged. `None` if there is no such
+    /// reader. Call this about once a second.
     pub(crate) fn least(&self, applied: LogIndex) -> Option<LogIndex> {
         let purged = last_purged(&self.log);
         self.readers().least(applied, purged, Instant::now())

@@ -1,4 +1,4 @@
-//! Backups that are written, spoilt and restored, without a running node.
+//! Backups that are written, corrupted and restored, without a running node.
 
 use holdfast_inventory::*;
 use holdfast_storage::{ClusterId, DataDir, Missing, OpenMode, Roster};

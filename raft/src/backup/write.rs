@@ -12,17 +12,18 @@ use crate::limits::BACKUP_PAGES_BYTES;
 use crate::replay::replay_to_end;
 use crate::types::log_index;
 
-/// The bytes of a backup file. Each step may block on the disk. Nothing follows an error.
+/// An iterator over the bytes of a backup file, in chunks. Each step may block on the disk. The iterator ends after an error.
 pub struct BackupChunks {
     manifest: Manifest,
     orders: OrderLog,
-    /// Those of its state.
+    /// The erased orders of the backed-up state. Their texts are masked in the backup.
     erased: ErasedOrders,
     parts: PartWriter,
     next: Next,
 }
 
-/// The state comes first: as long as its copy lives, records that later entries change are in memory twice.
+/// The part to write next. The state precedes the order pages so that its copy is freed early: while the copy lives, every record that a
+/// later entry changes is in memory twice.
 enum Next {
     Manifest(Box<Inventory>),
     State(Box<SnapshotChunks>),
@@ -32,11 +33,11 @@ enum Next {
 }
 
 impl BackupChunks {
-    /// A backup of `state`. `orders` must have reached its last entry, and may go on.
+    /// Starts a backup of `state`. `orders` must include the state's last entry, and may include later ones.
     pub fn new(cluster: ClusterId, node: NodeId, state: Inventory, orders: OrderLog) -> Self {
         let index = state.last_index();
         let (missing, begin) = (orders.missing(), orders.begin());
-        // The order log may already have dropped history that this state still counts on.
+        // The order log may already have dropped history that `state` still regards as kept.
         let kept = state.erased().dropped_before();
         let dropped = (kept < begin).then(|| Missing { from: (kept, 0), through: LogIndex(begin.0 - 1) });
         let later = missing.into_iter().filter(|gap| gap.through >= begin).map(|gap| Missing { from: gap.from.max((begin, 0)), ..gap });
@@ -59,7 +60,7 @@ impl BackupChunks {
         Ok(chunks)
     }
 
-    /// What the backup will say about itself.
+    /// The manifest of the backup that is being produced.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
@@ -89,7 +90,7 @@ impl BackupChunks {
         }
     }
 
-    /// Skips only history that the manifest names as missing.
+    /// Skips the gap in the order log at `from`. Fails unless the manifest lists that gap.
     fn after_gap(&self, from: Place) -> io::Result<Next> {
         let gap = self.manifest.gaps.iter().find(|gap| gap.from <= from && from.0 <= gap.through);
         let gap = gap.ok_or_else(|| io::Error::other(format!("the order log lacks the history from index {} on", from.0)))?;

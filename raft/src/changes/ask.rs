@@ -1,4 +1,4 @@
-//! The calls of operators and of new nodes, on any node.
+//! Handles membership requests from operators and joining nodes. Any node accepts them and forwards them to the leader.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::wire::{Admitted, CallBody, JoinRequest, MemberAnswer, MemberReply, Me
 use crate::{CallError, MemberError, RaftNode, RecordList, RecordStatus, limits};
 
 impl RaftNode {
-    /// The members, and what their changes wait for. Without an answer of the leader it is what this node has applied.
+    /// Lists the members and their pending changes. If the leader does not respond, returns the records that this node has applied.
     pub async fn member_records(&self) -> RecordList {
         match self.ask_leader(&MemberRequest::List, limits::RECORDS_CALL_MS).await {
             Ok(MemberReply::Listed(list)) => list,
@@ -46,7 +46,7 @@ impl RaftNode {
     }
 
     async fn change(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
-        // Older builds, which may lead below the level, do not know the request with an author.
+        // Below this level the leader may run an older build, which does not know `ChangeBy`.
         let request = match by.filter(|_| self.level() >= Level::ACCESS) {
             Some(who) => MemberRequest::ChangeBy { who, command, no_spare },
             None => MemberRequest::Change { command, no_spare },
@@ -63,7 +63,7 @@ impl RaftNode {
             JoinRequest::Join { addresses, weight, vote, replaces } => {
                 MemberCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
             }
-            // A founder asks this at its start, and shall not raise the level.
+            // A founder sends this request when it starts, which must not raise the level.
             JoinRequest::Move(_) if self.level() < Level::MEMBERS => return Err(MemberError::Refused(MemberRefusal::Level)),
             JoinRequest::Move(addresses) => {
                 let records = self.current_records();
@@ -91,7 +91,7 @@ impl RaftNode {
         Ok(Admitted { level, roster: bootstrap::to_wire(founders), members })
     }
 
-    /// Asks the leader, through elections, for `limit_ms` at most.
+    /// Sends a request to the leader. Retries while there is no leader, for at most `limit_ms`.
     pub(super) async fn ask_leader(&self, request: &MemberRequest, limit_ms: u64) -> MemberAnswer {
         let until = Instant::now() + Duration::from_millis(limit_ms);
         loop {

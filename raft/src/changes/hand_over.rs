@@ -1,10 +1,11 @@
-//! Passes the leadership on, and notices when nobody is left to take it.
+//! Passes the leadership on, and notices when no node is left to take it.
 //!
-//! openraft stops writes and heartbeats at once, and never takes a transfer back. If the chosen voter does not take over, the others elect a
+//! openraft stops writes and heartbeats at once, and never cancels a transfer. If the chosen voter does not take over, the others elect a
 //! leader when their leases have ended. So only a voter that has just answered, and has nearly the whole log, is chosen.
 //!
-//! Among those, a voter that would lead well comes first. One with bad links could commit nothing, and one with a much slower disk would lose
-//! its election while it syncs its vote. Such a voter is the last resort, and a leader that works refuses to hand over to it by name.
+//! Among those, a voter that would lead well comes first. One with bad links could commit nothing, and one with a much slower disk would
+//! lose its election while it syncs its vote. Such a voter is the last resort, and a healthy leader refuses an explicit request to hand
+//! over to it.
 
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -20,8 +21,9 @@ use crate::wire::WireError;
 use crate::{MemberError, RaftNode, limits};
 
 impl RaftNode {
-    /// Completes when so many voters refuse connections that no majority is left, as when a whole cluster stops. A silent voter may only
-    /// be slow, and does not count. It dials them itself: an earlier refusal may be that of a node which has restarted since.
+    /// Completes when so many voters refuse connections that no majority is left, as when a whole cluster stops. A silent voter may only be
+    /// slow, and does not count. This function dials the voters itself, because a node may have restarted since it last refused a
+    /// connection.
     pub async fn majority_ended(&self) {
         loop {
             sleep(Duration::from_millis(limits::ENDED_LOOK_MS)).await;
@@ -81,7 +83,7 @@ impl RaftNode {
         }
     }
 
-    /// The voter `among` these that can take over best at this moment. With `takes_any` that may be one that would not lead well.
+    /// The best successor in `among` at this moment. With `takes_any`, falls back to a voter with bad links or a slow disk.
     pub(super) async fn best_next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId], takes_any: bool) -> Option<NodeId> {
         let look = self.look(records).await;
         let best = |among: &[NodeId]| self.steward().next_leader(&look.view(), among);
@@ -96,7 +98,7 @@ impl RaftNode {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// An older build cannot say, and gets the benefit of the doubt.
+    /// Returns `node` if its links and its disk are good enough to lead. An older build cannot report these, and is assumed to be fit.
     async fn if_it_leads_well(&self, node: NodeId) -> Option<NodeId> {
         if self.known_level(node) < Some(Level::CHANGES) {
             return Some(node);

@@ -1,7 +1,7 @@
-//! How much of the history of orders each member has, of what is left of it.
+//! Computes how much of the surviving order history each member has.
 //!
-//! Finished orders are in the order log only, and members fetch missing ranges from each other. A range that no member has is lost, as after a
-//! damaged order log of a cluster of one. No change waits for it.
+//! Finished orders are in the order log only, and members fetch missing ranges from each other. A range that no member has is lost, as
+//! after a damaged order log of a cluster of one. No change waits for it.
 
 use std::collections::BTreeMap;
 
@@ -21,14 +21,14 @@ impl HeldHistory {
     }
 }
 
-/// A missing range from a position up to, but without, another.
+/// A missing range of the order log, from the position `from` (inclusive) to `to` (exclusive).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Gap {
     from: u128,
     to: u128,
 }
 
-/// Places as numbers, so that a part of an entry counts too.
+/// Packs a log index and a position within that entry into one number, so that a partly missing entry counts too.
 fn position((index, within): Place) -> u128 {
     u128::from(index.0) << u16::BITS | u128::from(within)
 }
@@ -37,14 +37,14 @@ fn size(gaps: &[Gap]) -> u128 {
     gaps.iter().map(|gap| gap.to.saturating_sub(gap.from)).sum()
 }
 
-/// What both lack. The gaps of each are in order.
+/// The intersection of two sorted lists of gaps.
 fn common(one: &[Gap], other: &[Gap]) -> Vec<Gap> {
     let both = one.iter().flat_map(|a| other.iter().map(|b| Gap { from: a.from.max(b.from), to: a.to.min(b.to) }));
     both.filter(|gap| gap.from < gap.to).collect()
 }
 
-/// The part of the remaining history that each member has, in per cent: 100 only if nothing is missing. `is_complete` says that no other member
-/// may have more. Otherwise nothing counts as lost.
+/// The part of the remaining history that each member has, in per cent: 100 only if nothing is missing. `is_complete` means that `held`
+/// covers every member that may have history. Only then does a range that all of them lack count as lost.
 pub(super) fn percents(held: &BTreeMap<NodeId, HeldHistory>, is_complete: bool) -> BTreeMap<NodeId, u8> {
     let gaps: BTreeMap<NodeId, Vec<Gap>> = held.iter().map(|(node, held)| (*node, held.gaps())).collect();
     // A new member has nothing yet, and has recorded no gap.

@@ -1,4 +1,5 @@
-//! What every node does about the members: writes them down, judges peers by them, and notices what concerns itself.
+//! Every node's reaction to membership changes: it persists the member records, admits peers by them, detects its own removal, and
+//! announces its new addresses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use crate::weak_node::WeakNode;
 use crate::wire::{JoinRequest, MemberRequest};
 use crate::{LeaderView, MemberError, RaftNode, limits};
 
-/// Follows the members as the state changes.
+/// The task that passes changed member records to the gate and writes them to the data directory.
 pub(crate) struct Keeper {
     pub(crate) data: DataDir,
     pub(crate) gate: Arc<Gate>,
@@ -26,7 +27,7 @@ pub(crate) struct Keeper {
 }
 
 impl Keeper {
-    /// Runs until the node stops. The file may be behind the state: it only helps the next start.
+    /// Runs until the node stops. The file of members may lag behind the state, which is harmless: it only helps the next start.
     pub(crate) async fn run(mut self) {
         loop {
             let known = self.known.borrow_and_update().clone();
@@ -66,8 +67,9 @@ pub(crate) async fn look_out(dialer: Dialer, own: u64, leader: watch::Receiver<L
     }
 }
 
-/// For a founder that has recorded no members: if that is because it was away when the level rose, no leader may find it at its new addresses.
-/// So it tells them to a member, once. Below the level the members' configurations count.
+/// Sends this node's addresses to a member, once. This is for a founder that has stored no member records: it may have been down when the
+/// level rose, and then no leader would find it at a new address. Below `Level::MEMBERS` the members use their configured addresses
+/// instead.
 pub(crate) async fn tell_first_addresses(node: WeakNode, configured: Addresses) {
     loop {
         sleep(Duration::from_millis(limits::LOOKOUT_MS)).await;
@@ -104,7 +106,7 @@ impl RaftNode {
         if self.level() < Level::MEMBERS {
             return Err(MemberError::NoLeader);
         }
-        // Any member passes it on. The leader itself admits this node only when it has the new address.
+        // Try through any member first: the leader admits this node's connections only once it knows the new address.
         match self.tell_members(addresses).await {
             Err(MemberError::NoLeader | MemberError::Unknown) => {}
             answer => return answer,

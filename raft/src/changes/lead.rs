@@ -1,4 +1,4 @@
-//! The leader's side of a change: refuses what could not be completed, then logs the wish.
+//! The leader's side of a membership change: refuses a change that could not be completed, and otherwise logs the command.
 
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ impl RaftNode {
     }
 
     async fn change_member(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
-        // Before the members are asked for their history, which the oldest build does not know.
+        // Check this before `vet` asks the members for their history, because the oldest build does not know that request.
         if self.current_records().after(&command).is_ok() {
             self.refuse_older_members(Level::MEMBERS).await?;
         }
@@ -57,7 +57,8 @@ impl RaftNode {
         }
     }
 
-    /// The level that a command needs, unless the steward objects to it. A member that blocks it has a moment to answer.
+    /// Validates a command with the steward, and returns the level that the command needs. If a member blocks the change, retries briefly,
+    /// because that member may only be slow to respond.
     async fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let until = Instant::now() + Duration::from_millis(limits::SILENCE_MS);
         loop {

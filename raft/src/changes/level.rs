@@ -11,18 +11,18 @@ use super::lead::unproposed;
 use crate::members::{HandshakeError, Purpose, Refusal};
 use crate::{MemberError, RaftNode, limits};
 
-/// How a member answered a greeting.
+/// The result of a handshake that checks whether a member's build knows a level.
 #[derive(Clone, Copy, Debug)]
 enum Greeting {
-    /// With a build that knows the level.
+    /// The member runs a build that knows the level.
     Knows,
-    /// With an older build.
+    /// The member runs an older build.
     Older,
-    /// Not at all. It last answered the leader so long ago.
+    /// The member did not respond. Holds the time since its last response to the leader.
     Silent(Millis),
 }
 
-/// The silent members without which the level may rise.
+/// Decides whether the level may rise, and returns the unresponsive members that are skipped.
 fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Result<Vec<NodeId>, MemberError> {
     let those =
         |is: fn(&Greeting) -> bool| greetings.iter().filter(|(_, greeting)| is(greeting)).map(|(node, _)| *node).collect::<Vec<_>>();
@@ -40,7 +40,7 @@ fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Res
 }
 
 impl RaftNode {
-    /// The command that raises the cluster to `to`. It brings the first member records if the state has none yet.
+    /// The command that raises the cluster to `to`. The command includes the initial member records if the state has none yet.
     pub fn raising(&self, to: Level) -> Command<'static> {
         if to >= Level::MEMBERS && self.level() < Level::MEMBERS {
             Command::RaiseWithMembers { to, records: self.first_members() }
@@ -53,13 +53,15 @@ impl RaftNode {
         self.read(holdfast_inventory::Inventory::level)
     }
 
-    /// The applied member records; below the level, those that its rise would give.
+    /// The applied member records. Below [`Level::MEMBERS`] there are none, so this returns the records that raising the level would
+    /// create.
     pub(super) fn current_records(&self) -> Arc<MemberRecords> {
         let (records, members) = self.read(|state| (Arc::clone(state.member_records()), state.members().to_vec()));
         if records.is_empty() { Arc::new(MemberRecords::first(&members, &self.first_members())) } else { records }
     }
 
-    /// The members of Raft, with the weights by which this leader has distributed the stock so far: those of its configuration.
+    /// The initial member records: Raft's members, with the weights from this leader's configuration, by which it has distributed stock so
+    /// far.
     fn first_members(&self) -> Vec<FirstMember> {
         let weight = |node: &NodeId, founded: u32| self.0.configured.get(node).map_or(founded, |member| member.weight);
         let members = self.status().members;
@@ -72,12 +74,13 @@ impl RaftNode {
         record.collect()
     }
 
-    /// Greets every member anew, because one may have gone back to an older build.
+    /// Fails if a member's build does not know `level`. Repeats the handshake with every member, because one may have been downgraded.
     ///
-    /// A member that answers with an older build is always refused, also if it is the one to be removed: it would stop at the entry that raises
-    /// the level. A member that has been silent for [`limits::PASSED_OVER_MS`] is passed over, or two lost disks among five could never be
-    /// replaced. That is safe: if it comes back with an older build, it sells nothing, because its peers refuse it, and in the worst case it
-    /// stops at that entry. Once upgraded it goes on. A majority of the voters must have greeted with a build that knows the level.
+    /// A member that answers with an older build is always refused, also if it is the one to be removed: it would stop at the entry that
+    /// raises the level. A member that has been silent for [`limits::PASSED_OVER_MS`] is skipped, because otherwise two lost disks among
+    /// five could never be replaced. That is safe: if it comes back with an older build, it sells nothing, because its peers refuse it, and
+    /// in the worst case it stops at that entry. Once upgraded it goes on. A majority of the voters must have responded with a build that
+    /// knows the level.
     pub(super) async fn refuse_older_members(&self, level: Level) -> Result<(), MemberError> {
         if self.level() >= level {
             return Ok(());
@@ -106,7 +109,8 @@ impl RaftNode {
         Ok(())
     }
 
-    /// Every member that answers knows the level. If two leaders raise it, the second command changes nothing.
+    /// Raises the level to `to`. The caller has checked that every responding member knows that level. If two leaders raise it, the second
+    /// command changes nothing.
     pub(super) async fn raise_for_members(&self, to: Level) -> Result<(), MemberError> {
         if self.level() >= to {
             return Ok(());

@@ -12,7 +12,7 @@ use super::history::percents;
 use crate::wire::{CallBody, HeldHistory, MemberAnswer, MemberReply, MemberRequest};
 use crate::{MemberStatus, RaftNode, limits};
 
-/// A [`View`] with its parts.
+/// Owns the data that a [`View`] borrows: the leader's observation of all members at one moment.
 pub(super) struct Look {
     leader: NodeId,
     pub(super) records: Arc<MemberRecords>,
@@ -45,14 +45,14 @@ impl RaftNode {
         })
     }
 
-    /// Looks at the members as if these were their records. Asks them for their history only if a vote changes.
+    /// Collects the status of each member, assuming these `records`. Asks the members for their history only if the set of voters changes.
     pub(super) async fn look(&self, records: Arc<MemberRecords>) -> Look {
         let with_history = Steward::needs_history(&records, None);
         self.look_with(records, with_history).await
     }
 
     pub(super) async fn look_with(&self, records: Arc<MemberRecords>, with_history: bool) -> Look {
-        // In this order: a member that is level with the log has recorded before which history it lacks.
+        // Read the replication status before the histories: a member that has caught up with the log has already recorded its gaps.
         let members = self.status().members;
         let histories = if with_history { self.histories(&records, &members).await } else { BTreeMap::new() };
         let peer = |(node, member): (&NodeId, &MemberStatus)| {
@@ -87,7 +87,7 @@ impl RaftNode {
             }
         });
         let mut held: BTreeMap<NodeId, HeldHistory> = join_all(asked).await.into_iter().flatten().collect();
-        // No change waits for an accepted gap, not even while a member is silent.
+        // A gap that an operator has accepted blocks no change, even while a member is unresponsive.
         let accepted = self.read(|state| state.accepted_gaps().clone());
         for held in held.values_mut() {
             held.missing.retain(|range| accepted.since(range.entries()).is_none());

@@ -31,7 +31,7 @@ pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>,
                 if has_caught_up {
                     node.tend(&mut steward, &mut last).await;
                 }
-                // Otherwise a dropped node could not stop.
+                // Release the handle before waiting. Otherwise this task would keep a dropped node alive.
                 drop(node);
                 tokio::select! {
                     Ok(()) = records.changed() => {}
@@ -53,7 +53,7 @@ impl RaftNode {
         }
     }
 
-    /// Takes the next step, if there is one. `last` is the one before, which is repeated if it failed.
+    /// Carries out the steward's next step, if there is one. `last` is the previous step, so that a retry is not logged again.
     async fn tend(&self, steward: &mut Steward, last: &mut Option<Step>) {
         if self.level() < Level::MEMBERS {
             return;
@@ -61,7 +61,7 @@ impl RaftNode {
         let records = self.current_records();
         let membership = self.0.consensus.metrics().borrow_watched().membership_config.clone();
         if to_state_membership(membership.membership()) != *records.membership() {
-            // A later one is on its way into the state.
+            // A newer membership is in the log but not applied yet.
             return;
         }
         let look = self.look(records).await;
@@ -71,7 +71,7 @@ impl RaftNode {
         }
         last.clone_from(&plan.step);
         if let Some(step) = plan.step {
-            // If the time runs out, the next look finds out what became of it.
+            // After a timeout, the next round of the steward finds out whether the step took effect.
             let taken = tokio::time::timeout(Duration::from_millis(limits::STEP_MS), self.take(&step, &membership)).await;
             tracing::debug!(%step, done = matches!(taken, Ok(true)), "changing the members");
         }
@@ -93,14 +93,14 @@ impl RaftNode {
                 return self.propose(codec::encode(&arrived).into()).await.is_ok();
             }
             Step::HandOver(node) => {
-                // The steward does not know who would lead well.
+                // The steward knows nothing about links and disks, so fall back to the best voter if its choice is unfit.
                 return match self.hand_over(Some(*node)).await {
                     Err(MemberError::NoNextLeader { .. }) => self.hand_over(None).await.is_ok(),
                     handed => handed.is_ok(),
                 };
             }
         }
-        // Fails if a voter were no member, which the steward never proposes.
+        // Fails only if a voter is not a member, which the steward never proposes.
         let Ok(next) = Membership::new(voters, members) else { return false };
         let decided_on = Precondition::LastMembershipLogId { last_membership_log_id: *now.log_id() };
         let written = self.0.consensus.append_membership(next, EntryPayload::Blank, [decided_on]).await;

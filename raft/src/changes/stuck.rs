@@ -20,7 +20,8 @@ use crate::planted::{self, Planted};
 use crate::weak_node::WeakNode;
 use crate::{MemberStatus, RaftStatus, Timing, limits};
 
-/// Adds up the planned time between looks, so that a pause of this process does not count.
+/// Counts the consecutive checks that found no progress. It counts checks instead of elapsed time, so that a pause of this process does not
+/// count.
 #[derive(Debug, Default)]
 struct Watch {
     /// The last entry that is both committed and on this leader's disk.
@@ -28,15 +29,15 @@ struct Watch {
     stuck_looks: u32,
 }
 
-/// Six leases, at two looks a lease.
+/// Checks without progress before the leader hands over: six leases, at two checks a lease.
 const LOOKS_BEFORE_HAND_OVER: u32 = 12;
 
-/// Four leases, if the others commit what this leader's disk does not take.
+/// The lower limit, four leases, that applies if the followers commit entries which this leader's disk has not written.
 const LOOKS_BEHIND_THE_OTHERS: u32 = 8;
 
 impl Watch {
-    /// Takes a look, and returns the voters to which this leader may hand over now. A leader that `is_new` answers only for its own disk,
-    /// because its first commit waits for several syncs and round trips in a row.
+    /// Checks for progress once, and returns the voters to which this leader may hand over now. A leader that `is_new` is judged only by
+    /// its own disk, because its first commit waits for several syncs and round trips in a row.
     fn successors(&mut self, own: NodeId, status: &RaftStatus, is_new: bool, timing: Timing) -> Vec<NodeId> {
         let written = status.members.get(&own).and_then(|member| member.matched).unwrap_or(status.committed);
         let is_recent = |ms: Option<u64>| ms.is_some_and(|ms| ms < timing.silence_ms());
@@ -64,7 +65,7 @@ impl Watch {
     }
 }
 
-/// Runs until the node stops.
+/// Checks twice a lease whether this node is a stuck leader, and hands over if so. Runs until the node stops.
 pub(crate) async fn hand_over_when_stuck(node: WeakNode, timing: Timing) {
     let mut watch = Watch::default();
     loop {
@@ -80,7 +81,7 @@ pub(crate) async fn hand_over_when_stuck(node: WeakNode, timing: Timing) {
             && let Some(next) = node.best_next_leader(node.current_records(), &successors, false).await
         {
             tracing::warn!(next = next.0, "alarm: this leader makes no progress, and another voter can");
-            // The next looks show whether it has worked.
+            // Ignore the result: later checks show whether the transfer worked.
             drop(node.transfer_to(next).await);
         }
     }
@@ -120,7 +121,7 @@ mod tests {
         new_leader_hands_over_after(0, status)
     }
 
-    /// The same for a leader that is new for so many looks.
+    /// Like `hands_over_after`, for a leader that counts as new during the first `new_for` checks.
     fn new_leader_hands_over_after(new_for: u64, status: impl Fn(u64) -> RaftStatus) -> Option<u64> {
         let mut watch = Watch::default();
         (0..2_400)

@@ -32,7 +32,7 @@ use crate::sync_times::SyncTimes;
 use crate::types::TypeConfig;
 use crate::{Timing, chance, limits};
 
-/// Runs until consensus stops.
+/// Runs the election timer, and starts an election whenever it expires. Returns when consensus stops.
 pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, links: Links, starvation: Starvation, timing: Timing) {
     let (mut timer, began) = (Timer::new(timing), Instant::now());
     let draw_jitter = || Duration::from_millis(chance::rng().random_range(0..=timing.election_max_ms.saturating_sub(timing.lease_ms())));
@@ -53,7 +53,7 @@ pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, 
         let handicap = if links.reach_a_majority(members.membership(), now) { Duration::ZERO } else { timing.lasting() };
         let due = timer.due(seen, syncs.election(), jitter) + handicap;
         if now < due {
-            // Short steps show a pause of this node, and a contact with a leader may end a long wait early.
+            // Sleep in short steps. A late wake-up reveals a pause of this node, and a message from a leader may end a long wait early.
             planned = due.min(now + Duration::from_millis(timing.heartbeat_ms));
             sleep_until(planned).await;
             continue;
@@ -67,7 +67,8 @@ pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, 
         if consensus.trigger().elect(true).await.is_err() {
             return;
         }
-        // A repeat discards the grants so far, so it waits for late answers. After a refusal the other node's lease may end any moment.
+        // A new pre-vote discards the grants so far, so wait for late responses. After a refusal retry soon: the peer's lease may be
+        // ending.
         if timeout(2 * timing.lease(), refused).await.is_ok() {
             let pause = chance::rng().random_range(limits::PRE_VOTE_PAUSE_MS..=2 * limits::PRE_VOTE_PAUSE_MS);
             sleep(Duration::from_millis(pause)).await;
@@ -76,7 +77,8 @@ pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, 
     }
 }
 
-/// Reads the state of the core, in turn with its other work. Its metrics are stale while it syncs a vote. None if consensus has stopped.
+/// Runs `read` on the state of openraft's core task, queued with that task's other work. openraft's metrics would not do, because they are
+/// stale while it syncs a vote. Returns `None` if consensus has stopped.
 ///
 /// openraft's `with_raft_state` does the same, but logs an error if the caller has stopped waiting.
 pub(crate) async fn read_core<T: Send + 'static>(

@@ -1,4 +1,4 @@
-//! Notices that this node is short of processor time, by how late the looks of its election timer are.
+//! Detects that this node is short of processor time, from how late its election timer wakes up.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,18 +6,18 @@ use std::time::Duration;
 
 use crate::limits;
 
-/// One bit for each of the latest 64 looks, set if it was late; a cheap handle.
+/// One bit for each of the election timer's latest 64 wake-ups, set if that wake-up was late. Clones share the bits.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Starvation(Arc<AtomicU64>);
 
 impl Starvation {
-    /// Records the delay of a look. Only one task calls this.
+    /// Records the delay of one wake-up. Only one task calls this, so the update need not be atomic.
     pub(super) fn note(&self, delay: Duration) {
         let is_late = delay >= Duration::from_millis(limits::LATE_TIMER_MS);
         self.0.store(self.0.load(Ordering::Relaxed) << 1 | u64::from(is_late), Ordering::Relaxed);
     }
 
-    /// What to tell an operator if most looks are late. One long pause is one late look, and no alarm.
+    /// The alarm text for operators if most wake-ups are late. One long pause delays only one wake-up, and raises no alarm.
     pub(crate) fn alarm(&self, leads: bool) -> Option<String> {
         (self.0.load(Ordering::Relaxed).count_ones() >= limits::LATE_LOOKS).then(|| {
             let then = if leads { "; until then, `holdfast leader transfer` lets another node lead" } else { "" };

@@ -8,7 +8,7 @@ use crate::planted::{self, Planted};
 use crate::sync_times::Election;
 use crate::{Timing, limits};
 
-/// Between a vote and the winner's first heartbeat, up to this many syncs follow each other: the voter's, the winner's, and one before.
+/// The most syncs in a row between a vote and the winner's first heartbeat: the voter's, the winner's, and one already in progress.
 const SYNCS_IN_AN_ELECTION: u32 = 3;
 
 const LONGEST_WAIT: Duration = Duration::from_millis(limits::ELECTION_WAIT_MS);
@@ -19,7 +19,7 @@ pub(super) struct Seen {
     pub(super) term: u64,
     /// Whether this node knows the winner of the term.
     pub(super) has_leader: bool,
-    /// The last message of that leader, the last change of this node's vote, or the start. On the leader it is the present.
+    /// The time of the leader's last message, of the last change of this node's vote, or of the start. On the leader, the current time.
     pub(super) contact: Instant,
     /// Whether the cluster has one voter, and this node does not lead.
     pub(super) is_sole_candidate: bool,
@@ -32,11 +32,11 @@ pub(super) struct Timer {
     term: Option<u64>,
     /// Terms that have begun since the last steady leader.
     unsteady_terms: u32,
-    /// The last look, and its time.
+    /// The state at the previous check, and the time of that check.
     looked: Option<(Seen, Instant)>,
-    /// By how much this node's own looks were late since the last contact.
+    /// The total delay of this node's own checks since the last contact with a leader.
     paused: Duration,
-    /// The first look since the last contact that found the leader's lease ended.
+    /// The time of the first check since the last contact that found the leader's lease expired.
     overdue_at: Option<Instant>,
     /// The term of a leader that came back after missing heartbeats, and when it last did.
     faltered: Option<(u64, Instant)>,
@@ -52,8 +52,8 @@ impl Timer {
         Self { timing, term: None, unsteady_terms: 0, looked: None, paused: Duration::ZERO, overdue_at: None, faltered: None }
     }
 
-    /// Notes a look that was `planned` and happened `now`. Its delay does not count as the leader's silence: a paused or starved node has not
-    /// listened, and after a pause of all nodes each would take a sound leader for dead.
+    /// Records a check that was scheduled for `planned` and ran at `now`. The delay does not count as silence of the leader, because a
+    /// paused or starved node was not listening. Otherwise, after a pause of all nodes, each would consider a healthy leader dead.
     pub(super) fn note_look(&mut self, seen: Seen, planned: Instant, now: Instant) {
         if let Some((before, at)) = self.looked.replace((seen, now)).filter(|(_, at)| *at < seen.contact) {
             (self.paused, self.overdue_at) = (Duration::ZERO, None);
@@ -67,8 +67,9 @@ impl Timer {
         }
     }
 
-    /// When a silent leader is taken for dead. One that has just faltered is overloaded or far away, and gets twice as long: its successor
-    /// would fare no better. A starved node is late at every look, so its own delays count only for six leases after it noticed the silence.
+    /// The time at which a silent leader is considered dead. A leader that recently missed heartbeats is overloaded or far away, and gets
+    /// twice as long, because a successor would do no better. A starved node is late at every check, so its own delays extend the wait by
+    /// at most six leases after it noticed the silence.
     fn leader_is_dead_at(&self, seen: Seen) -> Instant {
         let memory = Duration::from_millis(limits::FALTER_MEMORY_MS);
         let has_faltered = self.faltered.is_some_and(|(term, at)| term == seen.term && seen.contact < at + memory);
@@ -120,7 +121,7 @@ mod tests {
             (self.0.due(seen, election, ms(JITTER)) - self.1).as_millis().try_into().unwrap()
         }
 
-        /// Without the jitter.
+        /// Records a check, and returns when the next election is due, without jitter.
         fn due_after_look(&mut self, term: u64, contact: u64, planned: u64, now: u64) -> u64 {
             let [heard, planned, now] = [contact, planned, now].map(|ms| self.1 + Duration::from_millis(ms));
             self.0.note_look(Seen { term, has_leader: true, contact: heard, is_sole_candidate: false }, planned, now);

@@ -7,9 +7,9 @@ use crate::members::Contact;
 
 /// What this node knows about the voters.
 pub(crate) struct Voters {
-    /// Whether this node is one of them.
+    /// Whether this node is a voter.
     pub(crate) votes: bool,
-    /// Each of the others, and the result of the last attempt to reach it.
+    /// Each other voter, with the result of the last attempt to reach it.
     pub(crate) others: Vec<(u64, Option<Contact>)>,
     /// For how long this node's disk has been stalled.
     pub(crate) stall: Option<Duration>,
@@ -17,7 +17,7 @@ pub(crate) struct Voters {
 }
 
 impl Voters {
-    /// The cause, and what to do about it.
+    /// Describes why there is no leader, and what the operator can do.
     pub(crate) fn explain(&self) -> String {
         if let Some(stall) = self.stall {
             return format!("this node's disk has completed no write for {} ms", stall.as_millis());
@@ -43,7 +43,7 @@ impl Voters {
         if details.is_empty() { waits.into() } else { format!("{waits} ({})", details.join("; ")) }
     }
 
-    /// Advice if the round trips to a majority take most of the lease. From the whole lease on, nothing sells.
+    /// Advice if the round trips to a majority take most of the lease. If they take the whole lease, the cluster cannot sell.
     pub(crate) fn too_far(&self) -> Option<String> {
         let mut trips: Vec<Duration> = self.others.iter().filter_map(|(_, contact)| contact.as_ref()?.round_trip()).collect();
         trips.extend(self.votes.then_some(Duration::ZERO));

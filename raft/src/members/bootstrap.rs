@@ -64,7 +64,7 @@ pub(crate) async fn gather(founders: &Founders<'_>, dialer: &Dialer) -> Result<R
     Ok(roster_of(founders.name, &disks))
 }
 
-/// The peer's answer, and the disk that it proved to have.
+/// Exchanges bootstrap information with `peer`. Returns the peer's response and its authenticated disk id.
 async fn ask(peer: u64, own: &BootstrapInfo, dialer: &Dialer) -> Result<(BootstrapInfo, u128), HandshakeError> {
     let (mut connection, proved) = dialer.dial(peer, "", Purpose::Bootstrap).await?;
     let exchange = async {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
 
-/// It has an entry for each member that this process has dialled.
+/// The result of the last attempt to reach each member that this process has dialled.
 #[derive(Debug, Default)]
 pub(crate) struct Contacts {
     last: Mutex<BTreeMap<u64, Contact>>,
@@ -22,13 +22,13 @@ pub(crate) enum Contact {
     Answered {
         /// How long the latest answers took.
         round_trips: [Option<Duration>; 3],
-        /// Why the last one refused a vote.
+        /// Why the peer refused a vote in its last response, if it did.
         refusal: Option<&'static str>,
     },
 }
 
 impl Contact {
-    /// The shortest of the latest round trips, because an answer may have waited for a sync.
+    /// The shortest of the latest round trips. The longer ones may include a disk sync on the peer.
     pub(crate) fn round_trip(&self) -> Option<Duration> {
         let Self::Answered { round_trips, .. } = self else { return None };
         // None sorts first, so there is no result before all samples are taken.
@@ -41,7 +41,7 @@ impl Contacts {
         self.lock().insert(peer, Contact::Failed(error.to_string()));
     }
 
-    /// A new connection outdates a failure.
+    /// Clears the recorded failure of `peer`, because a new connection has succeeded.
     pub(crate) fn connected(&self, peer: u64) {
         self.lock().retain(|node, contact| *node != peer || !matches!(contact, Contact::Failed(_)));
     }

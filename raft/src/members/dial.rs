@@ -1,7 +1,7 @@
-//! Makes outgoing connections: TCP, TLS if the cluster has a secret, then the hello.
+//! Makes outgoing connections: TCP, TLS if the cluster has a secret, then the handshake.
 //!
-//! TLS comes first at every level, so that a node that has missed a raise of the level still reaches the others. An older build hangs up on
-//! it. Below the level that excludes those, the caller then tries again without.
+//! TLS comes first at every level, so that a node that has missed a raise of the level still reaches the others. An older build closes a
+//! connection that begins with TLS. While the level still admits such builds, the caller then retries without TLS.
 //!
 //! A member may have two addresses: that in its record, which it named itself, and that in this node's configuration. Both are tried in
 //! turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder
@@ -52,7 +52,7 @@ struct Outage {
 }
 
 impl Dialer {
-    /// The configured addresses win over those in the membership of Raft, which are as old as the cluster.
+    /// Creates a dialer. The `configured` addresses override those in Raft's membership, which date from the founding of the cluster.
     pub(crate) fn new(gate: Arc<Gate>, tls: Tls, roll: Arc<Roll>, configured: BTreeMap<u64, String>) -> Self {
         Self {
             gate,
@@ -78,7 +78,7 @@ impl Dialer {
         others
     }
 
-    /// The newest level that the build of `node` knows; none if it has not said hello since this node started.
+    /// The newest level that the build of `node` knows; none if there has been no handshake with it since this node started.
     pub(crate) fn known_level(&self, node: u64) -> Option<Level> {
         self.gate.levels().known(node)
     }
@@ -98,7 +98,7 @@ impl Dialer {
     }
 
     pub(super) fn addresses(&self, to: u64, fallback: &str) -> Vec<String> {
-        // A configuration that names no other member would leave nobody to ask.
+        // A moving node dials only configured addresses, unless its configuration names no other member: it could then reach no peer.
         if self.is_moving.load(Ordering::Relaxed) && self.others().iter().any(|other| self.configured.contains_key(other)) {
             return Vec::from_iter(self.configured.get(&to).cloned());
         }
@@ -110,7 +110,8 @@ impl Dialer {
     }
 
     /// Connects to node `to`, at `fallback` if no other address is known. Both sides have admitted each other when this returns. It takes
-    /// [`limits::CONNECT_MS`] at most. The first connection to a start of the peer takes longer, because an inquiry precedes it.
+    /// [`limits::CONNECT_MS`] at most. The first connection after the peer has started takes longer, because an inquiry (see `vetting`)
+    /// precedes it.
     pub(crate) async fn dial(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         if !purpose.needs_admission() || self.gate.vetting.passed(to).is_some() {
             match self.dial_once(to, fallback, purpose).await {
@@ -131,8 +132,8 @@ impl Dialer {
         result
     }
 
-    /// A peer that loses power during the hello never hangs up, and may be back long before the time is up. So a slow attempt gets a second
-    /// one beside it, and the first to end counts.
+    /// Connects, and starts a second attempt in parallel if the first is slow. The first result wins. A peer that loses power during the
+    /// handshake never closes the connection, and may be back long before the timeout.
     async fn connect_twice(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         let second = async {
             tokio::time::sleep(Duration::from_millis(limits::SECOND_DIAL_MS)).await;
@@ -191,7 +192,7 @@ impl Dialer {
     async fn connect_plainly(&self, address: &str, call: Call) -> Result<(Connection, Peer), HandshakeError> {
         let connection = wire::connection(self.open(address, call).await?);
         match self.greet(connection, call, PROTOCOL).await {
-            // Builds of the first protocol hang up on any other.
+            // A build of the first protocol closes the connection if offered a newer one, so retry with the first.
             Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::RELEASED => {}
             result => return result,
         }

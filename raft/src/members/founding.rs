@@ -51,9 +51,10 @@ fn is_untouched(state: &Inventory) -> bool {
     state.level() == Level::RELEASED && state.sku_count() == 0 && state.members().iter().all(|node| state.session_of(*node).is_none())
 }
 
-/// The level of a new cluster, by what each founder knows; none while it is worth waiting for a founder that never said hello.
+/// Chooses the level of a new cluster from the levels that the founders know. Returns `None` while it is worth waiting for a founder that
+/// has not completed a handshake.
 ///
-/// Such a founder is passed over as it is for a change of members: if it comes back with an older build, its peers refuse it until it is
+/// Such a founder is eventually skipped, as in a membership change: if it comes back with an older build, its peers refuse it until it is
 /// upgraded.
 fn first_level(known: &[Option<Level>], most: Level, led: Duration) -> Option<Level> {
     let level = known.iter().flatten().copied().fold(most, Level::min);
@@ -72,7 +73,7 @@ impl RaftNode {
 
     /// Logs what is missing of the first entries. Two leaders may both do so; the second commands change nothing.
     async fn found(&self, params: &Params, most: Level, led: Duration) -> Result<(), ProposeError> {
-        // They may already be in the log but not applied yet.
+        // An earlier leader may have logged the first entries, so apply everything committed before checking.
         let read = self.read_index().await?;
         if !self.await_applied(read, Duration::from_millis(limits::CONNECT_MS)).await || !self.read(is_untouched) {
             return Ok(());
@@ -96,12 +97,13 @@ impl RaftNode {
         Ok(())
     }
 
-    /// Greets the founders that seem to know less than `most` anew: a hello that broke is repeated with the oldest protocol.
+    /// The newest level that each founder knows. Repeats the handshake with founders that seem to know less than `most`: a broken handshake
+    /// is retried with the oldest protocol, which understates the level.
     async fn levels_of_founders(&self, most: Level) -> Vec<Option<Level>> {
         let founders: Vec<NodeId> = self.status().members.into_keys().collect();
         let greeted = founders.into_iter().map(async |node| {
             if self.known_level(node).unwrap_or_default() < most {
-                // The dialer logs a failure, and the hello records the level.
+                // The result is not needed: the dialer logs a failure, and a successful handshake records the level.
                 drop(self.0.dialer.dial(node.0, "", Purpose::Inquiry).await);
             }
             self.known_level(node)

@@ -1,13 +1,13 @@
-//! This node's identity towards its peers, and the checks of theirs that the hello makes.
+//! This node's identity towards its peers, and the validation of a peer's identity during the handshake.
 //!
-//! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The proofs cover what each side knows, so nobody
-//! in between can hide that, except by forcing the first protocol at level 0. From [`Level::YEARS`] on only such builds are admitted,
-//! and a node that is [`tls_only`](crate::RaftConfig::tls_only) admits no other at any level.
+//! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The handshake's HMACs cover each side's
+//! protocol version, so an attacker in between cannot hide it, except by forcing the first protocol at level 0. From [`Level::YEARS`] on
+//! only such builds are admitted, and a node that is [`tls_only`](crate::RaftConfig::tls_only) admits no other at any level.
 //!
 //! **Older copies of a disk.** Each side sends the latest start of the other that it has seen. A disk lists its own starts: if the list
 //! lacks that one, the disk is an older copy, and would vote without the promises that the original made. A count of starts is not enough,
-//! because a copy that was started often enough passes the count of the original. The price is that a start
-//! syncs one more small file. `vetting` decides whose word on that counts.
+//! because a copy that was started often enough passes the count of the original. The price is that a start syncs one more small file.
+//! `vetting` decides which peers are trusted to report an older copy.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub(crate) struct Gate {
     own_starts: OwnStarts,
     cluster: OnceLock<u128>,
     pub(super) keys: ClusterKeys,
-    /// Whether it refuses plain connections also below [`Level::YEARS`].
+    /// Whether this node refuses unencrypted connections even below [`Level::YEARS`].
     pub(crate) is_tls_only: bool,
     pub(crate) strangers: Strangers,
     pub(crate) vetting: Vetting,
@@ -78,7 +78,7 @@ impl Gate {
         self.cluster.get_or_init(|| roster.cluster.0);
     }
 
-    /// Judges by these member records from here on, and ends the connections of removed members.
+    /// Admits peers by these member records from now on, and closes the connections of removed members.
     pub(crate) fn set_member_records(&self, records: &MemberRecords) {
         if records.is_empty() {
             return;
@@ -114,7 +114,7 @@ impl Gate {
         self.keys.other.is_some()
     }
 
-    /// Refuses a peer of this protocol if it cannot follow what the cluster writes, or does without TLS although it must not.
+    /// Refuses a peer whose protocol version is too old for the cluster's level, or that connected without TLS although TLS is required.
     pub(super) fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
         let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
         (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::YEARS)).then_some(Refusal::Plain)
@@ -145,10 +145,11 @@ impl Gate {
         seen.is_none_or(|seen| seen.disk != self.disk || self.own_starts.has(Incarnation(seen.incarnation), seen.start_nonce))
     }
 
-    /// Checks a side whose proof held. Returns whether its start is recorded already.
+    /// Validates the identity of an authenticated peer. Returns whether this node has already recorded the peer's current start.
     pub(super) fn check(&self, peer: &NodeIdentity, purpose: Purpose) -> Result<bool, Refusal> {
         if !purpose.needs_admission() {
-            // A removed member that gets no more messages asks for the reason. A disk that has not joined yet gets its answer from the leader.
+            // A removed member gets no more messages, so it learns of its removal here. A node that has not joined yet is judged by the
+            // leader.
             let is_of_cluster = peer.cluster.is_some() && self.cluster.get().copied() == peer.cluster;
             return if is_of_cluster && self.peers.is_removed(NodeId(peer.node)) { Err(Refusal::Removed) } else { Ok(false) };
         }
@@ -188,18 +189,18 @@ impl Gate {
         self.peers.knows_other_disk(NodeId(node), DiskId(disk))
     }
 
-    /// Why a called node that does not run consensus is refused. A wiped founder may wait for other founders that are gone meanwhile. Only the
-    /// members that call it can say so.
+    /// The refusal for a called node that is not running consensus yet. Usually that is `NotReady`. But a founder with a wiped disk may
+    /// wait for ever for founders that have left, and only the members that call it can tell it that its disk is unknown.
     pub(super) fn why_not(&self, starting: &NodeIdentity) -> Refusal {
         let is_wiped = starting.cluster.is_none() && self.knows_other_disk(starting.node, starting.disk);
         if is_wiped { Refusal::UnknownDisk } else { Refusal::NotReady }
     }
 
-    /// Records what an admitted peer knows, and sets when its connection ends. One without admission is short, and outlasts no start.
-    /// `is_member` says whether the peer is known to be the member, and no copy.
+    /// Records the level that an admitted peer knows, and sets the conditions that close its connection. A connection without admission is
+    /// short, so a restart of the peer need not close it. `is_member` says whether the peer is verified to be the member, not a copy.
     pub(super) fn admitted(&self, connection: &mut Connection, peer: &NodeIdentity, protocol: u16, purpose: Purpose, is_member: bool) {
         if let Some(level) = level_of(protocol) {
-            // The start of a copy must not outrank the member's next one.
+            // Record incarnation 0 for a possible copy, so that its level cannot override that of the member's next start.
             self.levels.record(peer.node, if is_member { peer.incarnation } else { 0 }, level);
         }
         if purpose.needs_admission() {
@@ -218,7 +219,7 @@ impl Gate {
         peer.cluster.filter(|theirs| self.cluster.get().is_some_and(|own| own != theirs)).map(ClusterId)
     }
 
-    /// Node `by` refused this one, which stops if the refusal is final.
+    /// Handles a refusal of this node by node `by`. Stops this node if the refusal is final.
     pub(super) fn refused(&self, refusal: Refusal, by: u64) -> HandshakeError {
         if refusal.is_final() {
             self.stop(by, &refusal.to_refused());

@@ -1,14 +1,15 @@
-//! The hello: four messages. Afterwards each side knows that the other has the secret, belongs to the same cluster, is the member that it
-//! claims to be, and runs on that member's current disk.
+//! The handshake (the *hello*): four messages. Afterwards each side knows that the other has the secret, belongs to the same cluster, is
+//! the member that it claims to be, and runs on that member's current disk.
 //!
 //! `Hello →`, `← Welcome` with a proof, `Verdict →` with a proof, `← Verdict` with a proof. Each proof is an HMAC over the cluster's name,
-//! its secret and the challenges of both sides. A side checks and records the other only after the other's proof held, and only a proved
-//! verdict stops a refused node. So a stranger can neither spoil the record nor stop a node, and learns no verdict.
+//! its secret and the challenges of both sides. A side checks and records the other only after the other's proof was verified, and only a
+//! proved verdict stops a refused node. So a stranger can neither corrupt the record nor stop a node, and learns no verdict.
 //!
-//! **Rotation.** A node proves with its own secret and accepts two. So the two sides of a connection may use different secrets.
+//! **Rotation.** A node authenticates itself with its own secret and accepts two. So the two sides of a connection may use different
+//! secrets.
 //!
-//! **Order of the records.** The called node records the caller before its verdict, and the caller records the called node after that verdict.
-//! So a node that refuses a hello is not recorded by it.
+//! **Order of the records.** The called node records the caller before its verdict, and the caller records the called node after that
+//! verdict. So a node that refuses a hello is not recorded by it.
 
 use std::sync::Arc;
 
@@ -26,7 +27,7 @@ use crate::wire::frame::{Connection, Sequences, WireError, admit, receive, send}
 use crate::wire::link::Exporter;
 use crate::wire::sequence::Sequence;
 
-/// The other side of a connection, proved.
+/// The authenticated peer of a connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Peer {
     pub(crate) node: u64,
@@ -34,17 +35,17 @@ pub(crate) struct Peer {
     pub(crate) purpose: Purpose,
 }
 
-/// What a caller wants of a connection.
+/// The target and the purpose of an outgoing connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Call {
     pub(crate) to: u64,
     pub(crate) purpose: Purpose,
-    /// Whether the caller's configuration has another address for that node. The caller may then belong to a copy of the cluster and have
-    /// reached the original, so its verdict must not stop that node.
+    /// Whether the caller's configuration has a different address for node `to` than the one dialled. The caller may then belong to a copy
+    /// of the cluster and have reached the original, so its verdict must not stop that node.
     pub(crate) is_configured_elsewhere: bool,
 }
 
-/// Why a hello failed.
+/// Why a handshake failed.
 #[derive(Debug, Error)]
 pub(crate) enum HandshakeError {
     /// The connection broke.
@@ -69,19 +70,21 @@ impl Gate {
         Verdict { refused, proof: self.keys.own.prove(label, &[&transcript.0, &codec::encode(&refused)]) }
     }
 
-    /// The frame sequences, each from its sender's key. Both challenges go in, so no two connections share one.
+    /// Derives the frame sequence of each direction from its sender's key. Both challenges are inputs, so no two connections share a
+    /// sequence.
     fn sequences(&self, [sent, read]: [&[u8]; 2], peer_key: &ClusterKey, transcript: &Transcript) -> Sequences {
         let peer_key = if planted::is(Planted::SequenceByOwnSecret) { &self.keys.own } else { peer_key };
         let sequence = |key: &ClusterKey, way: &[u8]| Sequence::new(&key.prove(way, &[&transcript.0]));
         Sequences { sent: sequence(&self.keys.own, sent), read: sequence(peer_key, read) }
     }
 
-    /// Checks the proof of a verdict. Returns the key with which the peer proves.
+    /// Verifies the HMAC of a verdict, and returns the key that the peer used.
     fn prover(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict) -> Result<&ClusterKey, HandshakeError> {
         self.keys.maker_of(label, &[&transcript.0, &codec::encode(&verdict.refused)], &verdict.proof).ok_or(HandshakeError::Secret)
     }
 
-    /// Checks the proof of a verdict from another cluster. Without a secret anybody could make it, so it stops nothing then.
+    /// Verifies a verdict from another cluster, and records if that cluster supersedes this one. Without a cluster secret anybody could
+    /// forge the verdict, so it is then ignored.
     fn hear_stranger(&self, label: &[u8], transcript: &Transcript, verdict: &Verdict, other: ClusterId) -> Result<(), HandshakeError> {
         self.prover(label, transcript, verdict)?;
         if verdict.refused == Some(Refusal::Superseded) && self.keys.is_secret {
@@ -111,7 +114,7 @@ fn proved_by_welcome(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter
     Transcript::new(hello, &Welcome { proof: [0; 32], ..welcome.clone() }, exporter).0
 }
 
-/// The caller's side, with the newest peer protocol that it offers. Afterwards the connection takes full-sized frames.
+/// Runs the caller's side of the handshake, offering peer protocols up to `protocol`. Afterwards the connection accepts full-sized frames.
 pub(crate) async fn initiate(connection: &mut Connection, gate: &Arc<Gate>, call: Call, protocol: u16) -> Result<Peer, HandshakeError> {
     let Call { to, purpose, is_configured_elsewhere } = call;
     let (last_seen, exporter) = (gate.last_seen(to, purpose), connection.get_ref().exporter());
@@ -169,7 +172,7 @@ pub(crate) async fn initiate(connection: &mut Connection, gate: &Arc<Gate>, call
     Ok(Peer { node: to, start: welcome.from.start(), purpose })
 }
 
-/// The called node's side; `ready` says whether consensus runs. Afterwards the connection takes full-sized frames.
+/// Runs the called node's side of the handshake. `ready` says whether consensus runs. Afterwards the connection accepts full-sized frames.
 pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready: bool) -> Result<Peer, HandshakeError> {
     let gate = &dialer.gate;
     let hello: Hello = receive(connection).await?;
@@ -178,7 +181,7 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
     }
     let mut welcome = Welcome {
         magic: MAGIC,
-        // Both go on with what both know. Builds of the first protocol accept no other.
+        // Use the newest protocol that both sides know. Builds of the first protocol accept no other.
         protocol: hello.protocol.min(PROTOCOL),
         from: gate.identity(),
         last_seen: gate.last_seen(hello.from.node, hello.purpose),
@@ -225,12 +228,12 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
     Ok(Peer { node: hello.from.node, start: hello.from.start(), purpose: hello.purpose })
 }
 
-/// Checks a caller, makes sure that it is no copy, and records it.
+/// Validates a caller's identity, verifies that it is not a copy of a member, and records its start.
 async fn admit_caller(dialer: &Dialer, caller: NodeIdentity, purpose: Purpose) -> Option<Refusal> {
     let refused = match dialer.gate.check(&caller, purpose) {
         Err(refusal) => Some(refusal),
         Ok(is_recorded) if purpose.needs_admission() => dialer.vet(caller.node, caller.start(), is_recorded).await,
-        // A member joins only to tell its new addresses.
+        // An existing member sends a join request only to announce its new addresses.
         Ok(_) if purpose == Purpose::Join && caller.cluster.is_some() => dialer.vet_move(caller.node, caller.start()).await,
         Ok(_) => None,
     };

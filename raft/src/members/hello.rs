@@ -1,4 +1,4 @@
-//! The messages of the hello.
+//! The messages of the handshake (the *hello*) that opens every peer connection.
 
 use std::borrow::Cow;
 
@@ -14,7 +14,7 @@ pub(crate) const MAGIC: [u8; 8] = *b"HOLDFAST";
 /// Peer protocol of the builds that know [`Level::RELEASED`] only. They talk to no other.
 pub(crate) const FIRST_PROTOCOL: u16 = 3;
 
-/// The peer protocol of this build. Each level has its own: so a hello says what a build knows.
+/// The peer protocol version of this build. Each level has its own version, so the handshake reveals the newest level that a build knows.
 pub(crate) const PROTOCOL: u16 = FIRST_PROTOCOL + Level::NEWEST.0;
 
 /// The newest level that a build of this peer protocol knows; none if it is too old to talk to.
@@ -22,7 +22,8 @@ pub(crate) fn level_of(protocol: u16) -> Option<Level> {
     protocol.checked_sub(FIRST_PROTOCOL).map(Level)
 }
 
-/// Whether nodes of two clusters both send their verdicts. Before, the hello ended with the first refusal.
+/// Whether, in this protocol version, nodes of two different clusters both send their verdicts. In older versions the handshake ends with
+/// the first refusal.
 pub(super) fn exchanges_verdicts(protocol: u16) -> bool {
     level_of(protocol) >= Some(Level::CHANGES)
 }
@@ -41,7 +42,8 @@ pub(crate) enum Purpose {
     Forward,
     /// Founding a cluster; the only purpose that needs no cluster id.
     Bootstrap,
-    /// Finds out which start answers at a member's address, and what it knows of the caller's disk. One ping may follow the hello.
+    /// Finds out which process answers at a member's address, and what it remembers of the caller's disk. One ping may follow the
+    /// handshake.
     Inquiry,
     /// A new node asks for a member record. It has no cluster id yet.
     Join,
@@ -96,7 +98,7 @@ impl Message for Hello {
     const KIND: u8 = 1;
 }
 
-/// The called node's identity and proof. It has admitted nobody yet.
+/// The called node's response to [`Hello`], with its identity and its HMAC. It does not admit the caller yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Welcome {
     pub(crate) magic: [u8; 8],
@@ -109,7 +111,7 @@ pub(crate) struct Welcome {
     /// Whether consensus runs. Until then the called node may still find out that its disk is an older copy.
     pub(crate) ready: bool,
     pub(crate) challenge: [u8; 16],
-    /// Over the hello and this message with zeros in this field.
+    /// The HMAC over the [`Hello`] and this message, computed with zeros in this field.
     pub(crate) proof: [u8; 32],
 }
 
@@ -161,7 +163,7 @@ impl Refusal {
         matches!(self, Refusal::UnknownDisk | Refusal::OlderCopy | Refusal::NotMember | Refusal::Removed)
     }
 
-    /// For the operator of the refused node.
+    /// The explanation and remedy for the operator of the refused node.
     pub(crate) fn to_refused(self) -> Cow<'static, str> {
         Cow::Borrowed(match self {
             Refusal::NotMember => "this node is not a member of the cluster: give it the configuration of its own cluster",

@@ -34,7 +34,8 @@ pub(crate) fn check(config: &RaftConfig) -> Result<(), StartError> {
     Ok(())
 }
 
-/// Waits for its admission, without a limit, and returns what is not yet durable. Dropping the future leaves at most a member record.
+/// Asks the members until one admits this node, without a time limit. The caller must persist the result. Dropping the future leaves at
+/// most a member record behind.
 pub(crate) async fn join(config: &RaftConfig, join: Join, dialer: &Dialer) -> Result<Admitted, StartError> {
     let own = config.members.get(&config.node).cloned().unwrap_or_default();
     let request = request(&own, join);
@@ -51,7 +52,7 @@ pub(crate) async fn join(config: &RaftConfig, join: Join, dialer: &Dialer) -> Re
                         said = Some(reason);
                     }
                 }
-                // The dialer has logged it.
+                // The dialer has already logged the error.
                 Err(_) => {}
             }
         }
@@ -71,7 +72,7 @@ pub(crate) async fn ask(by: NodeId, request: &JoinRequest, dialer: &Dialer) -> R
         let JoinResponse(answer) = wire::receive(&mut connection).await?;
         Ok::<_, HandshakeError>(answer)
     };
-    // The member itself waits for the leader.
+    // The timeout includes the time for which the member waits for the leader.
     wire::within(Duration::from_millis(limits::MEMBER_CALL_MS + limits::CONNECT_MS), exchange).await
 }
 

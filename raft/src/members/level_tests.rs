@@ -1,4 +1,4 @@
-//! Builds that know different levels say hello to each other.
+//! Handshakes between builds that know different levels.
 
 use holdfast_inventory::Level;
 

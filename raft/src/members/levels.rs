@@ -1,7 +1,8 @@
 //! The [`Level`] that the cluster uses, and the newest level that each member's build knows.
 //!
-//! A hello names the newest level of its build by its protocol version. The leader raises the level only when every member has said hello
-//! with a build that knows it. From then on this node admits no older build. At [`Level::YEARS`] that ends plain traffic.
+//! The protocol version in a handshake identifies the newest level of the sender's build. The leader raises the level only when every
+//! member has connected with a build that knows it. From then on this node admits no older build. From [`Level::YEARS`] on, a cluster with
+//! a secret therefore has no unencrypted traffic.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,7 +11,7 @@ use holdfast_inventory::Level;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Shared by all connections of a node.
+/// The cluster's level and the levels that the members know. Shared by all connections of a node.
 #[derive(Debug)]
 pub(crate) struct Levels {
     used: watch::Sender<Level>,
@@ -18,7 +19,7 @@ pub(crate) struct Levels {
     all_know_tls: CancellationToken,
 }
 
-/// What the latest start of a member knows.
+/// The newest level that a member's build knows, as of the member's latest start.
 #[derive(Clone, Copy, Debug)]
 struct Known {
     incarnation: u64,
@@ -42,7 +43,7 @@ impl Levels {
         self.used.subscribe()
     }
 
-    /// The state is of level `to`.
+    /// Records that the applied state has reached level `to`. The level never falls.
     pub(crate) fn raise(&self, to: Level) {
         self.used.send_if_modified(|used| {
             let is_higher = *used < to;
@@ -59,8 +60,8 @@ impl Levels {
         &self.all_know_tls
     }
 
-    /// Records what start `incarnation` of a member knows. A connection may say less than another one of the same start: after a broken hello
-    /// the caller tries the oldest protocol.
+    /// Records the newest level that `node` knows in its start `incarnation`. Keeps the highest level for one start, because after a broken
+    /// handshake the caller retries with the oldest protocol.
     pub(crate) fn record(&self, node: u64, incarnation: u64, level: Level) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let latest = known.entry(node).or_insert(Known { incarnation, level });
@@ -71,7 +72,7 @@ impl Levels {
         }
     }
 
-    /// The newest level that the build of `node` knows; none if it has not said hello since this node started.
+    /// The newest level that the build of `node` knows; none if there has been no handshake with it since this node started.
     pub(crate) fn known(&self, node: u64) -> Option<Level> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner).get(&node).map(|known| known.level)
     }

@@ -20,7 +20,7 @@ pub(crate) fn status(metrics: &RaftMetrics<TypeConfig>, ages: &EntryAges, tenure
         let last = metrics.last_log_index.map_or(0, |index| index + 1);
         let responded = metrics.heartbeat.as_ref().and_then(|members| members.get(id)).and_then(Option::as_ref);
         let lag_ms = |matched: LogIndex| match matched.0 {
-            // The member may have anything but this leader's own first entry.
+            // The member has acknowledged nothing to this leader, so it lags at least since the start of the leader's term.
             0 => tenure.0,
             // openraft counts from 0, so this is its index of the next entry.
             next if next < last => u64::try_from(ages.age(next).as_millis()).unwrap_or(u64::MAX),

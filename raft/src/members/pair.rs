@@ -21,7 +21,7 @@ use crate::wire::{self, Connection, Tls, WireError};
 /// The secret with which a node proves, and the other one that it accepts.
 pub(crate) type Secrets = (&'static str, Option<&'static str>);
 
-/// Nodes 1 and 2, whose disks exist as long as this does. They have made their inquiries.
+/// Nodes 1 and 2, whose disks exist as long as this value does. Each has already verified that the other is not a copy.
 pub(crate) struct Pair {
     pub(crate) gates: [Arc<Gate>; 2],
     _disks: [TempDir; 2],
@@ -36,7 +36,7 @@ impl Pair {
         Self::of([ClusterId(9); 2], secrets)
     }
 
-    /// Each in the cluster of this id.
+    /// Two nodes with the given cluster ids and secrets.
     pub(crate) fn of(clusters: [ClusterId; 2], secrets: [Secrets; 2]) -> Self {
         let disks = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
         let dirs = disks.each_ref().map(|disk| DataDir::open(disk.path(), OpenMode::Create).unwrap());
@@ -106,7 +106,7 @@ pub(crate) async fn plain() -> [Connection; 2] {
     sockets().await.map(wire::connection)
 }
 
-/// The same with TLS.
+/// Both ends of a TLS connection, the caller's first.
 pub(crate) async fn encrypted() -> [Connection; 2] {
     let ([near, far], tls) = (sockets().await, Tls::new().unwrap());
     let (near, far) = tokio::join!(tls.connect(near), tls.accept(far));

@@ -1,17 +1,17 @@
-//! Proof that a peer knows the cluster secret: HMAC-SHA-256 over the whole hello, with the challenges of both sides, so that a recorded
-//! proof is worthless. With TLS it also covers the exporter value, and so authenticates every frame after the hello.
+//! Proof that a peer knows the cluster secret: HMAC-SHA-256 over the whole handshake, with the challenges of both sides, so that a recorded
+//! proof is worthless. With TLS it also covers the exporter value, and so authenticates every frame after the handshake.
 //!
-//! Any caller gets a proof, against which it can try guesses at home. So the secret must be random.
+//! Any caller gets a proof, against which it can test guessed secrets offline. So the secret must be random.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 
-/// The key with which this node proves, and the one that it also accepts during a rotation.
+/// The key with which this node authenticates itself, and the one that it also accepts during a rotation.
 #[derive(Debug)]
 pub(crate) struct ClusterKeys {
     pub(crate) own: ClusterKey,
     pub(crate) other: Option<ClusterKey>,
-    /// False if the cluster has no secret, so that anybody can prove.
+    /// False if the cluster has no secret. Anybody can then compute a valid HMAC.
     pub(crate) is_secret: bool,
 }
 
@@ -37,7 +37,7 @@ impl std::fmt::Debug for ClusterKey {
 }
 
 impl ClusterKey {
-    /// The name goes in, so that nodes of a cluster with another name and the same secret stay out.
+    /// Derives the key. The cluster's name is an input, so that a cluster with another name and the same secret is refused.
     #[allow(clippy::expect_used)]
     pub(crate) fn new(name: &str, secret: &str) -> Self {
         let key = Self(Hmac::new_from_slice(secret.as_bytes()).expect("HMAC takes keys of any length"));
@@ -45,7 +45,7 @@ impl ClusterKey {
         Self(Hmac::new_from_slice(&named).expect("HMAC takes keys of any length"))
     }
 
-    /// A proof over `parts` for the role `label`. The lengths go in, so that bytes cannot move from one part to the next.
+    /// The HMAC over `parts` for the role `label`. The lengths are included, so that bytes cannot move from one part to the next.
     pub(crate) fn prove(&self, label: &[u8], parts: &[&[u8]]) -> [u8; 32] {
         self.mac(label, parts).finalize().into_bytes().into()
     }

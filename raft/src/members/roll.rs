@@ -7,11 +7,11 @@ use holdfast_inventory::{LogIndex, MemberRecords, NodeId, Standing};
 use holdfast_storage::KnownMembers;
 use tokio::sync::watch;
 
-/// Shared by all that need to know the members. The state machine publishes them.
+/// A watch channel with the current members. The state machine publishes them, and other tasks subscribe.
 #[derive(Debug, Default)]
 pub(crate) struct Roll(watch::Sender<Known>);
 
-/// The members after some entry. Cheap to clone.
+/// The members as of the log index `at`. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known {
     pub(crate) at: LogIndex,
@@ -36,7 +36,7 @@ impl Roll {
         self.0.subscribe()
     }
 
-    /// A node that starts replays entries which it had applied before: older members replace no newer ones.
+    /// Publishes `known` unless newer members are already published. That happens while a starting node replays its log.
     pub(crate) fn publish(&self, known: Known) {
         self.0.send_if_modified(|now| {
             let is_newer = known.at >= now.at;

@@ -1,11 +1,12 @@
-//! Meetings with another cluster of the same name and secret: after a restore, the old one may come back and sell the same units.
+//! Detects contact with another cluster of the same name and secret: after a restore, the old one may come back and sell the same units.
 //!
-//! Both sides of such a hello note the meeting, which is an alarm. The old cluster also stops selling if the other *supersedes* it: the restore
-//! named its id, and the verdict that says so is proved with the cluster secret. No backup holds that secret, so a stolen backup stops nothing,
-//! and neither does a rehearsal, which names no cluster.
+//! Both sides of such a handshake record the meeting and raise an alarm. The old cluster also stops selling if the other *supersedes* it:
+//! the restore named its id, and the verdict that says so is authenticated with the cluster secret. No backup holds that secret, so a
+//! stolen backup stops nothing, and neither does a rehearsal, which names no cluster.
 //!
-//! Members copy each other's [`Succession`] from the responses to pings, and keep it on disk. So one meeting of a voter stops the whole cluster,
-//! also after a restart, and a member that joins the new cluster supersedes the old one too. It is not in the log, so it needs no majority and no level.
+//! Members copy each other's [`Succession`] from the responses to pings, and keep it on disk. So one meeting of a voter stops the whole
+//! cluster, also after a restart, and a member that joins the new cluster supersedes the old one too. It is not in the log, so it needs no
+//! majority and no level.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -23,7 +24,7 @@ use crate::limits;
 #[derive(Debug, Default)]
 pub(crate) struct Strangers {
     succession: watch::Sender<Succession>,
-    /// The successor that an operator has overruled.
+    /// A superseding cluster that the operator has configured this node to ignore.
     ignored: Option<ClusterId>,
     met: Mutex<Option<(ClusterId, Instant)>>,
 }
@@ -43,7 +44,7 @@ impl Strangers {
         self.succession.subscribe()
     }
 
-    /// Adds what this node did not know.
+    /// Merges `told` into the known succession. Values that are already known stay.
     pub(crate) fn learn(&self, told: Succession) {
         self.succession.send_if_modified(|known| {
             let superseded_by = known.superseded_by.or(told.superseded_by.filter(|by| Some(*by) != self.ignored));
@@ -58,7 +59,7 @@ impl Strangers {
         (at.elapsed() < Duration::from_millis(limits::MEETING_ALARM_MS)).then_some(other)
     }
 
-    /// Records a meeting with a node whose proof held, and returns this node's verdict on it.
+    /// Records a handshake with an authenticated node of the cluster `other`, and returns the refusal to send to it.
     pub(super) fn meet(&self, other: ClusterId) -> Refusal {
         if self.met().is_none() {
             tracing::warn!(cluster = %other, "alarm: another cluster with this name and secret is running");
@@ -68,7 +69,7 @@ impl Strangers {
     }
 }
 
-/// Writes every change of the succession, until the node stops. The disk has `stored`.
+/// Persists every change of the succession, until the node stops. `stored` is the value that is on disk at first.
 pub(crate) async fn record(data: DataDir, mut stored: Succession, mut known: watch::Receiver<Succession>, alarm: Alarm) {
     while let Ok(now) = known.wait_for(|now| *now != stored).await.map(|now| *now) {
         let data = data.clone();
@@ -88,7 +89,8 @@ mod tests {
     const CLUSTERS: [ClusterId; 2] = [ClusterId(8), ClusterId(9)];
     const SECRET: &str = "a secret of some length";
 
-    /// Two nodes of two clusters say hello. That at index `new` supersedes `named`. Returns whether each has met the other, and has stopped.
+    /// Runs a handshake between nodes of two clusters. The node at index `new` supersedes the cluster `named`. Returns, for each node,
+    /// whether it has recorded the meeting and whether it has stopped.
     async fn meeting(secrets: [&'static str; 2], new: usize, named: ClusterId, protocol: u16) -> [(bool, bool); 2] {
         let pair = Pair::of(CLUSTERS, secrets.map(|secret| (secret, None)));
         pair.gates[new].strangers.learn(Succession { supersedes: Some(named), superseded_by: None });

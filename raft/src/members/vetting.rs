@@ -41,7 +41,7 @@ use crate::{Timing, limits};
 /// The results of one node's inquiries.
 #[derive(Debug)]
 pub(crate) struct Vetting {
-    /// What this node's disk had when the node started. None if it is exempt from the comparison.
+    /// What this node's disk held at startup, to compare with what peers remember of it. `None` if this node is exempt from that check.
     own_disk: Option<Confirmed>,
     /// How long after its last contact with a working leader this node still relies on the addresses that it knows.
     informed_for: Duration,
@@ -50,11 +50,11 @@ pub(crate) struct Vetting {
 
 #[derive(Debug)]
 struct State {
-    /// The start of each peer that needs no further inquiry.
+    /// For each peer, the start that is verified not to be a copy, and so needs no further inquiry.
     passed: BTreeMap<u64, SeenStart>,
     /// The last contact with a leader that a majority follows, or the start of this node.
     leader_at: Instant,
-    /// When a claim was last checked.
+    /// When this node last checked a caller's claim that this node's disk is an older copy.
     claim_at: Option<Instant>,
     /// The last caller whose claim could not be checked, and when.
     unchecked: Option<(u64, Instant)>,
@@ -106,7 +106,8 @@ impl Vetting {
         ))
     }
 
-    /// The reason to stop, if this node started with less than `peer` remembers. Once the two have talked, the peer remembers this run too.
+    /// The reason to stop if this node's disk held less at startup than `peer` remembers. Applies only to the first contact, because
+    /// afterwards the peer also remembers the current run.
     fn own_lack(&self, peer: u64, remembered: Confirmed) -> Option<String> {
         self.own_disk.filter(|_| self.passed(peer).is_none())?.lack(remembered)
     }
@@ -130,7 +131,7 @@ impl Vetting {
 }
 
 impl Dialer {
-    /// Makes an inquiry, and returns the start that answers at the address of `to`. Raises the alarm if that peer refuses this node's disk.
+    /// Dials the address of `to` with an inquiry, and returns the start that answers there. Stops this node if that peer refuses its disk.
     pub(crate) async fn inquire(&self, to: u64, fallback: &str) -> Result<SeenStart, HandshakeError> {
         let (mut connection, peer) = self.dial_once(to, fallback, Purpose::Inquiry).await?;
         let vetting = &self.gate.vetting;
@@ -143,7 +144,7 @@ impl Dialer {
                     }
                 }
                 Err(WireError::Io(error)) if error.kind() == ErrorKind::TimedOut => return Err(WireError::Io(error).into()),
-                // An older build hangs up. So does a peer that is starting, which remembers nothing.
+                // An older build closes the connection instead of responding. So does a starting peer, which remembers nothing.
                 Err(_) => {}
             }
         }
@@ -161,7 +162,8 @@ impl Dialer {
         }
     }
 
-    /// Why a caller is not admitted. `is_recorded` says whether this node has admitted that start before, perhaps in an earlier run.
+    /// Verifies that a caller is not a copy of a member, and returns the refusal if that fails. `is_recorded` says whether this node has
+    /// admitted that start before, perhaps in an earlier run.
     pub(super) async fn vet(&self, caller: u64, start: SeenStart, is_recorded: bool) -> Option<Refusal> {
         let vetting = &self.gate.vetting;
         if vetting.passed(caller) == Some(start) {
@@ -186,8 +188,8 @@ impl Dialer {
         is_copy.then_some(Refusal::OlderCopy)
     }
 
-    /// A caller has refused this node's disk. If the member at the caller's address does so too, the inquiry stops this node. Returns whether
-    /// the caller's own word counts.
+    /// Verifies a caller's refusal of this node's disk with an inquiry at the caller's address. The inquiry stops this node if the member
+    /// there refuses the disk too. Returns true if the caller must be believed unchecked, because no address of it is known.
     pub(super) async fn check_claim(&self, caller: u64, start: SeenStart) -> bool {
         if self.addresses(caller, "").is_empty() || planted::is(Planted::ObeyAnyCaller) {
             return true;
