@@ -1,5 +1,5 @@
-//! Replaces the members, learners included. In this entry a dropped node loses its session, and its slices return to the pool. So an order is
-//! accepted only if it was judged before.
+//! Replaces the set of members, including learners. A dropped node loses its session in this entry, and its slices return to the pool. So
+//! only orders that were applied before this entry can use those slices.
 
 use std::sync::Arc;
 
@@ -13,7 +13,6 @@ impl Inventory {
         let dropped = |node: &NodeId| !membership.has(*node);
         let gone: Vec<SessionId> =
             self.sessions.iter().filter(|session| session.open && dropped(&session.node)).map(|session| session.id).collect();
-        // Carry out.
         for session in gone {
             if !planted::is(Planted::KeepSessionOfRemoved) {
                 self.shut(cx, session);
@@ -27,7 +26,8 @@ impl Inventory {
         CommandOutcome::MembersSet
     }
 
-    /// Forgets the sessions of removed members. Each has the outcomes of its last batch, and hundreds of them would not fit a snapshot's head.
+    /// Forgets the sessions of removed members. Each session keeps the outcomes of its last batch, and hundreds of them would not fit in a
+    /// snapshot's head.
     fn forget_sessions(&mut self) {
         for record in self.member_records.iter().filter(|record| self.member_records.standing(record.node) == Some(Standing::Gone)) {
             self.sessions.remove(record.node);

@@ -1,5 +1,5 @@
-//! `SetPolicy`: replaces the policy, if its author has seen the latest one. A repeated command has no further effect, so an author without
-//! an answer may repeat it.
+//! `SetPolicy`: replaces the access policy, if the caller has seen the latest version. A repeated command has no further effect, so a
+//! caller that got no response can retry safely.
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
@@ -15,13 +15,13 @@ impl Inventory {
             if set.if_version != version && !planted::is(Planted::OverwritePolicy) {
                 return Err(PolicyRefusal::VersionStale { version });
             }
-            // Carry out.
+            // Validation is done: change the state.
             self.policy = Policy { version: version.saturating_add(1), bytes: set.bytes.as_slice().into() };
         }
         Ok(PolicySet { version: self.policy.version })
     }
 
-    /// Whether the current policy is the one that this command has set.
+    /// Whether this command was already applied: the current policy has its bytes and the version that it would produce.
     pub(in crate::state) fn has_policy(&self, set: &SetPolicy) -> bool {
         self.policy.version.checked_sub(1) == Some(set.if_version) && *self.policy.bytes == *set.bytes
     }

@@ -1,5 +1,5 @@
-//! `SetSale`: stops or resumes the sale of a SKU at once. A repeated command has no effect. The version of the settings stays, as no
-//! setting changes.
+//! `SetSale`: stops or resumes the sale of a SKU at once. A repeated command has no effect. The SKU's version does not change, because a
+//! stop is not a setting.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -10,7 +10,7 @@ impl Inventory {
         let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let changes = sku.stopped.is_some() == open;
-        // Carry out.
+        // Validation is done: change the state.
         if changes {
             let stopped = (!open).then_some(cx.clock);
             self.touch(cx, id, |sku| (sku.stopped, sku.is_short) = (stopped, false));

@@ -1,12 +1,12 @@
-//! `SetStock`: sets a stock to a number, if it still is the one that the caller has seen. Selling never changes a stock, so that comparison
-//! works during a rush.
+//! `SetStock`: sets a SKU's stock to an absolute number, optionally only if it still has the value that the caller has seen
+//! (compare-and-set). Selling never changes the stock, so the comparison works even during a rush.
 //!
-//! It is an adjustment, with the key and the event of one. A call that changes nothing keeps no key: a warehouse that reports every SKU
-//! every minute would use up all keys of a day.
+//! The command is an adjustment: it has an idempotency key and records an adjustment event. A call that changes nothing stores no key.
+//! Otherwise a warehouse that reports every SKU every minute would fill the table of keys.
 //!
-//! A stock never falls below the units of its orders. If the caller asks for less, the SKU may be stopped instead. That keeps expiring holds
-//! off sale, so the state needs no count of missing units. Late confirms pass a stop, so the SKU is also marked as short, until it is opened or
-//! gets a stock that covers its orders.
+//! The stock never falls below the held and confirmed units. If the caller asks for less, it can choose to have the SKU stopped instead of
+//! getting a refusal. A stop keeps the units of expiring holds off sale, so the state need not count the missing units. Late confirms
+//! ignore a stop, so the SKU is also marked as short, until it is reopened or gets a stock that covers its orders.
 
 use super::adjust_stock::{Change, texts_in_bounds};
 use crate::planted::{self, Planted};
@@ -32,7 +32,7 @@ impl Inventory {
         }
         let Some((delta, is_short)) = self.judge_stock(sku, set)? else { return Ok(done) };
 
-        // Carry out.
+        // Validation is done: change the state.
         if sku.pool.checked_add_signed(delta).is_none() {
             self.pool_slices(cx, *id);
         }
@@ -51,7 +51,8 @@ impl Inventory {
         self.skus.get(set.sku).is_some_and(|sku| self.judge_stock(sku, set) == Ok(None))
     }
 
-    /// The change of the stock, and whether orders have more units than asked for. None if nothing changes.
+    /// Validates the command. Returns the change of the stock, and whether the requested stock is less than the held and confirmed units.
+    /// None if the command changes nothing.
     fn judge_stock(&self, sku: &Sku, set: &SetStock) -> Result<Option<(i64, bool)>, SkuRefusal> {
         if set.if_stock.is_some_and(|seen| seen != sku.stock) && !planted::is(Planted::IgnoreIfStock) {
             return Err(SkuRefusal::StockStale { stock: sku.stock });

@@ -1,6 +1,8 @@
-//! The ranks whose turn came when too few units were free: one queue for each choice and quantity, so that the earliest rank that fits is
-//! found without a search. A place is in the queues of all its choices. It stays in a queue until it is looked at, also if it has left,
-//! lowered its quantity or got another choice.
+//! The places that were set aside because too few units were free at their turn, stored by rank (position in the serving order).
+//!
+//! There is one queue for each choice and quantity, so the earliest rank that fits is found without a search. A place is in the queues of
+//! all its choices. Entries are removed lazily: a place stays in a queue until it is popped, even if it has left, lowered its quantity or
+//! received another choice.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -10,15 +12,15 @@ use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::{Rank, Secret};
 
-/// Rising ranks; never empty. Clones of the state share it.
+/// A piece of a queue: ranks in ascending order, never empty. Clones of the state share it.
 pub(super) type Chunk = Arc<VecDeque<Rank>>;
 
-/// The number of a choice, and a quantity.
+/// The key of a queue: the number of a choice, and the requested quantity.
 pub(super) type Wish = (u8, u8);
 
 #[derive(Clone)]
 pub(super) struct Aside {
-    /// No queue is empty.
+    /// One queue for each choice and quantity. Empty queues are removed.
     queues: BTreeMap<Wish, VecDeque<Chunk>>,
     /// Sum of the hashes of all entries.
     sum: u128,
@@ -43,7 +45,7 @@ impl Aside {
         }
     }
 
-    /// Adds a rank that may be earlier than others in its queue.
+    /// Inserts a rank at its sorted position. Unlike `push`, this accepts a rank that is earlier than others in the queue.
     pub(super) fn insert(&mut self, wish: Wish, rank: Rank) {
         let hash = self.hash(wish, rank);
         let queue = self.queues.entry(wish).or_default();
@@ -57,7 +59,7 @@ impl Aside {
         self.sum = self.sum.wrapping_add(hash);
     }
 
-    /// Takes the earliest rank for which there is room.
+    /// Removes and returns the earliest rank whose choice has enough free units for its quantity.
     pub(super) fn pop(&mut self, rooms: &Rooms) -> Option<Rank> {
         let fitting = self.queues.iter().filter(|((choice, quantity), _)| rooms.fits(*choice, *quantity));
         let (rank, wish) = fitting.filter_map(|(wish, queue)| Some((*queue.front()?.front()?, *wish))).min()?;

@@ -1,4 +1,4 @@
-//! One byte for each ticket of a line, where most are zero. Only pages in which one was set take memory.
+//! A sparse array with one byte for each ticket of a waiting line. Most bytes are zero, so a page is allocated only when one is set.
 
 use std::sync::Arc;
 

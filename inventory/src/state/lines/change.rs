@@ -1,4 +1,4 @@
-//! `Leave`, `ChangePlace`: a place is given up, removed, or asks for fewer units. Each may be repeated.
+//! `Leave`, `ChangePlace`: a buyer leaves a waiting line, a place is removed, or its quantity is lowered. Each request is idempotent.
 
 use super::places::Claim;
 use crate::planted::{self, Planted};
@@ -29,7 +29,7 @@ impl Inventory {
         if claim.status == PlaceStatus::Served { Err(Refusal::PlaceServed { place }) } else { Ok(claim) }
     }
 
-    /// The place after the change; none if it is so already.
+    /// Validates a change, and returns the updated place. None if the place would not change.
     fn judge_change(&self, clock: Stamp, ask: &ChangePlace) -> Result<Option<Claim>, Refusal> {
         let claim = self.unserved(clock, ask.place, ask.apply_before)?;
         let next = match ask.change {
@@ -44,8 +44,8 @@ impl Inventory {
         Ok(Some(next).filter(|next| *next != claim))
     }
 
-    /// `fate`: none if the place goes on waiting. All replicas must write the same words into the log of acts: changing one needs a new
-    /// level.
+    /// Applies a validated change to a place. `fate` is None if the place keeps waiting. All replicas must write the same text into the
+    /// audit entry, so changing it requires a new level.
     fn carry_out_change(
         &mut self,
         cx: &mut EntryContext,

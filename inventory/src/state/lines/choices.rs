@@ -1,7 +1,7 @@
-//! The choices of a line, and the room that each has.
+//! The choices of a waiting line (the goods that its places ask for), and how many units each choice has free.
 //!
-//! The line of a sale numbers its goods from 1 as buyers first name them. No goods leave a sale while its line runs, so a number keeps its
-//! meaning. Any other line has the single choice 0, its own SKU. So one set of rules serves both kinds.
+//! The line of a sale numbers its goods from 1, in the order in which buyers first choose them. Goods cannot leave a sale while its line
+//! runs, so a number keeps its meaning. Any other line has only choice 0, which is its own SKU. So the same code serves both kinds of line.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,13 +10,14 @@ use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
 use crate::{Choices, MAX_CHOICES, MAX_LINE_SKUS, MAX_PLACE_UNITS, Rank, SkuId, Stamp};
 
-/// The numbers of a place's choices, best first, filled up with zeros. The one that it got has the bit [`GOT`]. Written as it is.
+/// The numbers of a place's choices, preferred first, padded with zeros. The choice that the place received has the bit [`GOT`] set. The
+/// serialized layout is frozen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Picks(pub(super) [u8; MAX_CHOICES]);
 
 const GOT: u8 = 0x80;
 
-/// Goods that some place has named. Written and hashed as it is: never add a field.
+/// Goods that at least one place has chosen. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Choice {
     pub(super) sku: SkuId,
@@ -26,18 +27,18 @@ pub(in crate::state) struct Choice {
 /// How many units a place could get of each choice now, up to [`MAX_PLACE_UNITS`].
 pub(super) struct Rooms([u8; MAX_LINE_SKUS as usize + 1]);
 
-/// What the path of a choice allows.
+/// How many units of a choice can be served, and when, considering its SKU and the sales above it.
 #[derive(Clone, Copy)]
 pub(super) struct Reach {
-    /// The least pool, and at most the free seats side by side.
+    /// The smallest pool among those SKUs. With a seat map, the longest run of adjacent free seats counts instead.
     pub(super) free: u64,
     pub(super) opens_at: Stamp,
-    /// Zero while a SKU is stopped.
+    /// The earliest closing time among those SKUs, or zero if one of them is stopped.
     pub(super) closes_at: Option<Stamp>,
 }
 
 impl Picks {
-    /// Those of a place outside a sale.
+    /// The value for a place in a line that is not a sale's, where there is nothing to choose.
     pub(super) const NONE: Self = Self([0; MAX_CHOICES]);
 
     pub(super) fn numbers(self) -> impl DoubleEndedIterator<Item = u8> {
@@ -53,7 +54,7 @@ impl Picks {
         Self(self.0.map(|number| if number == choice && choice != 0 { number | GOT } else { number }))
     }
 
-    /// Whether it has 1 or more different numbers, none above `most`, and zeros only behind them.
+    /// Whether there is at least one choice, the numbers are distinct and at most `most`, and zeros appear only at the end.
     pub(super) fn is_valid(self, most: usize) -> bool {
         let all = self.0.map(|number| number & !GOT);
         let follows = |at: usize| all[at] == 0 || all[at - 1] != 0 && !all[..at].contains(&all[at]);
@@ -66,7 +67,7 @@ impl Rooms {
         self.0.get(usize::from(number)).is_some_and(|room| quantity <= *room)
     }
 
-    /// The best choice with room for all units.
+    /// The most preferred choice that has `quantity` units free.
     pub(super) fn best(&self, picks: Picks, quantity: u8) -> Option<u8> {
         let mut fitting = picks.numbers().filter(|number| self.fits(*number, quantity));
         if planted::is(Planted::ServeLastChoice) { fitting.next_back() } else { fitting.next() }
@@ -89,7 +90,7 @@ impl WaitingLine {
         picks.numbers().filter_map(|number| Some(self.choice(number)?.sku)).collect()
     }
 
-    /// Numbers the goods that have no number yet.
+    /// Converts goods to their choice numbers, and assigns a number to goods that nobody has chosen before.
     pub(super) fn pick(&mut self, goods: &[SkuId]) -> Picks {
         let mut picks = Picks::NONE;
         for (pick, &sku) in picks.0.iter_mut().zip(goods) {
@@ -120,7 +121,7 @@ impl Inventory {
         })
     }
 
-    /// The most units that one place could get of a SKU now. A line seats a place side by side.
+    /// The most units of a SKU that one place could get now. With a seat map, a waiting line assigns only adjacent seats.
     pub(super) fn most_at_once(&self, sku: &Sku) -> u64 {
         self.together(sku.id).unwrap_or(sku.pool)
     }
@@ -136,7 +137,8 @@ impl Inventory {
         rooms
     }
 
-    /// The most units that goods could have free if all holds came back. Zero once a SKU on their path has closed for good.
+    /// The most units of `goods` that could become free if all holds were returned. Zero once the SKU or a sale above it is past its
+    /// closing time.
     pub(super) fn prospect(&self, goods: SkuId) -> u64 {
         let units = self.upwards(goods).map(|sku| match sku.settings.closes_at {
             Some(closes_at) if closes_at <= self.clock => 0,

@@ -1,8 +1,8 @@
-//! Erases places. The name of each becomes a blank followed by its receipt, so that a draw can still be verified. No buyer's name has a
-//! blank.
+//! Erases the buyer's name from places. The name is replaced by a space followed by the place's receipt, so that a draw can still be
+//! verified. A real name never contains a space.
 //!
-//! A buyer's tickets in one line are erased together. Their number and the latest of them are not written but follow from the names, so a
-//! replica that reads a snapshot would count the rest differently.
+//! All tickets of a buyer in one line are erased together. Snapshots do not store a buyer's ticket count and latest ticket, but derive them
+//! from the names. After a partial erasure, a replica that loads a snapshot would therefore count differently from the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,21 +15,22 @@ use crate::{Fate, Party, PlaceRef, PlaceStatus, Receipt, SkuId, Ticket};
 /// Hexadecimal digits of a receipt.
 const DIGITS: usize = 2 * size_of::<Receipt>();
 
-/// The receipt that an erased place has in place of a name.
+/// Parses the receipt that replaces the name of an erased place. None if `name` is a real name.
 pub(super) fn kept_receipt(name: &str) -> Option<Receipt> {
     let digits = name.strip_prefix(' ').filter(|digits| digits.len() == DIGITS)?;
     u128::from_str_radix(digits, 16).ok().map(|receipt| Receipt(receipt.to_le_bytes()))
 }
 
 impl Inventory {
-    /// All tickets of a buyer in all lines, ascending. It searches each line in which the buyer has several, so call it on a clone.
+    /// All tickets of a buyer in all waiting lines, ascending. This scans each line in which the buyer has several tickets, so call it on a
+    /// clone of the state instead of holding the lock.
     pub fn tickets_of(&self, buyer: &str) -> Vec<PlaceRef> {
         let lines = self.lines.by_sku.iter();
         lines.flat_map(|(&sku, line)| line.places.tickets_of(buyer).into_iter().map(move |ticket| PlaceRef { sku, ticket })).collect()
     }
 
-    /// The listed places that still have a name, and the other tickets of their buyers in the same lines. It searches a line only if the
-    /// list may lack one.
+    /// Returns the listed places that are not erased yet, plus all other tickets of their buyers in the same lines. Scans a line only if
+    /// the list may be missing one of those tickets.
     pub(in crate::state) fn places_to_erase(&self, listed: &[PlaceRef]) -> Vec<PlaceRef> {
         let mut by_buyer = BTreeMap::<(SkuId, &str), BTreeSet<Ticket>>::new();
         for place in listed {
@@ -46,7 +47,7 @@ impl Inventory {
         all
     }
 
-    /// A waiting place is removed too: the losers of a draw wait for ever.
+    /// Erases a place's name. A place that still waits is also removed from the line, because the losers of a draw would wait for ever.
     pub(in crate::state) fn erase_place(&mut self, cx: &mut EntryContext, place: PlaceRef) {
         let Some((buyer, claim)) = self.claim(place) else { return };
         let receipt = Hashes::new(*self.secret()).receipt(place, if planted::is(Planted::LoseReceipt) { "" } else { buyer });

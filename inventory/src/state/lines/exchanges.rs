@@ -1,9 +1,12 @@
-//! A winner who exchanges her order has still won: her place follows her to the new order. From [`Level::CHAINS`] on.
+//! Tracks winners of a waiting line who exchange their order, for example for another size. The place is then linked to the new order, so
+//! the buyer still counts as a winner. Requires [`Level::CHAINS`].
 //!
-//! An exchange keeps its buyer and at least as many units under the line's SKU. Any other replacement counts as a return.
+//! A replacement is an exchange if it has the same buyer and at least as many units under the line's SKU. Any other replacement counts as a
+//! return.
 //!
-//! Staff could favour a friend by moving a winner to another size. So the record notes the units that each exchange has freed. They count
-//! as the last of their SKU to be sold. If a later rank gets one, the winner's [`Mark`](crate::Mark) says that the author of the exchange changed her turn.
+//! Staff could favour a friend by moving a winner to another size, which frees the old size. So the line records the units that each
+//! exchange has freed, and treats them as the last units of their SKU to be sold. If a later rank gets one, the winner's
+//! [`Mark`](crate::Mark) shows publicly that the author of the exchange changed the winner's turn.
 
 use std::collections::BTreeMap;
 
@@ -15,11 +18,11 @@ use crate::state::limits::PAGE_PLACES;
 use crate::state::requests::exchange::units_of;
 use crate::{Author, Fate, Level, Line, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
 
-/// The latest exchange of one ticket. Written and hashed as it is: never add a field.
+/// The latest exchange of one ticket. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Exchange {
     pub(super) order: OrderRef,
-    /// The first goods of that order under the line's SKU.
+    /// The first SKU in the new order that is under the line's SKU.
     pub(super) goods: SkuId,
     /// Whether an operator made any exchange of the ticket. Otherwise a shop made them.
     by_operator: bool,
@@ -31,7 +34,7 @@ impl Exchange {
     }
 }
 
-/// A part of a snapshot. Written as it is: append variants, never fields.
+/// A part of a snapshot with a line's exchanges. The serialized layout is frozen: append variants, but never add fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) enum ExchangesPart {
     Latest(Vec<(Ticket, Exchange)>),
@@ -42,9 +45,9 @@ pub(in crate::state) enum ExchangesPart {
 #[derive(Clone)]
 pub(super) struct Exchanges {
     latest: BTreeMap<Ticket, Exchange>,
-    /// For each SKU, one ticket for each unit that an exchange has freed and the line has not passed on.
+    /// For each SKU, one entry per unit that an exchange has freed and that is not sold again yet: the ticket that freed it.
     freed: BTreeMap<SkuId, Vec<Ticket>>,
-    /// Sum of the hashes of all entries of both.
+    /// Sum of the hashes of all entries in `latest` and `freed`.
     sum: u128,
     secret: Secret,
 }
@@ -54,7 +57,7 @@ impl Exchanges {
         Self { latest: BTreeMap::new(), freed: BTreeMap::new(), sum: 0, secret }
     }
 
-    /// Adds nothing while there is no exchange.
+    /// Adds the exchanges to the hash. A line without exchanges leaves the hash unchanged.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if !self.latest.is_empty() {
             hash.u128(self.sum);
@@ -98,7 +101,7 @@ impl Exchanges {
         freed.push(ticket);
     }
 
-    /// Removes and returns the ticket of one freed unit, if the SKU has more of them than `left`.
+    /// If the SKU has more than `left` freed units, removes one and returns the ticket that freed it.
     fn take_freed(&mut self, sku: SkuId, left: u64) -> Option<Ticket> {
         let freed = self.freed.get_mut(&sku).filter(|freed| freed.len() as u64 > left)?;
         let ticket = freed.pop()?;
@@ -112,7 +115,7 @@ fn hash(secret: &Secret, entry: &impl Serialize) -> u128 {
 }
 
 impl Inventory {
-    /// Lets a place follow its order to the one that has just replaced it for the same buyer.
+    /// Links a place to the order that has just replaced its old order, if the replacement is an exchange. Both have the same buyer.
     pub(in crate::state) fn follow_exchange(
         &mut self,
         old: (OrderRef, &[Line]),
@@ -136,14 +139,14 @@ impl Inventory {
             for Line { sku, units } in freed {
                 (0..units).for_each(|_| line.exchanges.free(sku, place.ticket));
             }
-            // It may have taken what another exchange has freed.
+            // The new order may have taken units that another exchange had freed, so drop those from the list.
             for (sku, pool) in pools {
                 while line.exchanges.take_freed(sku, pool).is_some() {}
             }
         });
     }
 
-    /// Marks the exchanges whose freed units the place at `rank` is about to get.
+    /// If the place at `rank` is about to get units that an earlier rank's exchange has freed, records that in the earlier ticket's mark.
     pub(super) fn pass_on_freed(&mut self, sale: SkuId, rank: Rank, served: Line) {
         if self.lines.get(sale).is_none_or(|line| line.exchanges.latest.is_empty()) {
             return;
@@ -152,7 +155,7 @@ impl Inventory {
         let mut givers = Vec::new();
         self.lines.change(sale, |line| {
             for (sku, pool) in pools {
-                // Direct orders have taken these.
+                // Freed units beyond the pool's size were taken by direct orders, so drop them.
                 while line.exchanges.take_freed(sku, pool).is_some() {}
                 while let Some(ticket) = line.exchanges.take_freed(sku, pool.saturating_sub(served.units.into())) {
                     let is_earlier = line.turns.as_ref().is_some_and(|turns| turns.rank(ticket) < rank);

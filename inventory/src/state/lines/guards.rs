@@ -1,4 +1,4 @@
-//! What a line demands of its SKU from [`Level::SAFEGUARDS`] on, whichever of the two is changed last.
+//! The constraints between a waiting line and its SKU's settings, from [`Level::SAFEGUARDS`] on. They are checked whenever either changes.
 
 use super::line::Head;
 use crate::planted::{self, Planted};
@@ -6,26 +6,29 @@ use crate::state::{Inventory, Sku};
 use crate::{Level, LineTerms, Settings, SkuId, SkuRefusal, Stamp};
 
 impl Inventory {
-    /// Whether the SKU's units are kept for a draw to come, also while nobody waits.
+    /// Whether the SKU's units are reserved for an upcoming draw. That applies even if nobody has joined yet.
     pub(in crate::state) fn is_kept_for_draw(&self, sku: SkuId) -> bool {
         let is_pending = self.lines.running(sku).is_some_and(|line| line.turns.is_none());
         is_pending && self.level >= Level::SAFEGUARDS && !planted::is(Planted::SellBeforeTheDraw)
     }
 
-    /// Whether the SKU's line has a claim to units that are free: a draw is to come, or it could serve somebody, now or later.
+    /// Whether the SKU's waiting line has first claim to the free units: a draw is pending, or the line could serve somebody, now or later.
     ///
-    /// `work_at` alone misses a draw that waits for its number, and the line's `due` what this entry has freed.
+    /// Neither simpler test suffices: `work_at` misses a draw that waits for its beacon number, and the line's `due` misses units that this
+    /// entry has freed.
     pub(in crate::state) fn has_claim(&self, sku: SkuId) -> bool {
         (self.is_kept_for_draw(sku) || self.work_at(sku, self.clock).is_some()) && !self.yields_to_presales(sku, self.clock)
     }
 
-    /// Whether a presale of the SKU is still to end. Until then only its orders get units: a line serves nobody before the opening.
+    /// Whether the SKU has a presale that has not ended yet. Until it ends, only presale orders get units, because a line serves nobody
+    /// before the opening time.
     pub(in crate::state) fn yields_to_presales(&self, sku: SkuId, clock: Stamp) -> bool {
         let has_presale = |Sku { settings, .. }: &Sku| settings.options.presales().iter().any(|it| clock < it.ends_at(settings.opens_at));
         self.level >= Level::CHAINS && self.skus.get(sku).is_some_and(has_presale)
     }
 
-    /// Whether the SKU's line forbids presales to end later. Buyers who have joined know how long others may pass them.
+    /// Whether the SKU's waiting line forbids postponing the end of its presales. Buyers who have joined rely on how long presale orders
+    /// may go ahead of them.
     pub(in crate::state) fn fixes_end_of_presales(&self, sku: SkuId) -> bool {
         self.lines.running(sku).is_some_and(|line| self.level < Level::CHAINS || line.head.joined > 0)
     }
@@ -41,7 +44,7 @@ impl Inventory {
         self.lines.running(sku).is_some()
     }
 
-    /// Judges new settings of a SKU by its line, or by that of its top sale.
+    /// Validates new settings of a SKU against its running waiting line, or that of its top sale.
     pub(in crate::state) fn judge_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
         match self.lines.running(self.top(sku.id)).map(|line| &line.head) {
             None => Ok(()),
@@ -51,7 +54,8 @@ impl Inventory {
         }
     }
 
-    /// Judges the terms and the settings that a SKU would have. It refuses only what changes: an older level may have allowed the rest.
+    /// Checks that a line's `terms` and its SKU's `settings` are compatible. Only changed values are refused, because an older level may
+    /// have allowed the existing ones.
     pub(super) fn judge_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
         if self.level < Level::SAFEGUARDS {
             return Ok(());
@@ -70,15 +74,16 @@ impl Inventory {
         })
     }
 
-    /// Judges the time for which goods are offered, `before` under the terms of `head`, and `after` under `terms`.
+    /// Refuses a change that shortens the time for which winners' orders are held, once buyers have joined and the draw has closed.
+    /// Compares `before` under the terms of `head` with `after` under `terms`.
     fn judge_offers(&self, head: &Head, before: &Settings, terms: &LineTerms, after: &Settings) -> Result<(), SkuRefusal> {
-        // With offers of a millisecond, an operator could run the line down to any rank. So orders that are confirmed at once stay so,
-        // and offers cannot become such orders: there would be no way back.
+        // With offers that expire after a millisecond, an operator could skip ahead to any rank. For the same reason, orders that are
+        // confirmed at once cannot become offers. Nor can offers become such orders, because that change could not be undone.
         let falls = match (head.terms.offer_time(before), terms.offer_time(after)) {
             (Some(before), Some(after)) => after < before,
             (before, after) => before != after,
         };
-        // A restore may set the clock back to before a freeze.
+        // Check `frozen` too, because a restore may set the clock back to before the draw closed.
         let has_closed = head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
         if falls && head.joined > 0 && has_closed && !planted::is(Planted::ShortenOffers) {
             Err(SkuRefusal::OfferShortened)

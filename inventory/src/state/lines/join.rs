@@ -1,11 +1,12 @@
-//! `Join`: a buyer takes a place. It may be repeated.
+//! `Join`: a buyer takes a place in a waiting line. The request is idempotent.
 //!
-//! A place is *live* while it waits, and while its order is held or confirmed and has its key. A join finds the buyer's live place, like a
-//! retry finds its order. A buyer who left returns to the same ticket until its turn, so leaving and joining buys no second chance in a draw.
+//! A place is *live* while it waits, and while its order is held or confirmed and the order's idempotency key is remembered. A join returns
+//! the buyer's live place if there is one, just as a retry returns its order. A buyer who left and rejoins before their turn gets the same
+//! ticket, so leaving and rejoining gives no second chance in a draw.
 //!
-//! Refusals of a join, in order: unknown SKU, no line, wrong choices, another live place, too late, quantity, closed for good, the buyer's limit, line
-//! full, the buyer's share of the tickets. A sale that is stopped or not yet open takes joins. In a sale the limits
-//! count on the paths of all choices, and one choice that has not closed for good is enough.
+//! The refusals of a join, in order of precedence: unknown SKU, no line, wrong choices, another live place, too late, quantity, past the
+//! closing time, the buyer's limit, line full, the buyer's quota of tickets. Buyers can join while a sale is stopped or not yet open. In a
+//! sale, the limits of all choices and of the sales above them apply, and it is enough that one choice is not past its closing time.
 
 use super::choices::Picks;
 use super::line::WaitingLine;
@@ -16,10 +17,11 @@ use crate::state::requests::basket::judge_limit;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{Join, Level, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
 
-/// What a join does with its ticket. A claim gets its picks only when it is carried out.
+/// What a validated join does: keep the live place, return to the ticket that the buyer left, or append a new ticket. The claim's `picks`
+/// are filled in only when the join is applied.
 enum Plan {
     Keep,
-    /// With whether the place asks for something else than before.
+    /// The buyer returns to the old ticket. The flag says whether the place now asks for something different.
     Return(Claim, bool),
     Append(Claim),
 }
@@ -30,7 +32,7 @@ impl Inventory {
             Ok(judged) => judged,
             Err(refusal) => return Outcome::Refused(refusal),
         };
-        // Carry out.
+        // Validation is done: change the state.
         let place = PlaceRef { sku: join.sku, ticket };
         match plan {
             Plan::Keep => return Outcome::Placed { place, changed: false },
@@ -39,7 +41,8 @@ impl Inventory {
                     let picks = line.pick(choices);
                     line.places.set(ticket, Claim { picks, ..claim });
                 });
-                // Whoever took the place out of the line made this change possible.
+                // If the place now asks for something different, attribute that change to the party that had taken the place out of the
+                // line.
                 self.change_mark(place, |mark| mark.changed(mark.by.filter(|_| is_other)).with(None, None));
             }
             Plan::Append(claim) => {
@@ -55,7 +58,7 @@ impl Inventory {
     }
 
     fn judge_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, Plan), Refusal> {
-        // A longer name never passes the HTTP interface, and would not fit its page.
+        // The HTTP interface rejects longer names. Refuse them here too, because they would not fit in a page of places.
         let sku = self
             .skus
             .get(join.sku)

@@ -1,4 +1,4 @@
-//! One line: its draw, its front and its pace.
+//! One waiting line: its draw, its front (the next rank to get a turn) and its pace (the rate limit for serving).
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,8 @@ use crate::{
 
 const NANOS_PER_MILLI: u128 = 1_000_000;
 
-/// Everything of which a line has one. Written and hashed as it is: never add a field.
+/// The fields that exist once per waiting line, as opposed to once per place. The serialized layout is frozen and hashed: never add a
+/// field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Head {
     pub(super) terms: LineTerms,
@@ -29,9 +30,9 @@ pub(in crate::state) struct Head {
     pub(super) frozen: Option<u32>,
     pub(super) drawn: Option<Drawn>,
     pub(super) ended: bool,
-    /// Cluster time before which nobody is served. Finer than a stamp, because a pace may exceed a thousand a second.
+    /// Cluster time before which nobody is served, in nanoseconds. Milliseconds are too coarse for a pace above 1,000 places a second.
     next_turn_ns: u128,
-    /// From when it has work to do. Only the table of lines sets it.
+    /// The time from which the line has work to do. Only `LineTable` sets it, to keep its own index in step.
     pub(super) due: Option<Stamp>,
 }
 
@@ -41,7 +42,7 @@ impl Head {
         Self { terms, secret, joined: 0, served: 0, front, roll, frozen: None, drawn: None, ended: false, next_turn_ns: 0, due: None }
     }
 
-    /// The order of the line, once it is known.
+    /// The order in which tickets are served. None while the draw is pending.
     pub(super) fn turns(&self) -> Option<Shuffle> {
         match self.terms.order {
             LineOrder::Arrival => Some(Shuffle::default()),
@@ -54,7 +55,7 @@ impl Head {
         self.terms.order.draw_at().filter(|_| self.frozen.is_none() && !self.ended)
     }
 
-    /// Counts a served place, and sets the next turn by the pace.
+    /// Counts a served place. If the line has a pace, also computes the earliest time of the next turn.
     pub(super) fn count_served(&mut self, clock: Stamp) {
         self.served = self.served.saturating_add(1);
         if let Some(pace) = self.terms.per_second {
@@ -75,13 +76,13 @@ impl Head {
 #[derive(Clone)]
 pub(super) struct WaitingLine {
     pub(super) head: Head,
-    /// Empty outside a sale.
+    /// The goods that places have chosen. Empty unless the line belongs to a sale.
     pub(super) choices: Vec<Choice>,
     pub(super) places: Places,
     pub(super) aside: Aside,
     pub(super) record: Record,
     pub(super) exchanges: Exchanges,
-    /// [`Head::turns`], computed once.
+    /// The cached result of [`Head::turns`].
     pub(super) turns: Option<Shuffle>,
 }
 
@@ -98,7 +99,7 @@ impl StateHash for WaitingLine {
 }
 
 impl WaitingLine {
-    /// A line without places.
+    /// Creates a line that has no places yet.
     pub(super) fn new(head: Head, secret: Secret) -> Self {
         let (places, aside, record) = (Places::new(secret), Aside::new(secret), Record::new(secret));
         Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record, exchanges: Exchanges::new(secret) }
@@ -112,7 +113,7 @@ impl WaitingLine {
         }
     }
 
-    /// The first stamp from `clock` on at which it has work to do, if nothing but time changes.
+    /// The earliest stamp, not before `clock`, at which the line can close its draw or serve a place, assuming that only time passes.
     pub(super) fn work_at(&self, sku: SkuId, clock: Stamp, reach: impl Fn(SkuId) -> Reach) -> Option<Stamp> {
         if let Some(at) = self.head.freezes_at() {
             return Some(at.max(clock));
@@ -133,7 +134,7 @@ impl WaitingLine {
         first
     }
 
-    /// Takes the next turn: of the earliest rank set aside for which there is room, or else of the front.
+    /// Picks the place whose turn is next: the earliest set-aside rank that now fits, or else the rank at the front of the line.
     pub(super) fn take_turn(&mut self, rooms: &Rooms) -> Option<(Rank, Ticket)> {
         let turns = self.turns.as_ref()?;
         let front = &mut self.head.front;

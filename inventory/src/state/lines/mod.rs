@@ -1,25 +1,27 @@
-//! The lines of all SKUs, and their rules.
+//! The waiting lines of all SKUs, and their rules.
+//!
+//! A *ticket* numbers a place in the order of joining. A *rank* is its position in the order of serving, which a draw shuffles.
 //!
 //! Promises:
 //!
-//! * Free units go to the earliest rank that they can serve, in the entry that freed them, as far as hours, pace and
+//! * Free units go to the earliest rank that they can serve, in the entry that freed them, as far as the opening hours, the pace and
 //!   [`MAX_LOOKS`](crate::MAX_LOOKS) allow.
-//! * In the line of a sale, a place gets the best of its choices that has room.
+//! * In the line of a sale, a place gets its most preferred choice that has enough free units.
 //! * A buyer has at most one live place in a line, and a place gets at most one order.
-//! * An entry pays only for the lines whose SKUs it touches, and for those that are due.
+//! * An entry does work only for the lines whose SKUs it touches, and for lines that are due.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `operate`, `guards` | the commands of operators; what a line demands of its SKU |
-//! | `join`, `change` | joining; leaving, removing and lowering a place |
-//! | `erase` | places that lose their buyer |
-//! | `serve` | what every entry does for the lines |
+//! | `operate`, `guards` | operator commands; the constraints between a line and its SKU's settings |
+//! | `join`, `change` | joining; leaving, removing a place and lowering its quantity |
+//! | `erase` | erasing buyers' names from places |
+//! | `serve` | serving the lines at the end of each command |
 //! | `read`, `written` | read access; lines in snapshots |
 //! | `line` | one line: its draw, front and pace |
-//! | `choices` | the goods that places ask for, and the room that each has |
-//! | `places`, `names`, `aside` | its places by ticket; by buyer; those that wait behind the front |
-//! | `record`, `by_ticket` | its public record; a byte for some of its tickets |
-//! | `exchanges` | winners who have changed their size |
+//! | `choices` | the goods that places ask for, and their free units |
+//! | `places`, `names`, `aside` | a line's places by ticket; the index by buyer; the places that are set aside |
+//! | `record`, `by_ticket` | a line's public record; a sparse array of one byte per ticket |
+//! | `exchanges` | winners who have exchanged their order, for example for another size |
 
 mod aside;
 mod by_ticket;
@@ -48,17 +50,17 @@ use crate::{MAX_LINES, Millis, SkuId, Stamp};
 use line::WaitingLine;
 use places::Places;
 
-/// All lines. Clones share each until it changes.
+/// All waiting lines. Clones of the state share each line until it changes.
 #[derive(Clone, Default)]
 pub(super) struct LineTable {
     by_sku: BTreeMap<SkuId, Arc<WaitingLine>>,
-    /// The lines that have work to do, and from when. Follows from the lines.
+    /// The lines that have work to do, sorted by the time from which they do. Derived from the lines.
     due: BTreeSet<(Stamp, SkuId)>,
     /// Number of places in all lines.
     places: u64,
-    /// Places of lines that have ended or were removed, until their memory is freed. No rule reads them, and they are not written.
+    /// Places of lines that have ended or were removed, until their memory is freed. They affect no outcome and are not in snapshots.
     discarded: Vec<Places>,
-    /// The buyers whom the policy refused when a line last asked, and the version of that policy. Not written.
+    /// A cache of the buyers whom the access policy refuses, with the version of that policy. Not stored in snapshots.
     refused: (u64, Arc<BTreeSet<Box<str>>>),
 }
 
@@ -90,7 +92,7 @@ impl LineTable {
         }
     }
 
-    /// Frees a part of the discarded places. Ten million at once would stop every sale for a tenth of a second.
+    /// Frees a part of the discarded places. Freeing ten million at once would block all selling for a tenth of a second.
     fn free_some(&mut self) {
         if let Some(places) = self.discarded.pop() {
             self.discarded.extend(places.free_some());
@@ -109,7 +111,7 @@ impl LineTable {
         self.by_sku.get(&sku).map(Arc::as_ref)
     }
 
-    /// A line that has not ended.
+    /// The SKU's line, unless it has ended.
     fn running(&self, sku: SkuId) -> Option<&WaitingLine> {
         self.get(sku).filter(|line| !line.head.ended)
     }
@@ -132,7 +134,7 @@ impl LineTable {
 }
 
 impl Inventory {
-    /// Stops the sale of every SKU whose line has not ended. Only for a restore: no entry records it.
+    /// Stops the sale of every SKU whose line has not ended. Use it only in a restore, because no log entry records the change.
     pub(super) fn stop_lines(&mut self) {
         for (id, _) in self.lines.by_sku.iter().filter(|(_, line)| !line.head.ended) {
             if let Some(sku) = self.skus.get_mut(*id) {
@@ -141,7 +143,7 @@ impl Inventory {
         }
     }
 
-    /// Lets the lines follow a clock that was set back. Only for a restore.
+    /// Adjusts each line's pace and schedule after the clock was set back. Use it only in a restore.
     pub(super) fn set_lines_back(&mut self, by: Millis) {
         for id in self.lines.by_sku.keys().copied().collect::<Vec<_>>() {
             self.lines.change(id, |line| line.head.set_pace_back(by));
@@ -149,7 +151,7 @@ impl Inventory {
         }
     }
 
-    /// Changes a line and touches its SKU. So the digest covers the change, and Desks learn how many wait.
+    /// Changes a line and touches its SKU, so that the digest covers the change and Desks see the new number of waiting places.
     fn change_line(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut WaitingLine)) {
         let waiting = self.lines.change(id, |line| {
             change(line);

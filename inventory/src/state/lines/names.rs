@@ -1,7 +1,8 @@
-//! Finds a buyer's latest ticket, in about ten bytes a buyer. It keeps a tag of each name; the caller compares the name itself.
+//! An index from a buyer's name to the buyer's latest ticket, in about ten bytes per buyer. It stores only a *tag* (a 32-bit hash) of each
+//! name, so the caller must compare the full name.
 //!
-//! It grows by splitting one shard at a time (linear hashing), so no entry pays for all places. It follows from the places, and is neither
-//! written nor hashed.
+//! The index grows by splitting one shard at a time (linear hashing), so no log entry has to rehash all places. It is derived from the
+//! places, so it is neither in snapshots nor in the digest.
 
 use crate::Ticket;
 use crate::state::limits::SHARD_RECORDS;
@@ -9,7 +10,7 @@ use crate::state::tables::shard::{Shard, Tagged};
 
 #[derive(Clone)]
 pub(super) struct Names {
-    /// Chosen by the low bits of a tag. A shard sorts by the high ones.
+    /// The low bits of a tag select the shard. Within a shard, entries are sorted by the high bits.
     shards: Vec<Shard>,
     len: usize,
 }
@@ -38,7 +39,7 @@ impl Names {
         }
     }
 
-    /// Forgets a buyer, whose latest ticket this is.
+    /// Removes a buyer from the index. `ticket` must be the buyer's latest ticket.
     pub(super) fn remove(&mut self, tag: u32, ticket: Ticket) {
         let at = self.shard_of(tag);
         self.shards[at].remove(Tagged { tag, number: ticket.0 });

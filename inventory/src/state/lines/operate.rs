@@ -1,4 +1,4 @@
-//! `Line`: an operator sets a line's terms, enters the number that draws it, or ends it. Each may be repeated without further effect.
+//! `Line`: an operator sets a waiting line's terms, enters the beacon number for its draw, or ends the line. Each command is idempotent.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ impl Inventory {
             LineCommand::Draw { number, .. } => self.judge_number(cx.clock, sku, number)?,
             LineCommand::End { .. } => self.lines.get(sku).ok_or(SkuRefusal::NoLine)?.head.ended,
         };
-        // Carry out.
+        // Validation is done: change the state.
         self.freeze_if_due(cx, sku);
         match command {
             _ if is_so => {}
@@ -37,7 +37,8 @@ impl Inventory {
         Ok(SkuDone { sku, version, replayed: is_so, index: cx.index })
     }
 
-    /// Closes the draw if its time has come; true if it did. Runs before every join, so that none slips in while the line waits to be served.
+    /// Closes the draw to new tickets if its time has come, and returns whether it did. Runs before every new ticket is issued, so that no
+    /// late joiner enters a draw that is due but not yet processed.
     pub(super) fn freeze_if_due(&mut self, cx: &mut EntryContext, sku: SkuId) -> bool {
         let Some(line) = self.lines.get(sku).filter(|line| line.head.freezes_at().is_some_and(|at| at <= cx.clock)) else { return false };
         let draws_itself = line.head.terms.order.beacon().is_none();
@@ -48,9 +49,9 @@ impl Inventory {
         true
     }
 
-    /// True if the line has these terms already.
+    /// Validates new terms for a line. Returns true if the line already has these terms.
     fn judge_terms(&self, clock: Stamp, sku: &Sku, terms: &LineTerms) -> Result<bool, SkuRefusal> {
-        // A line that ended before anybody joined has promised nothing.
+        // A line that ended before anybody joined may be set up again, because no buyer relies on its terms.
         let head = self.lines.get(sku.id).map(|line| &line.head).filter(|head| !head.ended || head.joined > 0);
         if !terms.is_in_bounds(self.params()) || head.is_none() && self.lines.is_full() {
             return Err(SkuRefusal::OutOfBounds);
@@ -68,7 +69,7 @@ impl Inventory {
         Ok(head.is_some_and(|head| head.terms == *terms))
     }
 
-    /// True if the line was drawn with this number already.
+    /// Validates the beacon number for a draw. Returns true if the line was already drawn with this number.
     fn judge_number(&self, clock: Stamp, sku: SkuId, number: &str) -> Result<bool, SkuRefusal> {
         if !is_beacon_text(number) {
             return Err(SkuRefusal::OutOfBounds);
@@ -89,7 +90,7 @@ impl Inventory {
     fn set_terms(&mut self, cx: &mut EntryContext, sku: SkuId, terms: &LineTerms, secret: DrawSecret) {
         self.set_mode(cx, &[sku], Mode::Pooled);
         if self.lines.get(sku).is_none_or(|line| line.head.ended || line.head.terms.order != terms.order) {
-            // Nobody has joined. The old secret may be public, after a draw among nobody.
+            // Nobody has joined, so start afresh with the new secret. A draw without participants may have published the old one.
             self.lines.remove(sku);
             let line = WaitingLine::new(Head::new(terms.clone(), secret), *self.secret());
             self.lines.by_sku.insert(sku, Arc::new(line));

@@ -1,5 +1,5 @@
-//! The places of one line, by ticket. A place takes its buyer's name, two bytes to find it, and one byte for everything else.
-//! In the line of a sale its choices take four more.
+//! The places of one waiting line, by ticket. A place occupies its buyer's name, two bytes for the name's offset, and one byte for
+//! everything else. In the line of a sale, its choices take four more bytes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ pub(super) fn longest_buyer(level: Level) -> usize {
     if level >= Level::SAFEGUARDS { MAX_BUYER_BYTES } else { MAX_NAME_BYTES }
 }
 
-/// A place without its buyer.
+/// What a place asks for, and its status: all of a place except the buyer's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Claim {
     /// From 1 to [`MAX_PLACE_UNITS`].
@@ -40,15 +40,15 @@ impl Claim {
     }
 }
 
-/// Up to [`PAGE_PLACES`] places. Written as it is: never add a field.
+/// Up to [`PAGE_PLACES`] places. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Page {
-    /// All names in a row. Shared once more, so that serving during a snapshot does not copy them.
+    /// All names, concatenated. They have their own `Arc`, so that serving a place during a snapshot does not copy them.
     names: Arc<String>,
-    /// Where each name ends, modulo 65,536. Only long names get beyond that.
+    /// The offset at which each name ends, modulo 65,536. Only a page of long names wraps around.
     ends: Vec<u16>,
     claims: Vec<u8>,
-    /// Number of names that end beyond it. Follows from `ends`.
+    /// How many offsets in `ends` have wrapped around. Derived from `ends`.
     #[serde(skip)]
     beyond: u16,
 }
@@ -63,7 +63,7 @@ impl Page {
         Some((self.names.get(begin..end(at)?)?, Claim::of_byte(*self.claims.get(at)?)?))
     }
 
-    /// All places of a page that was read from a snapshot, where `beyond` is not known. None for a malformed one.
+    /// Iterates over the places of a page that was read from a snapshot, where `beyond` is not set. Yields None for a malformed place.
     fn written_places(&self) -> impl Iterator<Item = Option<(&str, Claim)>> {
         let (mut rest, mut begin) = (self.names.as_str(), 0);
         self.ends.iter().enumerate().map(move |(at, &end)| {
@@ -81,7 +81,7 @@ impl Page {
         self.beyond += u16::from(names.len() > usize::from(u16::MAX));
         self.claims.push(claim.byte());
         if self.ends.len() == PAGE_PLACES {
-            // A copy has no spare room.
+            // The page is full. Cloning its buffers drops their spare capacity.
             *self = Self { names: Arc::new(names.clone()), ends: self.ends.clone(), claims: self.claims.clone(), beyond: self.beyond };
         }
     }
@@ -93,16 +93,16 @@ pub(super) type PicksPage = Arc<Vec<Picks>>;
 #[derive(Clone)]
 pub(super) struct Places {
     pages: Vec<Arc<Page>>,
-    /// Those of each page. Empty outside a sale.
+    /// The choices for each page in `pages`. Empty unless the line belongs to a sale.
     picks: Vec<PicksPage>,
     names: Names,
-    /// How many earlier tickets the buyer of each has, up to 255. Follows from the pages.
+    /// For each ticket, how many earlier tickets its buyer has, capped at 255. Derived from the pages.
     earlier: ByTicket,
     len: u32,
     /// Number of waiting places of each choice and quantity.
     demand: Vec<[u32; MAX_PLACE_UNITS as usize]>,
     waiting: u32,
-    /// Those of them that are set aside.
+    /// How many of the waiting places are set aside.
     aside: u32,
     /// Sum of the hashes of all places.
     sum: u128,
@@ -159,7 +159,7 @@ impl Places {
         self.find_tagged(self.tag(buyer), buyer)
     }
 
-    /// How many tickets the buyer of this one has had, with it.
+    /// How many tickets the buyer of `ticket` has had, up to and including that one.
     pub(super) fn tickets_up_to(&self, ticket: Ticket) -> u32 {
         u32::from(self.earlier.get(ticket)) + 1
     }
@@ -170,14 +170,14 @@ impl Places {
         self.earlier.get(latest).checked_add(1).map(usize::from)
     }
 
-    /// All tickets of a buyer. Reads the names from the latest back to the first of them.
+    /// All tickets of a buyer. Scans backwards from the buyer's latest ticket until it has found them all.
     pub(super) fn tickets_of(&self, buyer: &str) -> BTreeSet<Ticket> {
         let back = self.find(buyer).into_iter().flat_map(|latest| (0..=latest.0).rev().map(Ticket));
         let own = back.filter(|ticket| self.get(*ticket).is_some_and(|(name, _)| name == buyer));
         own.take(self.count_of(buyer).unwrap_or(usize::MAX)).collect()
     }
 
-    /// Gives a place a name that no other has. The caller must rename all tickets of its buyer.
+    /// Replaces the buyer's name on one place. No other place may have the new name. The caller must rename all tickets of that buyer.
     pub(super) fn rename(&mut self, ticket: Ticket, name: &str) {
         let Some((buyer, claim)) = self.get(ticket) else { return };
         let sum = self.sum.wrapping_sub(self.hash(ticket, buyer, claim)).wrapping_add(self.hash(ticket, name, claim));
@@ -236,12 +236,12 @@ impl Places {
         places.all(|place| place.zip(picks.next()).map(|((buyer, claim), picks)| self.push(buyer, Claim { picks, ..claim })).is_some())
     }
 
-    /// From here on [`find`](Self::find) finds nobody.
+    /// Drops the index of names to save memory. Afterwards [`find`](Self::find) always returns None.
     pub(super) fn give_up_names(&mut self) {
         self.names = Names::default();
     }
 
-    /// Frees some memory of places that nobody reads any more, and returns what is left.
+    /// Frees a bounded part of the memory of discarded places. Returns the rest, or None once all is freed.
     pub(super) fn free_some(mut self) -> Option<Self> {
         self.pages.truncate(self.pages.len().saturating_sub(FREED_PLACES / PAGE_PLACES));
         self.picks.truncate(self.pages.len());
@@ -301,7 +301,7 @@ mod tests {
     #[test]
     fn pages_of_long_names_read_back() {
         let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, picks: Picks::NONE };
-        // The last fills a page to exactly 65,536 bytes.
+        // Names of the last length fill a page to exactly 65,536 bytes.
         for length in [MAX_BUYER_BYTES, 200, 128] {
             let (mut places, mut read) = (Places::new(Secret([1; 16])), Places::new(Secret([1; 16])));
             let name = |buyer: u32| format!("{buyer:x>length$}");

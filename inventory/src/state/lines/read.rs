@@ -1,4 +1,4 @@
-//! Read access to lines. None of it shuffles, so each call is short enough for a lock on the state.
+//! Read access to waiting lines. No function here computes a shuffle, so each is fast enough to call while holding the state's lock.
 
 use super::erase::kept_receipt;
 use super::exchanges::Exchange;
@@ -57,7 +57,7 @@ impl Inventory {
         Some(ChoiceBoard { sku, waiting, available: offer.pool, held: offer.held, is_final, served_to })
     }
 
-    /// A place; none once its line has ended.
+    /// Looks up a place. None if it does not exist, or its line has ended.
     pub fn place(&self, at: PlaceRef) -> Option<Place> {
         let (line, (buyer, Claim { quantity, confirm, status, picks })) = (self.lines.get(at.sku)?, self.claim(at)?);
         let mut goods = picks.numbers().map(|number| line.choice(number).map_or(at.sku, |choice| choice.sku));
@@ -78,7 +78,8 @@ impl Inventory {
         })
     }
 
-    /// The place that [`seal_place`] gave this id. None if its ticket is another buyer's, as it may be after a restore.
+    /// Looks up a place by the public id that [`seal_place`] gave it. None if the ticket now belongs to another buyer, which can happen
+    /// after a restore.
     pub fn place_by_id(&self, id: &str) -> Option<Place> {
         self.place(unseal_place(self.secret(), id)?).filter(|place| seal_place(self.secret(), place.at, &place.buyer) == id)
     }
@@ -88,7 +89,7 @@ impl Inventory {
         self.lines.get(sku)?.places.find(buyer).map(|ticket| PlaceRef { sku, ticket })
     }
 
-    /// The statuses of a line's places by ticket, up to its last one. Much cheaper than their [places](Self::place).
+    /// The statuses of a line's places, from ticket `from` to the last. Much cheaper than building each full [place](Self::place).
     pub fn place_statuses(&self, sku: SkuId, from: Ticket) -> impl Iterator<Item = (Ticket, PlaceStatus)> {
         let line = self.lines.get(sku);
         (from.0..u32::MAX).map(Ticket).map_while(move |ticket| Some((ticket, line?.places.get(ticket)?.1.status)))
@@ -100,23 +101,24 @@ impl Inventory {
         pending.filter_map(|(sku, line)| self.skus.get(*sku).zip(line.head.terms.order.draw_at()))
     }
 
-    /// The receipts of a line by ticket, up to its last one.
+    /// The receipts of a line's places, from ticket `from` to the last.
     pub fn receipts(&self, sku: SkuId, from: Ticket) -> impl Iterator<Item = Receipt> {
         let places = (from.0..u32::MAX).map(move |ticket| PlaceRef { sku, ticket: Ticket(ticket) });
         places.map_while(|at| Some(self.receipt(at, self.claim(at)?.0)))
     }
 
-    /// Whether a SKU has a line that has not ended. Unlike the board of a sale, this and the next read none of its goods.
+    /// Whether a SKU has a waiting line that has not ended. Cheaper than building a sale's board, because it reads none of the sale's
+    /// goods.
     pub fn has_open_line(&self, sku: SkuId) -> bool {
         self.lines.get(sku).is_some_and(|line| !line.head.ended)
     }
 
-    /// The number of tickets in the draw of a line, once that is fixed.
+    /// The number of tickets in a line's draw. None until the draw has closed.
     pub fn frozen_tickets(&self, sku: SkuId) -> Option<u32> {
         self.lines.get(sku)?.head.frozen
     }
 
-    /// The order of a line; none until it is drawn.
+    /// The order in which a line's tickets are served. None while its draw is pending.
     pub fn turns(&self, sku: SkuId) -> Option<Shuffle> {
         self.lines.get(sku)?.turns.clone()
     }

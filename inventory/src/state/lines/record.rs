@@ -1,7 +1,8 @@
-//! The public record of one line: a [`Mark`] for each ticket, and the ticket of each order that the line made or that a winner
-//! has exchanged one for.
+//! The public record of one waiting line. It has a [`Mark`] for each ticket, and maps orders to tickets: the orders that the line created,
+//! and those that winners got in exchange for them.
 //!
-//! The key of an order leads to its place too, but is forgotten while the order can still be cancelled. Empty below [`Level::SAFEGUARDS`].
+//! An order's idempotency key also identifies its place, but the key is forgotten while the order can still be cancelled. The record is
+//! empty below [`Level::SAFEGUARDS`].
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use crate::state::limits::PAGE_PLACES;
 use crate::state::tables::records::Phase;
 use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, Ticket};
 
-/// Rising orders; never empty. Clones of the state share it.
+/// A chunk of orders with their tickets, sorted by order and never empty. Clones of the state share it.
 pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
 
 #[derive(Clone)]
@@ -21,7 +22,7 @@ pub(super) struct Record {
     marks: ByTicket,
     offers: Vec<Offers>,
     pub(super) shortest_offer: Option<Millis>,
-    /// Number of removed places. Follows from the marks.
+    /// Number of removed places. Derived from the marks.
     pub(super) removed: u32,
     /// Sum of the hashes of all marks and offers.
     sum: u128,
@@ -33,7 +34,7 @@ impl Record {
         Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, sum: 0, secret }
     }
 
-    /// Adds nothing while it is empty.
+    /// Adds the record to the hash. An empty record leaves the hash unchanged.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if self.sum != 0 || self.shortest_offer.is_some() {
             hash.u128(self.sum).u64(self.shortest_offer.map_or(0, |time| time.0));
@@ -44,7 +45,7 @@ impl Record {
         Mark::of_byte(self.marks.get(ticket))
     }
 
-    /// `hold`: how long the order is held, if it is.
+    /// Records the order that the line created for a ticket. `hold` is how long the order is held, or None if it is confirmed at once.
     pub(super) fn offer(&mut self, order: OrderRef, ticket: Ticket, hold: Option<Millis>) {
         self.push_offer(order, ticket);
         self.shortest_offer = self.shortest_offer.into_iter().chain(hold).min();
@@ -90,12 +91,12 @@ impl Record {
         if before != byte {
             self.sum = self.sum.wrapping_sub(self.hash_mark(ticket, before)).wrapping_add(self.hash_mark(ticket, byte));
             self.marks.set(ticket, byte);
-            // A removal is final.
+            // A removal is final, so this count never decreases.
             self.removed += u32::from(mark.fate == Some(Fate::Removed));
         }
     }
 
-    /// Makes `order` lead to the ticket. It must be newer than all orders of the record.
+    /// Records that `order` belongs to `ticket`. The order must be newer than all orders in the record.
     pub(super) fn push_offer(&mut self, order: OrderRef, ticket: Ticket) {
         let hash = Keyed::new(&self.secret, Domain::Record).u64(order.index.0).u64(order.position.into()).u64(ticket.0.into()).wide();
         self.sum = self.sum.wrapping_add(hash);
@@ -111,7 +112,8 @@ impl Record {
 }
 
 impl Inventory {
-    /// Records that an order has a new phase, if a line made it. The entry must touch its SKU, so that the digest covers the record.
+    /// If a waiting line created the order, records its new phase in the ticket's mark. The entry must touch the line's SKU, so that the
+    /// digest covers the record.
     pub(in crate::state) fn note_phase_of_offer(&mut self, order: OrderRef, lines: &[Line], phase: Phase) {
         let Some(place) = self.place_of_offer(order, lines) else { return };
         let fate = match phase {
@@ -131,7 +133,8 @@ impl Inventory {
         }
     }
 
-    /// Has no effect below the level. The entry must touch the SKU.
+    /// Changes a place's public mark. Has no effect below `Level::SAFEGUARDS`. The entry must touch the line's SKU, so that the digest
+    /// covers the change.
     pub(super) fn change_mark(&mut self, place: PlaceRef, change: impl FnOnce(Mark) -> Mark) {
         if self.level < Level::SAFEGUARDS {
             return;

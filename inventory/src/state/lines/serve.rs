@@ -1,9 +1,10 @@
-//! Serves the lines at the end of every command, so that a returned unit passes on in the entry that returned it.
+//! Serves the waiting lines at the end of every command, so that a returned unit goes to the next buyer in the entry that returned it.
 //!
-//! An entry takes at most [`MAX_LOOKS`] steps, and scans at most [`MAX_SCAN_WORDS`].
-//! A line with work left stays due, behind the lines that were due before, and the leader's
-//! ticks continue it. The front moves only while the free units are enough for some waiting place: one odd unit does not send it through
-//! a million buyers of pairs. But one unloved size does, if its only buyer is the last.
+//! An entry takes at most [`MAX_LOOKS`] steps, and scans at most [`MAX_SCAN_WORDS`] words of seat maps. A line with work left stays due,
+//! but queues after the other due lines, and the leader's ticks continue it.
+//!
+//! The front of a line advances only while the free units suffice for some waiting place. So one leftover unit does not make the line step
+//! through a million buyers who each want two. However, a unit of an unpopular size does, if its only buyer is last in line.
 
 use std::sync::Arc;
 
@@ -29,7 +30,7 @@ impl Inventory {
         let may_scan = |cx: &EntryContext| cx.scanned + MAX_PLAN_WORDS <= MAX_SCAN_WORDS;
         for looks_left in (0..MAX_LOOKS).rev() {
             let Some(&(_, sku)) = self.lines.due.first().filter(|(at, _)| *at <= cx.clock && may_scan(cx)) else { return };
-            // For the digest, even if the sale has closed since the line became due.
+            // Touch the SKU so that the digest covers the change of `due`, even if the sale has closed since the line became due.
             self.touch(cx, sku, |_| ());
             if !self.freeze_if_due(cx, sku) && self.work_at(sku, cx.clock) == Some(cx.clock) {
                 self.look(cx, sku);
@@ -41,7 +42,7 @@ impl Inventory {
         }
     }
 
-    /// Notes when a line has work to do. A line that was due already keeps its position among the others.
+    /// Recomputes when a line next has work to do. A line that was already due keeps its position among the due lines.
     pub(super) fn schedule(&mut self, sku: SkuId, clock: Stamp) {
         let Some(line) = self.lines.get(sku) else { return };
         let due = self.work_at(sku, clock).map(|at| line.head.due.filter(|due| at == clock && *due < at).unwrap_or(at));
@@ -56,7 +57,7 @@ impl Inventory {
     fn look(&mut self, cx: &mut EntryContext, sku: SkuId) {
         let clock = cx.clock;
         if self.judge_capacity(None).is_err() {
-            // The cluster can remember no more orders. That costs nobody a place.
+            // The table of remembered orders is full. Pause the line, so that nobody loses a place because of that.
             return self.change_line(cx, sku, |line| line.head.pause_until(clock + LINE_PAUSE));
         }
         let rooms = self.rooms(sku, clock);
@@ -77,7 +78,7 @@ impl Inventory {
             _ if self.is_over_limit(buyer, units) => PlaceStatus::OverLimit,
             _ => PlaceStatus::Served,
         };
-        // Carry out.
+        // The place's new status is decided: change the state.
         if status == PlaceStatus::Served {
             let buyer = buyer.into();
             self.pass_on_freed(sku, rank, units);
@@ -103,7 +104,7 @@ impl Inventory {
         });
     }
 
-    /// Reads the refused buyers from the policy, if that has changed. Below the level a line serves them like all others.
+    /// Refreshes the cache of refused buyers if the policy has changed. Below `Level::SAFEGUARDS` a line serves them like all other buyers.
     fn learn_refused(&mut self) {
         if self.level >= Level::SAFEGUARDS && self.lines.refused.0 != self.policy.version {
             self.lines.refused = (self.policy.version, Arc::new(self.policy.refused_buyers()));

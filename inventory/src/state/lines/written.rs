@@ -1,5 +1,5 @@
-//! Lines in snapshots: for each its head, its choices, its pages of places, its chunks of ranks set aside and its public record. Everything else follows
-//! from these. A state without a line writes nothing here.
+//! How snapshots store waiting lines. Each line has its head, its choices, its pages of places, its chunks of set-aside ranks and its
+//! public record. Everything else is derived from these. A state without lines writes nothing here.
 
 use std::iter::repeat;
 use std::sync::Arc;
@@ -19,28 +19,29 @@ use crate::state::hashing::record_hash;
 use crate::state::{Inventory, Sku};
 use crate::{Level, MAX_LINE_SKUS, Millis, Mode, SkuId, Ticket};
 
-/// A part of a snapshot. Written as it is: append variants, never fields.
+/// A part of a snapshot with data of one waiting line. The serialized layout is frozen: append variants, but never add fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) enum LinePart {
     Head(SkuId, Box<Head>),
     Places(SkuId, Arc<Page>),
-    /// With the quantity of its places.
+    /// A chunk of set-aside ranks. The `u8` is the quantity that these places ask for.
     Aside(SkuId, u8, Chunk),
-    /// With the ticket of the first.
+    /// A page of marks. The ticket is that of the page's first mark.
     Marks(SkuId, Ticket, BytePage),
     Offers(SkuId, Offers),
     ShortestOffer(SkuId, Millis),
-    /// Of the line of a sale, before its places.
+    /// The choices in the line of a sale. They precede the line's places.
     Choices(SkuId, Vec<Choice>),
-    /// What [`Places`](Self::Places) is in the line of a sale.
+    /// Like [`Places`](Self::Places), for the line of a sale: it also has the choices of each place.
     PlacesWith(SkuId, Arc<Page>, PicksPage),
-    /// What [`Aside`](Self::Aside) is in the line of a sale: with the number of the choice before the quantity.
+    /// Like [`Aside`](Self::Aside), for the line of a sale. The first `u8` is the number of the choice, and the second is the quantity.
     AsideFor(SkuId, u8, u8, Chunk),
     Exchanges(SkuId, ExchangesPart),
 }
 
 impl LineTable {
-    /// All parts, in order. They share their contents with the lines.
+    /// All snapshot parts of all lines, in the order of writing. The parts share their large contents with the lines instead of copying
+    /// them.
     pub(in crate::state) fn parts(&self) -> impl Iterator<Item = LinePart> {
         self.by_sku.iter().flat_map(|(&sku, line)| {
             let choices = (!line.choices.is_empty()).then(|| LinePart::Choices(sku, line.choices.clone()));
@@ -61,7 +62,8 @@ impl LineTable {
         })
     }
 
-    /// Drops what a snapshot does not write, so that joins need not copy it meanwhile.
+    /// Drops the name indexes from a snapshot's clone of the lines. Snapshots do not store them, and while the clone shares them, joins
+    /// have to copy them.
     pub(in crate::state) fn give_up_names(&mut self) {
         self.by_sku.values_mut().for_each(|line| Arc::make_mut(line).places.give_up_names());
     }
@@ -74,7 +76,7 @@ impl Inventory {
         hashes.fold(0, u128::wrapping_add)
     }
 
-    /// Adds a part of a snapshot; false if it does not belong here.
+    /// Loads a snapshot part into its line. Returns false if the part is invalid or out of order.
     pub(in crate::state) fn fill_line(&mut self, part: LinePart) -> bool {
         let level = self.level;
         let is_sale = |sku| self.skus.get(sku).is_some_and(Sku::is_sale);
@@ -121,7 +123,8 @@ impl Inventory {
         }
     }
 
-    /// Notes in each SKU how many wait for it, which is not written. False if a line has no pooled SKU, or a choice that is not its own.
+    /// Sets each SKU's count of waiting places after a snapshot was loaded, because snapshots do not store it. Returns false if a line is
+    /// invalid, for example if its SKU is missing or not pooled, or a choice is not goods of its sale.
     pub(in crate::state) fn note_waiting(&mut self) -> bool {
         let is_sound = |(&id, line): (&SkuId, &Arc<WaitingLine>)| {
             let is_own = |choice: &Choice| self.skus.get(choice.sku).is_some_and(|sku| !sku.is_sale()) && self.top(choice.sku) == id;

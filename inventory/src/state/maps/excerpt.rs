@@ -1,4 +1,5 @@
-//! A copy of what the offers of one SKU depend on. Reading those of a large sale scans hundreds of maps, which is too long for a lock.
+//! A partial copy of the state, with only what one SKU's offers depend on. Computing the offers of a large sale scans hundreds of seat
+//! maps, which takes too long to hold the state's lock.
 //!
 //! A clone of the whole state would make `apply` copy each shard and page that it touches meanwhile. An excerpt shares only the SKUs, and
 //! the maps that it needs.
@@ -10,8 +11,8 @@ use crate::SkuId;
 use crate::state::Inventory;
 
 impl Inventory {
-    /// A state with the same paths, seatings and offers for this SKU and for those above and under it. It has no orders, lines or members,
-    /// so apply nothing to it.
+    /// Returns a partial state that gives the same paths, seatings and offers for this SKU and the SKUs above and under it. It has no
+    /// orders, waiting lines or members, so never apply an entry to it.
     #[must_use]
     pub fn excerpt(&self, sku: SkuId) -> Self {
         let related = self.upwards(sku).chain(self.under(sku));

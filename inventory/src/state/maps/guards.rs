@@ -1,4 +1,4 @@
-//! What maps demand of the commands that create and change SKUs, and that set a line.
+//! Validates the commands that create and change SKUs, or that set up a waiting line, against the rules for seat maps.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use crate::state::{Inventory, Sku};
 use crate::{Journey, MAX_MAP_WORDS, MapRefusal, SkuOptions};
 
 impl Inventory {
-    /// The map and the stock of a new SKU with these options; none without a plan.
+    /// Validates the seating options of a new SKU, and returns its seat map and its stock. None if the SKU has no seating plan.
     pub(in crate::state) fn judge_new_map(&self, stock: u64, options: &SkuOptions) -> Result<Option<(Map, u64)>, MapRefusal> {
         self.judge_picture(options)?;
         let stops = options.stops().len();
@@ -29,7 +29,7 @@ impl Inventory {
         Ok(Some((map, if stops > 0 { most } else { tickets })))
     }
 
-    /// Judges the options that a change leads to.
+    /// Validates a SKU's options `after` a change. The seating plan and the stops can never change.
     pub(in crate::state) fn judge_change_by_maps(&self, sku: &Sku, after: &SkuOptions) -> Result<(), MapRefusal> {
         let before = &sku.settings.options;
         if (before.plan(), before.stops()) != (after.plan(), after.stops()) {
@@ -39,7 +39,7 @@ impl Inventory {
         if sku.has_plan() { self.judge_path(after) } else { Ok(()) }
     }
 
-    /// Judges a line for a SKU.
+    /// Checks that a SKU may have a waiting line: neither it nor a SKU under it may be a train.
     pub(in crate::state) fn judge_line_by_maps(&self, sku: &Sku) -> Result<(), MapRefusal> {
         if sku.is_train() || self.under(sku.id).any(Sku::is_train) { Err(MapRefusal::LineOnTrain) } else { Ok(()) }
     }
@@ -48,7 +48,8 @@ impl Inventory {
         options.picture().map_or(Ok(()), |id| self.plan(id).map(drop).ok_or(MapRefusal::UnknownPlan))
     }
 
-    /// Judges the sales above a SKU with a plan. Nothing lies under one that is new or moves.
+    /// Checks that a SKU with a seating plan may be in its sale. Only the sales above need checking, because a SKU that is new or moves has
+    /// no SKUs under it.
     fn judge_path(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
         match options.sale() {
             Some(sale) if self.with_plan(sale).is_some() => Err(MapRefusal::TwoMaps),

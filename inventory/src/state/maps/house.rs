@@ -1,15 +1,17 @@
-//! House seats: blocked seats that an order takes without their ever being on sale.
+//! House seats: blocked seats that an order takes directly, so that they are never on public sale.
 
 use super::map::Use;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{EventKind, Line, Refusal, SeatList, SeatRefusal, Seated, Wish};
 
-/// The reason of the adjustment that unblocks them. All replicas must write the same words: changing one needs a new level.
+/// The reason recorded in the adjustment that unblocks house seats. All replicas must write the same text, so changing it requires a new
+/// level.
 const REASON: &str = "house seats sold";
 
 impl Inventory {
-    /// The blocked seats among those that an order names, by map. All others must be its `own`: those of the order that it replaces.
+    /// Validates an order for house seats, and returns the blocked seats that it names, grouped by map. Every other named seat must be in
+    /// `own`, the seats of the order that it replaces.
     pub(in crate::state) fn judge_house(&self, lines: &[Line], wishes: &[Wish], own: &[Seated]) -> Result<Vec<Seated>, Refusal> {
         if let Some(unknown) = lines.iter().find(|line| self.skus.get(line.sku).is_none()) {
             return Err(Refusal::UnknownSku { sku: unknown.sku });
@@ -36,12 +38,13 @@ impl Inventory {
         Ok(house)
     }
 
-    /// Puts judged house seats on sale. The caller takes them in the same step.
+    /// Unblocks validated house seats. The caller must take them in the same request, so that nobody else can.
     pub(in crate::state) fn unblock_house(&mut self, cx: &mut EntryContext, house: &[Seated]) {
         self.set_blocked(cx, house, false, REASON, None);
     }
 
-    /// Blocks or unblocks judged seats of halls, with the events of an adjustment for each item.
+    /// Blocks or unblocks validated seats in halls (maps that are not trains). Records the events of one adjustment for each item of
+    /// `seats`.
     pub(in crate::state) fn set_blocked(
         &mut self,
         cx: &mut EntryContext,

@@ -1,6 +1,7 @@
-//! The bits of one map, and the only functions that flip them.
+//! The bitmaps of one seat map, and the only functions that change them.
 //!
-//! The legs of a word lie side by side, so a journey is one slice. A blocked seat is free on no leg.
+//! Each 64-bit *word* covers a group of seats. A train has one copy of each word per leg, and a *hall* (any other map) has a single leg.
+//! The legs of a word are stored next to each other, so a journey is one contiguous slice. A blocked seat is free on no leg.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ pub(in crate::state) enum Use {
     Free,
     Held,
     Confirmed,
-    /// Always on all legs.
+    /// Taken off sale by an operator. A seat is always blocked on all legs.
     Blocked,
 }
 
@@ -36,16 +37,18 @@ pub(in crate::state) struct Map {
     pub(super) plan: Arc<Plan>,
     pub(super) route: Journey,
     pub(in crate::state) is_train: bool,
-    /// For each word of the plan, one for each leg.
+    /// The bitmap of free seats. For each word of the plan it has one `u64` per leg.
     pub(super) free: Vec<u64>,
-    /// For each word of the plan.
+    /// The bitmap of blocked seats, with one `u64` for each word of the plan.
     pub(super) blocked: Vec<u64>,
-    /// Like `free`. A cancel must not free these, whatever it says. This and the fields below are not written.
+    /// The bitmap of held seats, laid out like `free`. A cancel must never free these, whichever seats it names. Snapshots store neither
+    /// this field nor those below.
     pub(super) held: Vec<u64>,
     /// The number of held seats on each leg.
     pub(super) held_on: Vec<u32>,
     pub(super) free_bits: u32,
-    /// A hall's number of words by their longest run of free seats. So a line or a Desk needs no scan to know what fits.
+    /// For a hall, `runs[n]` counts the words whose longest run of free seats is `n`. So a waiting line or a Desk knows without a scan
+    /// which party sizes fit.
     pub(super) runs: [u16; MAX_PARTY as usize + 1],
     /// Sum of the hashes of all free and blocked words.
     sum: u64,
@@ -60,7 +63,7 @@ impl Map {
         Self::of_bits(plan, stops, free, blocked)
     }
 
-    /// A map without holds. Ask [`is_sound`](Self::is_sound) if the bits come from outside.
+    /// Builds a map without holds from its bitmaps. If they come from a snapshot, validate the result with [`is_sound`](Self::is_sound).
     pub(super) fn of_bits(plan: Arc<Plan>, stops: usize, free: Vec<u64>, blocked: Vec<u64>) -> Self {
         let (route, is_train) = (Journey::route(stops), stops > 0);
         let sum = free.iter().chain(&blocked).enumerate().map(|(at, bits)| word_hash(at, *bits)).fold(0, u64::wrapping_add);
@@ -81,7 +84,7 @@ impl Map {
             && all.all(|((word, blocked), legs)| legs.iter().all(|free| (free | blocked) & !word.seats == 0 && free & blocked == 0))
     }
 
-    /// What a search counts as.
+    /// The number of words in the bitmap of free seats. A search of this map counts as that many against the entry's scan limit.
     pub(in crate::state) fn words(&self) -> usize {
         self.free.len()
     }
@@ -123,16 +126,16 @@ impl Map {
         seats.iter().copied().find(|seat| seat.0 >= self.plan.seat_count())
     }
 
-    /// The first of these seats that does not have this use on all legs of a journey of this map.
+    /// Finds the first of `seats` that is not in the state `wanted` on every leg of `journey`. The journey must be valid for this map.
     pub(in crate::state) fn other_than(&self, wanted: Use, seats: &[Seat], journey: Journey) -> Option<Seat> {
         let is_so = |(word, bit): (usize, u64)| self.cells(word, journey).all(|cell| self.bits(wanted, word, cell) & bit != 0);
         seats.iter().copied().find(|seat| !self.plan.bit(*seat).is_some_and(is_so))
     }
 
-    /// Gives seats another use on all legs of a journey.
+    /// Changes the use of `seats` from `from` to `to`, on all legs of a journey.
     ///
     /// # Panics
-    /// If one does not have the use `from`: the request was judged wrongly, and going on would sell a seat twice.
+    /// If a seat does not have the use `from`. The request was then validated wrongly, and continuing could sell a seat twice.
     pub(in crate::state) fn flip(&mut self, seats: &[Seat], journey: Journey, from: Use, to: Use) {
         assert!(self.has_journey(journey) && self.unknown(seats).is_none(), "the map has {seats:?} and {journey:?}");
         let changes = |one: Use| (from == one) != (to == one);
@@ -155,7 +158,7 @@ impl Map {
         }
     }
 
-    /// Where `free` and `held` have the legs of a journey for a word of the plan.
+    /// The range of indexes into `free` and `held` that covers the legs of `journey` for one word of the plan.
     #[inline]
     pub(super) fn cells(&self, word: usize, journey: Journey) -> Range<usize> {
         let (first, legs) = (word * usize::from(self.route.to), journey.legs());
@@ -171,7 +174,7 @@ impl Map {
         }
     }
 
-    /// The bits of seats, by word.
+    /// Groups seats into bit masks: pairs of a word's index and the mask of its seats.
     fn masks(&self, seats: &[Seat]) -> SmallVec<[(usize, u64); 4]> {
         let mut masks = SmallVec::<[(usize, u64); 4]>::new();
         for (word, bit) in seats.iter().filter_map(|seat| self.plan.bit(*seat)) {
@@ -199,8 +202,8 @@ impl Map {
     }
 }
 
-/// The finalizer of `SplitMix64`, over a word and its place. It only has to show that replicas differ. A keyed hash of each leg would cost
-/// more than the rest of an order.
+/// Hashes a word and its index with the finalizer of `SplitMix64`. The hash only has to reveal that replicas differ. A keyed hash of each
+/// leg would cost more than the rest of an order.
 fn word_hash(at: usize, bits: u64) -> u64 {
     let mixed = bits.wrapping_add((at as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

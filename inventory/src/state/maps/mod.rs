@@ -1,4 +1,4 @@
-//! The plans, the maps of seats, and their rules.
+//! Seating plans, seat maps, and their rules. A map is either a *train*, whose seats are sold per leg, or a *hall*.
 //!
 //! Promises:
 //!
@@ -8,17 +8,18 @@
 //!   alone decides.
 //! * An entry that changes a map touches its SKU.
 //!
-//! A failed assertion stops every replica, at every replay. So all seats of a request are judged before any bit flips.
+//! A failed assertion would stop every replica, and again at every replay of the log. So all seats of a request are validated before any
+//! bit changes.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `map` | the bits of one map |
-//! | `search` | best available; how much room a journey has |
+//! | `map` | the bitmaps of one map |
+//! | `search` | finding the best available seats; counting the free seats of a journey |
 //! | `party` | the seats of a new order |
-//! | `house` | blocked seats that an order takes, or a return leaves |
-//! | `steps` | seats in the later life of an order |
-//! | `guards` | what maps demand of operators' commands |
-//! | `read`, `excerpt`, `written` | read access, also without a lock; maps in snapshots |
+//! | `house` | blocked seats that an order takes, and seats that a return blocks |
+//! | `steps` | seats in confirms, cancels and partial returns |
+//! | `guards` | validating operator commands against the rules for maps |
+//! | `read`, `excerpt`, `written` | read access; reading without the lock; maps in snapshots |
 
 mod excerpt;
 mod guards;
@@ -42,20 +43,20 @@ use super::tables::pages::Pages;
 use super::{Inventory, Sku};
 use crate::{Plan, PlanId, Seats, Secret, SkuId};
 
-/// All plans and maps. Clones share each until it changes.
+/// All seating plans and seat maps. Clones of the state share each one until it changes.
 #[derive(Clone)]
 pub(super) struct Maps {
     plans: Arc<BTreeMap<PlanId, Arc<Plan>>>,
-    /// What is left of the removed plans that a removed or retired SKU had. Its orders may still be cancelled. Empty below
-    /// [`Level::CHANGES`](crate::Level::CHANGES).
+    /// Placeholders for removed plans that a removed or retired SKU used. They are kept because that SKU's orders may still be cancelled.
+    /// Empty below [`Level::CHANGES`](crate::Level::CHANGES).
     removed: Arc<BTreeMap<PlanId, Arc<Plan>>>,
-    /// Of the SKUs with a plan that are neither removed nor retired.
+    /// The seat map of each SKU that has a plan and is neither removed nor retired.
     by_sku: Arc<BTreeMap<SkuId, Arc<Map>>>,
-    /// The seats of each hold that has any. The state keeps only a fingerprint of those of other orders.
+    /// The seats of each held order that has any. For all other orders the state keeps only a fingerprint of the seats.
     pub(super) holds: Pages<Seats>,
     plans_bytes: usize,
     bits_bytes: usize,
-    /// Sum of the ids of the plans, less those of the `removed` ones.
+    /// For the digest: the sum of the ids in `plans`, minus the ids in `removed`.
     plans_sum: u128,
 }
 
@@ -99,7 +100,7 @@ impl Maps {
         Arc::make_mut(&mut self.by_sku).get_mut(&sku).map(Arc::make_mut)
     }
 
-    /// False if the plan is known already.
+    /// Registers a plan. Returns false if the plan is already known.
     pub(super) fn add_plan(&mut self, plan: Plan) -> bool {
         let is_new = !self.plans.contains_key(&plan.id());
         if is_new {
@@ -114,7 +115,7 @@ impl Maps {
         is_new
     }
 
-    /// Removes a plan that no map has.
+    /// Removes a plan. No seat map may still use it.
     pub(super) fn remove_plan(&mut self, id: PlanId) {
         if let Some(plan) = Arc::make_mut(&mut self.plans).remove(&id) {
             self.plans_bytes -= plan.bytes();
@@ -148,12 +149,13 @@ impl Maps {
         }
     }
 
-    /// Whether a hall's free seats are its pool. Counts them anew. True of all other SKUs.
+    /// Recounts a hall's free seats and checks that they equal its pool. Always true for a SKU that is not a hall.
     pub(super) fn adds_up(&self, sku: &Sku) -> bool {
         self.get(sku.id).is_none_or(|map| map.is_train || u64::from(map.count_free_bits()) == sku.pool)
     }
 
-    /// Adds nothing while there is no plan. The digest gets each map when its SKU is touched.
+    /// Adds the plans and the held seats to the hash, unless there has never been a plan. Each map enters the digest separately, when its
+    /// SKU is touched.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if !self.is_empty() {
             hash.u128(self.plans_sum).u128(self.holds.sum());
@@ -168,18 +170,18 @@ impl StateHash for Seats {
 }
 
 impl Inventory {
-    /// The SKU on the path that has a plan. It may be removed or retired, and then has no map.
+    /// Finds the SKU that has a seating plan: `sku` itself or a sale above it. That SKU may be removed or retired, and then has no map.
     fn with_plan(&self, sku: SkuId) -> Option<&Sku> {
         std::iter::successors(self.skus.record(sku), |sku| self.skus.record(sku.sale()?)).find(|sku| sku.has_plan())
     }
 
-    /// The map on a SKU's path, with the SKU that has it.
+    /// The seat map of `sku` or of a sale above it, together with the id of the SKU that owns the map.
     fn map_of(&self, sku: SkuId) -> Option<(SkuId, &Map)> {
         let id = self.with_plan(sku)?.id;
         Some((id, self.maps.get(id)?))
     }
 
-    /// Stops the sale of every SKU with a map. Only for a restore: no entry records it.
+    /// Stops the sale of every SKU with a seat map. Use it only in a restore, because no log entry records the change.
     pub(super) fn stop_maps(&mut self) {
         for id in self.maps.by_sku.keys() {
             if let Some(sku) = self.skus.get_mut(*id) {

@@ -1,7 +1,8 @@
-//! The seats of a new order. Its lines that share a map are one party, with one journey.
+//! Assigns the seats of a new order. The order's lines that share a seat map form one *party*, which has one journey. A *wish* is the
+//! seating that a line asks for.
 //!
-//! A wrong wish is refused like an unknown SKU, before hours and limits. The map is asked after the units. "Sold out" and "insufficient
-//! stock" are said of the journey, and come before "taken" and "not together".
+//! An invalid wish has the precedence of an unknown SKU, so it is refused before opening hours and limits. The map is checked after the
+//! unit counts. "Sold out" and "insufficient stock" refer to the requested journey, and take precedence over "taken" and "not together".
 
 use std::borrow::Cow;
 
@@ -21,14 +22,14 @@ pub(crate) struct SeatParty {
     pub(crate) journey: Journey,
     units: u32,
     apart: bool,
-    /// Ascending. Empty: the best available.
+    /// The seats that the buyer named, ascending. Empty to get the best available seats.
     pub(super) chosen: SeatList,
 }
 
 type Parties = SmallVec<[SeatParty; 1]>;
 
 impl Inventory {
-    /// Judges the seats of an order whose lines were judged as `by_lines`.
+    /// Validates and picks an order's seats. `by_lines` is the result of validating the order's lines.
     pub(in crate::state) fn judge_seats<'a>(
         &self,
         scanned: &mut usize,
@@ -56,9 +57,10 @@ impl Inventory {
         }
     }
 
-    /// The refusal of an order that its lines refuse, and perhaps its maps too. Otherwise a buyer would read "1 left" of a sold-out journey.
+    /// Chooses the refusal for an order whose lines are refused, and whose seats may be refused too. The stricter one wins, so that a buyer
+    /// does not read "1 left" for a sold-out journey.
     ///
-    /// Counts are compared only on one path: a map on another one may be in a sale that has fewer still.
+    /// Unit counts are compared only within one path, because a map on another path may be in a sale that has even fewer units.
     pub(crate) fn stricter(&self, by_lines: Refusal, by_seats: impl IntoIterator<Item = Refusal>) -> Refusal {
         let decides = |by_seats: &Refusal| match (by_lines, by_seats) {
             (Refusal::SoldOut { .. }, Refusal::InsufficientStock { .. }) => false,
@@ -67,10 +69,10 @@ impl Inventory {
         by_seats.into_iter().find(decides).unwrap_or(by_lines)
     }
 
-    /// The seats of a place whose turn has come; none without a map.
+    /// Picks the seats for a place whose turn has come. None if the SKU has no seat map.
     ///
     /// # Panics
-    /// If they are not free: the line has judged that they are.
+    /// If there are not enough adjacent free seats. The waiting line has already checked that there are.
     #[allow(clippy::expect_used)]
     pub(in crate::state) fn seats_for_place(&self, cx: &mut EntryContext, Line { sku, units }: Line) -> Option<Seats> {
         let (id, map) = self.map_of(sku)?;
@@ -79,7 +81,7 @@ impl Inventory {
         Some([Seated { sku, map: id, journey: map.route, seats }].into())
     }
 
-    /// The parties of an order, if its wishes make sense.
+    /// Validates an order's seating wishes, and groups its lines into one party per seat map.
     pub(crate) fn parties(&self, lines: &[Line], wishes: &[Wish]) -> Result<Parties, Refusal> {
         judge_named(lines, wishes)?;
         let mut parties = Parties::new();
@@ -106,17 +108,17 @@ impl Inventory {
         Ok(parties)
     }
 
-    /// The words of a SKU's own map; zero without one.
+    /// The size of a SKU's own seat map in words, which is the cost of searching it. Zero without a map.
     pub(crate) fn words_of_map(&self, sku: SkuId) -> usize {
         self.maps.get(sku).map_or(0, Map::words)
     }
 
-    /// What its map has for the journey of a party.
+    /// Counts the free and held seats for a party's journey.
     pub(crate) fn room_for(&self, party: &SeatParty) -> Room {
         self.maps.get(party.map).map_or(Room { free: 0, together: 0, held: 0 }, |map| map.room(party.journey))
     }
 
-    /// Why a party gets no seats, if its journey has this room.
+    /// The refusal for a party whose journey has the seat counts in `room`. None if the party can be seated.
     pub(crate) fn seat_refusal(&self, party: &SeatParty, room: Room) -> Option<Refusal> {
         let sku = party.map;
         let why = match room.free {
@@ -129,7 +131,7 @@ impl Inventory {
         Some(Refusal::Seats { sku, why })
     }
 
-    /// Whether a party that sits apart gets the closest seats. Below the level it gets the first ones.
+    /// Whether a party that accepts separate seats gets those closest together. Below `Level::CHANGES` it gets the first free seats.
     fn sits_close(&self, party: &SeatParty) -> bool {
         party.apart && self.level >= Level::CHANGES
     }
@@ -148,7 +150,7 @@ impl Inventory {
         seats.ok_or_else(|| self.seat_refusal(party, self.room_for(party)).unwrap_or(Refusal::UnknownSku { sku }))
     }
 
-    /// Gives each line its chosen seats, or else the next ones of its party.
+    /// Distributes each party's seats over its order lines. A line gets the seats that it named, or else the party's next seats.
     fn hand_out(&self, lines: &[Line], wishes: &[Wish], parties: &[SeatParty], mut seats: SmallVec<[SeatList; 1]>) -> Seats {
         let seated = lines.iter().filter_map(|&Line { sku, units }| {
             let map = self.with_plan(sku)?.id;
@@ -194,7 +196,7 @@ impl SeatParty {
     }
 }
 
-/// Each wish must be that of a line, and its only one.
+/// Checks that each wish refers to a line of the order, and that no line has two wishes.
 pub(super) fn judge_named(lines: &[Line], wishes: &[Wish]) -> Result<(), Refusal> {
     let is_stray = |at: usize, sku| lines.iter().all(|line| line.sku != sku) || wishes[..at].iter().any(|earlier| earlier.sku == sku);
     wishes

@@ -1,4 +1,4 @@
-//! Read access to plans and maps. A call scans one map at most, so it is short enough for a lock on the state.
+//! Read access to seating plans and seat maps. A call scans at most one map, so it is fast enough to make while holding the state's lock.
 
 use std::sync::Arc;
 
@@ -17,8 +17,9 @@ impl Inventory {
         self.maps.plans.values()
     }
 
-    /// The plan and the stops of a SKU, or of a sale above it. Also of a removed or retired one. Goods may have moved since an order got
-    /// its seats, so history must ask for [`Seated::map`](crate::Seated::map). The plan may [be removed](Plan::is_removed).
+    /// The seating plan and the stops of a SKU or of a sale above it. Also works for a removed or retired SKU. Goods may have moved to
+    /// another sale since an order got its seats, so for an order pass its [`Seated::map`](crate::Seated::map). The plan may [be
+    /// removed](Plan::is_removed).
     pub fn seating(&self, sku: SkuId) -> Option<Seating> {
         let sku = self.with_plan(sku)?;
         let options = &sku.settings.options;
@@ -26,12 +27,13 @@ impl Inventory {
         Some(Seating { map: sku.id, plan: Arc::clone(self.maps.plan_or_removed(options.plan()?)?), stops: stops.unwrap_or_default() })
     }
 
-    /// The picture of a SKU, or of the nearest sale above it that has one.
+    /// The plan that is shown as a SKU's picture: its own, or that of the nearest sale above it that has one.
     pub fn picture(&self, sku: SkuId) -> Option<PlanId> {
         std::iter::successors(self.skus.get(sku), |sku| self.skus.get(sku.sale()?)).find_map(|sku| sku.settings.options.picture())
     }
 
-    /// The map on a SKU's path, for one journey. None if there is no such map or journey.
+    /// The free, held and blocked seats for one journey, in the map of a SKU or of a sale above it. None if there is no such map or
+    /// journey.
     pub fn seat_map(&self, sku: SkuId, journey: Journey) -> Option<SeatMap> {
         let (_, map) = self.map_of(sku).filter(|(_, map)| map.has_journey(journey))?;
         Some(SeatMap {
@@ -57,19 +59,20 @@ impl Inventory {
         Some(SkuView { pool, held: prospect - pool, ..offer })
     }
 
-    /// The most seats side by side, up to a party's size, that a line could serve of the map on a SKU's path; none without one.
+    /// The most adjacent free seats, up to the largest party size, that a waiting line could assign from the map of a SKU or of a sale
+    /// above it. None without a map.
     pub fn side_by_side(&self, sku: SkuId) -> Option<u64> {
         self.together(self.with_plan(sku)?.id)
     }
 
-    /// The most units that a place could get of a SKU's own map; none without one. No line serves a train.
+    /// The most adjacent seats that one place could get from a SKU's own map. None without a map. Zero for a train, which no line serves.
     pub(in crate::state) fn together(&self, sku: SkuId) -> Option<u64> {
         self.maps.get(sku).map(|map| if map.is_train { 0 } else { map.room(map.route).together.into() })
     }
 }
 
 impl Map {
-    /// The bits of the words, without those that are no seats.
+    /// Packs the words that `bits` returns into a bitmap indexed by seat number, leaving out the bits that are not seats.
     fn by_seat(&self, bits: impl Fn(usize) -> u64) -> Vec<u8> {
         let mut bytes = vec![0; self.plan.seat_count().div_ceil(8) as usize];
         for (at, word) in self.plan.words().iter().enumerate() {

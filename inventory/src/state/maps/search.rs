@@ -1,12 +1,14 @@
-//! Best available. The search ANDs the legs of a journey, and shifts to find runs of free seats in one row. It prefers, in this order:
+//! Finds the best available seats. The search ANDs the bitmaps of a journey's legs, and uses shifts to find *runs*: adjacent free seats in
+//! one row. It prefers, in this order:
 //!
-//! 1. A run whose seats all close a gap: the legs before and after the journey are taken, or are the route's ends. Then a run whose seats
-//!    each have one such side. So long journeys stay free.
+//! 1. A run whose seats all fill a gap exactly: the legs before and after the journey are taken, or the route ends there. Next, a run whose
+//!    seats each meet that condition on one side. This keeps seats free for long journeys.
 //! 2. A run that leaves no single free seat beside it.
-//! 3. The earliest row. In a hall the run nearest to its middle, the first of two. In a train the first run: the middle would split
-//!    several times as many parties there.
+//! 3. The earliest row. In a hall, the run nearest to the middle of the row, and the first on a tie. In a train, the first run, because
+//!    choosing the middle would split several times as many parties there.
 //!
-//! If no run fits, a party that sits apart gets the free seats with the smallest span of numbers, then in the fewest pieces, then the earliest.
+//! If no run fits, a party that accepts separate seats gets the free seats with the smallest span of seat numbers. Ties go to the fewest
+//! separate runs, and then to the earliest seats.
 //!
 //! These rules decide outcomes: change one only together with a level.
 
@@ -14,12 +16,12 @@ use super::map::Map;
 use crate::planted::{self, Planted};
 use crate::{Journey, MAX_PARTY, Seat, SeatList};
 
-/// What a map has for one journey.
+/// The counts of free and held seats for one journey in a map.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Room {
     /// Seats that are free all the way.
     pub(super) free: u32,
-    /// The most of them side by side, up to [`MAX_PARTY`].
+    /// The longest run of adjacent free seats, capped at [`MAX_PARTY`].
     pub(super) together: u32,
     /// The most seats that are held on one leg.
     pub(super) held: u32,
@@ -34,7 +36,8 @@ impl Map {
         Some((first..first + length).map(Seat).collect())
     }
 
-    /// The best word, and the best starts in it. A hall has no gaps to close. Its search is apart because it often passes a thousand words.
+    /// Returns the index of the best word, and a mask of the best starting seats in it. A hall has no legs and so no gaps to fill. It has
+    /// its own simpler search, because that often scans a thousand words.
     fn best_in_hall(&self, length: u32) -> Option<(usize, u64)> {
         let words = || self.plan.words().iter().zip(&self.free).enumerate();
         let any = words().map(|(at, (word, open))| (at, starts(*open, word.joined, length))).find(|(_, starts)| *starts != 0)?;
@@ -64,7 +67,7 @@ impl Map {
         best.map(|(_, at, starts)| (at, starts))
     }
 
-    /// The closest `count` seats `among` so many first free ones.
+    /// Picks the `count` seats that are closest together, considering only the first `among` free seats.
     pub(super) fn closest(&self, journey: Journey, count: u32, among: usize) -> Option<SeatList> {
         let mut pieces = 0;
         let free = self.plan.words().iter().enumerate().flat_map(|(at, word)| {
@@ -72,7 +75,7 @@ impl Map {
             let continued = pairs(open, word.joined) << 1;
             ones(open).map(move |bit| (Seat(word.first + bit), continued >> bit & 1 == 0))
         });
-        // Each seat with the number of its piece.
+        // Label each seat with the number of the run of adjacent free seats that it belongs to.
         let numbered = free.take(among).map(|(seat, begins_piece)| {
             pieces += u32::from(begins_piece);
             (seat, pieces)
@@ -82,7 +85,7 @@ impl Map {
         Some(best.iter().map(|(seat, _)| *seat).collect())
     }
 
-    /// Scans a train. A hall has its counts.
+    /// Counts the free and held seats for a journey. A train needs a scan, whereas a hall keeps its counts up to date.
     pub(super) fn room(&self, journey: Journey) -> Room {
         let held = self.held_on[journey.legs()].iter().copied().max().unwrap_or(0);
         if !self.is_train {
@@ -106,7 +109,7 @@ impl Map {
         self.free[self.cells(word, journey)].iter().fold(u64::MAX, |open, leg| open & leg)
     }
 
-    /// The seats of a word that are not free on the leg before the journey, and on the leg after it.
+    /// Two masks for a word: the seats that are not free on the leg before the journey, and those not free on the leg after it.
     fn closed_sides(&self, word: usize, journey: Journey) -> (u64, u64) {
         let (legs, Journey { from, to }) = (&self.free[self.cells(word, self.route)], journey);
         let closed = |leg: Option<u8>| leg.and_then(|leg| legs.get(usize::from(leg))).map_or(u64::MAX, |free| !free);
@@ -130,13 +133,13 @@ pub(super) fn ones(bits: u64) -> impl Iterator<Item = u32> {
     std::iter::successors(some(bits), move |bits| some(bits & (bits - 1))).map(u64::trailing_zeros)
 }
 
-/// The open seats whose next seat in the row is open too.
+/// The mask of free seats whose next seat in the same row is also free.
 #[inline]
 fn pairs(open: u64, joined: u64) -> u64 {
     open & (open >> 1) & joined
 }
 
-/// The seats at which a run of this length begins.
+/// The mask of seats at which a run of `length` free seats begins.
 #[inline]
 fn starts(open: u64, joined: u64, length: u32) -> u64 {
     if length == 1 {
@@ -151,7 +154,7 @@ fn starts(open: u64, joined: u64, length: u32) -> u64 {
     starts
 }
 
-/// The starts of runs that would leave exactly one open seat on a side.
+/// The mask of starting seats whose run would leave a single isolated free seat on either side.
 #[inline]
 fn stranding(open: u64, joined: u64, length: u32) -> u64 {
     if planted::is(Planted::StrandSingle) {
@@ -161,7 +164,7 @@ fn stranding(open: u64, joined: u64, length: u32) -> u64 {
     ((pairs << 1) & !(pairs << 2)) | ((pairs & !(pairs >> 1)) >> (length - 1))
 }
 
-/// Of the starts in the first row that has any, that of the run nearest to the row's middle.
+/// Among the `starts` in the first row that has any, picks the one whose run is nearest to the middle of that row.
 fn middle(starts: u64, joined: u64, length: u32) -> u32 {
     let first = starts.trailing_zeros();
     let begin = first - joined.checked_shl(u64::BITS - first).unwrap_or(0).leading_ones();

@@ -1,8 +1,8 @@
-//! Seats in the later life of an order.
+//! Seats in the requests that follow an order: confirms, cancels and partial returns.
 //!
-//! The state keeps the seats of holds. Every other step brings them, and the fingerprint of the order's content covers them. But `apply`
-//! believes the content of a forgotten order, and a false one may have freed the seats of a remembered order. So every cancel is judged by
-//! the map too. It never frees a held seat, so a hold can always end.
+//! The state keeps the seats of held orders only. For any other order the request carries the seats, and the fingerprint of the order's
+//! content verifies them. But `apply` trusts the content of a forgotten order, and wrong content may have freed the seats of a remembered
+//! order. So every cancel is also validated against the map. A cancel never frees a held seat, so a hold can always end.
 
 use super::map::Use;
 use super::party::judge_named;
@@ -18,7 +18,8 @@ pub(in crate::state) struct Divided {
 }
 
 impl Inventory {
-    /// Gives judged seats another use. A retired SKU has no map any more. The caller moves their units, which touches the SKUs.
+    /// Changes the use of validated seats. Skips a retired SKU, which has no map any more. The caller must move the matching units, which
+    /// touches the SKUs.
     #[inline]
     pub(in crate::state) fn flip_seats(&mut self, seats: &[Seated], from: Use, to: Use) {
         for seated in seats {
@@ -45,7 +46,7 @@ impl Inventory {
         wanted.eq(seats.iter().map(|seated| (seated.sku, seated.map, seated.seats.len()))) && seats.iter().enumerate().all(is_valid)
     }
 
-    /// Whether seats that an order [could have](Self::could_have) all have this use.
+    /// Checks that all seats are in the state `wanted`. They must be seats that an order [could have](Self::could_have).
     pub(in crate::state) fn judge_use(&self, seats: &[Seated], wanted: Use) -> Result<(), Refusal> {
         seats.iter().try_for_each(|seated| {
             let other = self.maps.get(seated.map).and_then(|map| map.other_than(wanted, &seated.seats, seated.journey));
@@ -54,7 +55,8 @@ impl Inventory {
     }
 }
 
-/// Divides the seats that an order could have. It has the `returned` units.
+/// Splits an order's seats into those that it keeps and those that go back with the `returned` units. The caller has checked that the seats
+/// are valid, and that the order has those units.
 pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], wishes: &[Wish]) -> Result<Divided, Refusal> {
     judge_named(returned, wishes)?;
     if let Some(wish) = wishes.iter().find(|wish| seats.iter().all(|seated| seated.sku != wish.sku)) {
@@ -73,7 +75,7 @@ pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], wishes: &[Wi
     Ok(divided)
 }
 
-/// The named seats of a line, or else its last ones.
+/// The seats that one order line returns: those named in the wish, or else the line's last `units` seats.
 fn going_back(seated: &Seated, units: usize, wish: Option<&Wish>) -> Result<SeatList, SeatRefusal> {
     let mut named = match wish {
         Some(wish) if wish.journey.is_some_and(|journey| journey != seated.journey) => return Err(SeatRefusal::UnknownJourney),

@@ -1,4 +1,4 @@
-//! Plans, maps and the seats of holds in snapshots. They come behind the SKUs, and a plan comes before its maps.
+//! How snapshots store seating plans, seat maps and the seats of held orders. They come after the SKUs, and a plan comes before its maps.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Sku};
 use crate::{Label, Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seats, SkuId};
 
-/// A part of a snapshot. Written as it is: append variants, never fields.
+/// A part of a snapshot with data about seats. The serialized layout is frozen: append variants, but never add fields.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) enum SeatPart {
     Plan(Arc<[Row]>),
@@ -22,7 +22,7 @@ pub(in crate::state) enum SeatPart {
     LabelledPlan(Arc<[Row]>, Arc<[Label]>),
 }
 
-/// A part that is still to be written.
+/// Identifies a snapshot part that is still to be written, without holding its data.
 pub(in crate::state) enum SeatPlace {
     Plan(PlanId),
     Map(SkuId),
@@ -50,7 +50,7 @@ impl Maps {
         })
     }
 
-    /// Zero while there is no plan.
+    /// A checksum of all plans, maps and held seats. Zero while there is no plan.
     pub(in crate::state) fn sum(&self) -> u128 {
         let maps = self.by_sku.iter().map(|(sku, map)| u128::from(map.sum()) * (u128::from(sku.0) + 1));
         maps.fold(self.plans_sum.wrapping_add(self.holds.sum()), u128::wrapping_add)
@@ -58,7 +58,7 @@ impl Maps {
 }
 
 impl Inventory {
-    /// Adds a part to the state; false if it does not belong here.
+    /// Loads a snapshot part into the state. Returns false if the part is invalid or out of order.
     pub(in crate::state) fn fill_seats(&mut self, part: SeatPart) -> bool {
         match part {
             _ if self.level < Level::SEATS => false,
@@ -81,7 +81,8 @@ impl Inventory {
         }
     }
 
-    /// Marks the held seats of a state that was read from a snapshot. False if its maps break a rule on which `apply` relies.
+    /// Rebuilds the bitmaps of held seats after a snapshot was loaded. Returns false if the maps violate an invariant that `apply` relies
+    /// on.
     pub(in crate::state) fn note_maps(&mut self) -> bool {
         if !self.skus.records().filter(|sku| sku.has_plan()).all(|sku| self.is_sound_with_plan(sku)) {
             return false;
@@ -113,7 +114,7 @@ impl Inventory {
 }
 
 impl Map {
-    /// A planted bug.
+    /// A planted bug, which the tests must detect: loading a snapshot frees all blocked seats.
     fn forget_blocks(&mut self) {
         let words = self.plan.words().iter().zip(&self.blocked);
         let seats: Vec<Seat> = words.flat_map(|(word, blocked)| ones(*blocked).map(|bit| Seat(word.first + bit))).collect();

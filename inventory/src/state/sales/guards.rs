@@ -1,11 +1,11 @@
-//! What sales demand of the commands that create, change and remove SKUs, and that set a line.
+//! Validates the commands that create, change and remove SKUs, or that set up a waiting line, against the rules for sales.
 
 use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
 use crate::{Level, MAX_LINE_SKUS, MAX_PATH, MAX_SALE_SKUS, SaleRefusal, Settings, SettingsPatch, SkuId, SkuRefusal, Stamp};
 
 impl Inventory {
-    /// Judges the settings that `patch` leads to. `before`: none for a new SKU.
+    /// Validates the settings `after` a `patch` against the rules for sales. `before` is None for a new SKU.
     pub(in crate::state) fn judge_by_sales(&self, before: Option<&Sku>, patch: &SettingsPatch, after: &Settings) -> Result<(), SkuRefusal> {
         let (is_sale, sale) = (after.options.is_sale(), after.options.sale());
         if before.is_some_and(|sku| sku.is_sale() != is_sale) {
@@ -21,7 +21,7 @@ impl Inventory {
         Ok(self.judge_presales(before, after)?)
     }
 
-    /// Judges the removal or the retirement of a SKU.
+    /// Checks that the rules for sales allow removing or retiring a SKU.
     pub(in crate::state) fn judge_removal_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         match self.count_under(sku.id) {
             0 if sku.sale().is_some() && self.has_running_line(self.top(sku.id)) => Err(SaleRefusal::LineRuns),
@@ -30,7 +30,8 @@ impl Inventory {
         }
     }
 
-    /// Judges a line for a SKU. Below [`Level::CHAINS`] it would refuse the orders of a presale.
+    /// Checks that the rules for sales allow a waiting line on this SKU. Below [`Level::CHAINS`] no presale may be pending, because the
+    /// line would refuse the presale's orders.
     pub(in crate::state) fn judge_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         if sku.sale().is_some() {
             return Err(SaleRefusal::LineInSale);
@@ -42,7 +43,7 @@ impl Inventory {
         end.map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
     }
 
-    /// Whether `sale` can take a SKU.
+    /// Checks that a SKU can be put into `sale`. `before` is None for a new SKU.
     fn judge_entry(&self, before: Option<&Sku>, is_sale: bool, sale: SkuId) -> Result<(), SkuRefusal> {
         if !self.skus.get(sale).ok_or(SkuRefusal::Unknown)?.is_sale() {
             return Err(SaleRefusal::NotASale { sku: sale }.into());
@@ -60,7 +61,7 @@ impl Inventory {
         }))
     }
 
-    /// Whether a SKU can get another path.
+    /// Checks that an existing SKU may leave its sale or move into one.
     fn judge_move(&self, sku: &Sku) -> Result<(), SkuRefusal> {
         if sku.is_sale() {
             return Err(SaleRefusal::SaleMoves.into());
@@ -83,7 +84,7 @@ impl Inventory {
         if presales.iter().any(|presale| after.opens_at.is_none_or(|opening| opening <= presale.opens_at)) {
             return Err(SaleRefusal::PresaleWithoutOpening);
         }
-        // A later opening can revive a presale that has ended.
+        // Postponing the opening can revive a presale that has already ended.
         let revives = |sku: &Sku| self.presales_end(after) > self.presales_end(&sku.settings);
         if before.is_some_and(|sku| self.fixes_end_of_presales(sku.id) && revives(sku)) {
             Err(SaleRefusal::PresaleWithLine)

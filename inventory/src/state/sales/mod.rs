@@ -1,10 +1,10 @@
-//! The sales of the state: which SKUs lie under each.
+//! Sales: tracks which SKUs belong to each sale. A SKU's *path* is the SKU itself and the sales above it.
 //!
 //! Promises:
 //!
-//! * A sale's held and confirmed units are the sums of those directly under it, also of the retired ones. That is asserted after each entry
-//!   that touches it.
-//! * An entry that touches a SKU touches the sales above it. So the digest, lines and readers need watch only the top sale.
+//! * A sale's held and confirmed units are the sums over the SKUs directly under it, including retired ones. That is asserted after each
+//!   entry that touches the sale.
+//! * An entry that touches a SKU also touches the sales above it. So the digest, waiting lines and readers need to watch only the top sale.
 //!
 //! | file | holds |
 //! |---|---|
@@ -27,19 +27,19 @@ use super::{Inventory, Sku};
 use crate::planted::{self, Planted};
 use crate::{Line, MAX_PATH, Mode, Path, SkuId};
 
-/// Follows from the SKUs and is not written.
+/// An index of the SKUs under each sale. It is derived from the SKUs, so snapshots do not store it.
 #[derive(Clone, Default)]
 pub(super) struct Sales {
-    /// For each sale that is not empty, the SKUs under it at any depth, ascending. Without the retired ones, whose number has no bound.
+    /// For each non-empty sale, the SKUs under it at any depth, ascending. Retired SKUs are left out, because their number is unbounded.
     under: Arc<BTreeMap<SkuId, Arc<Vec<SkuId>>>>,
     /// For each sale with retired SKUs directly under it, their confirmed units.
     retired: Arc<BTreeMap<SkuId, u64>>,
-    /// Each sale with each retired SKU under it, at any depth.
+    /// All pairs of a sale and a retired SKU under it, at any depth.
     retired_under: Arc<BTreeSet<(SkuId, SkuId)>>,
 }
 
 impl Inventory {
-    /// A SKU, then the sales above it. Empty if there is no such SKU.
+    /// The SKU followed by the sales above it, from the nearest to the top sale. Empty if there is no such SKU.
     pub fn path(&self, sku: SkuId) -> Path {
         self.upwards(sku).map(|sku| sku.id).collect()
     }
@@ -54,7 +54,8 @@ impl Inventory {
         self.sales.retired_under.range((sale, SkuId(0))..=(sale, SkuId(u32::MAX))).map(|(_, sku)| *sku).collect()
     }
 
-    /// The written lines of an order, then one line for each sale above them. A retired SKU still lies in its sale.
+    /// Returns an order's own lines, followed by one *implied* line for each sale above their SKUs. A retired SKU still belongs to its
+    /// sale.
     #[inline]
     pub fn with_implied<'a>(&self, lines: &'a [Line]) -> Cow<'a, [Line]> {
         if self.sales.under.is_empty() && self.sales.retired.is_empty() {
@@ -63,17 +64,17 @@ impl Inventory {
         crate::sale::with_implied(lines, |sku| self.skus.kept(sku)?.sale())
     }
 
-    /// The records of [`path`](Self::path).
+    /// Like [`path`](Self::path), but yields the SKU records.
     pub(super) fn upwards(&self, sku: SkuId) -> impl Iterator<Item = &Sku> + Clone {
         std::iter::successors(self.skus.get(sku), |sku| self.skus.get(sku.sale()?))
     }
 
-    /// The end of a SKU's path. Only that SKU may have a line or presales.
+    /// The top sale above a SKU, or the SKU itself if it is in no sale. Only that SKU may have a waiting line or presales.
     pub(super) fn top(&self, sku: SkuId) -> SkuId {
         self.upwards(sku).last().map_or(sku, |top| top.id)
     }
 
-    /// The records of [`skus_under`](Self::skus_under).
+    /// Like [`skus_under`](Self::skus_under), but yields the SKU records.
     pub(super) fn under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {
         self.sales.under.get(&sale).into_iter().flat_map(|under| under.iter()).filter_map(|sku| self.skus.get(*sku))
     }
@@ -83,7 +84,7 @@ impl Inventory {
         [sku].into_iter().chain(self.under(sku.id)).filter(|sku| !sku.is_sale())
     }
 
-    /// Notes that a SKU lies in `sale` from now on, or that it no longer does.
+    /// Adds a SKU to the index of `sale` and of all sales above it, or removes it if `is_in` is false.
     pub(super) fn note_in_sale(&mut self, sku: SkuId, sale: Option<SkuId>, is_in: bool) {
         for sale in sale.map(|sale| self.path(sale)).unwrap_or_default() {
             let sales = Arc::make_mut(&mut self.sales.under);
@@ -99,7 +100,7 @@ impl Inventory {
         }
     }
 
-    /// Notes a retired SKU in the sales above it.
+    /// Adds a retired SKU and its confirmed units to the index of the sales above it.
     pub(super) fn note_retired(&mut self, id: SkuId) {
         let Some((sale, confirmed)) = self.skus.record(id).and_then(|sku| Some((sku.sale()?, sku.confirmed))) else { return };
         let units = Arc::make_mut(&mut self.sales.retired).entry(sale).or_default();
@@ -108,14 +109,14 @@ impl Inventory {
         Arc::make_mut(&mut self.sales.retired_under).extend(above.map(|sale| (sale, id)));
     }
 
-    /// Notes that a retired SKU in `sale` has got confirmed units back.
+    /// Lowers the confirmed units of the retired SKUs in `sale`, after a cancel has returned some.
     pub(super) fn note_return_of_retired(&mut self, sale: SkuId, returned: u64) {
         Arc::make_mut(&mut self.sales.retired).entry(sale).and_modify(|units| *units = units.saturating_sub(returned));
     }
 
     /// Touches the sales above each SKU that the entry has touched.
     pub(super) fn touch_sales(&mut self, cx: &mut EntryContext) {
-        // The list grows meanwhile.
+        // Loop by index, because touching a sale appends to `cx.touched`.
         let mut at = 0;
         while let Some(touched) = cx.touched.get(at).filter(|_| self.level >= crate::Level::SALES) {
             if let Some(sale) = self.skus.record(touched.sku).and_then(Sku::sale).filter(|_| !planted::is(Planted::RestockWakesNobody)) {
@@ -125,18 +126,18 @@ impl Inventory {
         }
     }
 
-    /// Whether a sale's held and confirmed units are those of the SKUs directly under it. True of goods.
+    /// Whether a sale's held and confirmed units equal the sums over the SKUs directly under it. Always true for a SKU that is not a sale.
     pub(super) fn adds_up(&self, sale: &Sku) -> bool {
         let sum = |first: u64, units: fn(&Sku) -> u64| self.directly_under(sale.id).try_fold(first, |sum, sku| sum.checked_add(units(sku)));
         let retired = || self.sales.retired.get(&sale.id).copied().unwrap_or(0);
         !sale.is_sale() || (sum(0, |sku| sku.held), sum(retired(), |sku| sku.confirmed)) == (Some(sale.held), Some(sale.confirmed))
     }
 
-    /// Finds the sales of a state that was read from a snapshot. False if they break a rule on which `apply` relies.
+    /// Rebuilds the index of sales after a snapshot was loaded. Returns false if the SKUs violate an invariant that `apply` relies on.
     pub(super) fn note_sales(&mut self) -> bool {
         let skus = self.skus.clone();
         let is_sound = |sku: &Sku| {
-            // A circle would make the path endless.
+            // A cycle of sales would make the path endless.
             let is_short = self.upwards(sku.id).nth(MAX_PATH).is_none();
             let has_sale = sku.sale().is_none_or(|sale| skus.get(sale).is_some_and(Sku::is_sale));
             is_short && has_sale && sku.settings.options.level() <= self.level && (sku.mode == Mode::Pooled || !sku.stays_pooled())

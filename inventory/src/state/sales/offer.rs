@@ -1,4 +1,4 @@
-//! What a buyer can get of a SKU: the least units and the strictest settings on its path.
+//! What a buyer can get of a SKU: the fewest units and the strictest settings among the SKU and the sales above it.
 
 use crate::state::{Inventory, Sku};
 use crate::{SkuId, SkuView};
@@ -21,7 +21,7 @@ impl Units {
     }
 }
 
-/// What stops under a sale keep off sale. Goods past their closing time do not count.
+/// How stopped SKUs affect the sale above them. Goods that are past their closing time are ignored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Paused {
     /// Whether stopped goods have free or held units, which come back on sale when they are opened.
@@ -31,7 +31,7 @@ pub struct Paused {
 }
 
 impl Inventory {
-    /// What the stops of the SKUs under a sale keep out of its [`offer`](Self::offer).
+    /// Reports whether stopped SKUs under a sale keep units out of the sale's [`offer`](Self::offer).
     pub fn paused(&self, sale: &Sku) -> Paused {
         let (mut has_units, mut is_whole) = (false, None);
         for goods in self.under(sale.id).filter(|sku| !sku.is_sale()) {
@@ -45,12 +45,12 @@ impl Inventory {
         Paused { has_units, is_whole: is_whole.unwrap_or(false) }
     }
 
-    /// The view of a SKU as far as the sales above it and the SKUs under it allow. For any other SKU it is the ordinary view.
-    /// A SKU under it that is stopped or past its closing time counts as empty. One that is still to open counts in full. A train under it
-    /// counts the seats that are free on any leg, so a sale is sold out only when no journey is left.
+    /// The view of a SKU, limited by the sales above it and the SKUs under it. For a SKU that is not a sale and not in one, this is the
+    /// ordinary view. Under a sale, a SKU that is stopped or past its closing time counts as empty, and one that is not open yet counts in
+    /// full. A train counts the seats that are free on any leg, so a sale is sold out only when no journey is left.
     ///
-    /// `held` has the units that could come back to it, so a sell-out is final exactly if that is zero. `stock` is `max_stock` exactly if
-    /// nothing limits it. `waiting` is that of the top sale's line.
+    /// `held` counts the units that could become available again, so a sell-out is final exactly if it is zero. `stock` is `max_stock`
+    /// exactly if nothing limits the SKU. `waiting` counts the places in the top sale's line.
     pub fn offer(&self, id: SkuId) -> Option<SkuView> {
         let (sku, terms) = (self.skus.get(id)?, self.terms(id)?);
         if !terms.is_sale && terms.sale.is_none() {
@@ -60,7 +60,8 @@ impl Inventory {
         Some(SkuView { pool, held: with_holds - pool, stock, ..terms })
     }
 
-    /// The hours, the limit and the line of an [`offer`](Self::offer), with the SKU's own units. It reads nothing under the SKU.
+    /// Like [`offer`](Self::offer) for opening hours, limit and waiting line, but with the SKU's own unit counts. This is cheaper, because
+    /// it reads no SKU under this one.
     pub fn terms(&self, id: SkuId) -> Option<SkuView> {
         let own = self.skus.get(id)?.view(None);
         if !own.is_sale && own.sale.is_none() {
@@ -81,7 +82,7 @@ impl Inventory {
         self.upwards(sku.id).map(|sku| units.of(sku)).fold(self.within_goods(sku, units), u64::min)
     }
 
-    /// A sale has the lesser of its own units and the sum of those under it that are not closed.
+    /// Counts a SKU's units. For a sale, that is the lesser of its own units and the sum over the SKUs under it that are not closed.
     fn within_goods(&self, sku: &Sku, units: Units) -> u64 {
         if !sku.is_sale() {
             return units.of(sku);
@@ -90,7 +91,7 @@ impl Inventory {
         open.map(|sku| self.within_goods(sku, units).min(self.within_train(sku, units))).fold(0, u64::saturating_add).min(units.of(sku))
     }
 
-    /// A train's stock has no limit: only its map knows what is left.
+    /// Counts a train's seats from its seat map, because a train's stock is unlimited. Returns `u64::MAX` for any other SKU.
     fn within_train(&self, sku: &Sku, units: Units) -> u64 {
         let Some(map) = self.maps.get(sku.id).filter(|map| map.is_train) else { return u64::MAX };
         match units {

@@ -1,4 +1,4 @@
-//! What presales allow and refuse. An order that names a running presale passes the SKU's opening; all other rules still count.
+//! The rules for presales. An order that names a running presale may buy before the SKU's opening time; all other rules still apply.
 
 use crate::planted::{self, Planted};
 use crate::state::tables::records::Buyer;
@@ -16,14 +16,14 @@ pub(in crate::state) fn named<'a>(sku: &'a Sku, name: Option<&str>) -> Option<&'
     name.and_then(|name| sku.settings.options.presales().iter().find(|presale| *presale.name == *name))
 }
 
-/// Whether a buyer may have so many more units in a presale.
+/// Checks that `units` more keep the buyer within the presale's per-buyer limit.
 pub(in crate::state) fn judge_limit(sku: &Sku, presale: &Presale, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
     let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
     let exceeded = presale.per_buyer_limit.filter(|limit| bought.saturating_add(units) > *limit);
     exceeded.map_or(Ok(()), |limit| Err(Refusal::BuyerLimit { sku: sku.id, limit, bought }))
 }
 
-/// Whether a presale may sell so many more units.
+/// Checks that `units` more keep the SKU's held and confirmed units within the presale's ceiling.
 pub(in crate::state) fn judge_ceiling(sku: &Sku, presale: &Presale, units: u32) -> Result<(), Refusal> {
     if presale.up_to.is_some_and(|most| (sku.held + sku.confirmed).saturating_add(units.into()) > most) {
         return Err(Refusal::PresaleFull { sku: sku.id, opens_at: sku.settings.opens_at.unwrap_or_default() });
@@ -32,8 +32,9 @@ pub(in crate::state) fn judge_ceiling(sku: &Sku, presale: &Presale, units: u32) 
 }
 
 impl Inventory {
-    /// Before the opening, a late confirm must fit the presale of its order, also if that has ended. Otherwise expired holds would get around
-    /// the bounds. Below [`Level::CHANGES`] the state does not know that presale, and any that has begun will do.
+    /// Validates a late confirm before the SKU's opening time. It must respect the limits of its order's presale, even if that presale has
+    /// ended. Otherwise expired holds could bypass those limits. Below [`Level::CHANGES`] the state does not record the order's presale, so
+    /// any presale that has begun is accepted.
     pub(in crate::state) fn judge_late_presale(
         &self,
         sku: &Sku,
@@ -55,7 +56,7 @@ impl Inventory {
         Err(Refusal::PresaleFull { sku: sku.id, opens_at })
     }
 
-    /// The ceiling of the SKU's presale of this name, if that sells at `clock`.
+    /// The most units that the named presale may sell. None if it has no ceiling, or is not running at `clock`.
     pub(crate) fn presale_ceiling(&self, sku: SkuId, name: &str, clock: Stamp) -> Option<u64> {
         running(self.skus.get(sku)?, Some(name), clock)?.up_to
     }

@@ -1,5 +1,5 @@
-//! Expires holds and returns their units to the pool: oldest first, a bounded number per entry. A step on an order whose hold is due but
-//! not swept expires it at once.
+//! Expires holds and returns their units to the pool: oldest first, a bounded number per entry. If a request refers to an overdue hold that
+//! is not swept yet, the request expires it at once.
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
@@ -12,7 +12,7 @@ impl Inventory {
         let clock = if planted::is(Planted::ExpireByWallClock) { planted::wall() } else { cx.clock };
         for _ in 0..most {
             let Some(at) = self.hold_deadlines.pop_due(clock) else { return };
-            // The order may have ended, or been extended; then it has another, later deadline.
+            // The deadline may be stale: the hold may have ended, or been extended to a later deadline.
             if self.held.get(at).is_some_and(|held| self.hold_deadlines.is_due(held.until, clock)) {
                 self.expire(cx, at);
             }

@@ -1,9 +1,10 @@
-//! Forgets units per buyer that no limit needs, and buyers of whom nothing else is left. Each tick sweeps one shard of buyers. An event keeps
-//! a forgotten buyer's latest order, so that the buyer's orders can still be listed.
+//! Forgets per-buyer unit counts that no limit needs any more, and then buyers with an empty record. Each tick sweeps one shard of buyers.
+//! An event records a forgotten buyer's latest order, so that the buyer's orders can still be listed.
 //!
-//! Units of a SKU are forgotten `buyer_retention` after the SKU or a sale above it closed. From [`Level::SHOPS`] on, units of a SKU without a buyer
-//! limit are forgotten while it sells too: `buyer_retention` after the buyer's last order, and at least that long after a key of that age
-//! would have expired. So a shop that never closes a SKU does not grow for ever.
+//! A buyer's count for a SKU is forgotten `buyer_retention` after the SKU or a sale above it closed. From [`Level::SHOPS`] on, the count
+//! for a SKU without a per-buyer limit is forgotten even while the SKU is on sale. That happens when the buyer has no remembered
+//! idempotency key, and the last order is older than `buyer_retention` plus `idempotency_ttl`. So the state does not grow for ever in a
+//! shop that never closes a SKU.
 //!
 //! If the SKU sells again later, or gets a limit, a buyer's count starts at zero. Cancelling an older order then subtracts at most what was
 //! counted since.
@@ -16,7 +17,6 @@ use crate::{BuyerHash, EventKind, Level, Millis, SkuId};
 impl Inventory {
     pub(in crate::state) fn forget_buyers(&mut self, cx: &mut EntryContext) {
         let changed = self.judge_buyers(cx);
-        // Carry out.
         for (hash, buyer) in changed {
             if buyer.is_forgettable() {
                 self.buyers.remove(hash);
@@ -34,7 +34,8 @@ impl Inventory {
         self.buyers.get(buyer).is_some_and(|buyer| buyer.bought().next().is_some())
     }
 
-    /// Erased orders lose the hash of a buyer who has no counts any more. The digest picks one page, which saves a cursor.
+    /// Removes the buyer's hash from erased orders whose buyer has no counts any more. Handles one page per call. The digest selects the
+    /// page, so that no cursor needs to be stored.
     fn forget_erased_buyers(&mut self) {
         let table = &self.erased_buyers;
         let pick = self.digest.checked_rem(table.page_keys().count() as u128).and_then(|pick| usize::try_from(pick).ok());
@@ -45,7 +46,7 @@ impl Inventory {
         }
     }
 
-    /// Remembers which entries are how old, as far as [`forget_buyers`](Self::forget_buyers) asks.
+    /// Records the current time and log index in the timeline, from which [`forget_buyers`](Self::forget_buyers) tells an order's age.
     pub(in crate::state) fn note_time(&mut self, cx: &EntryContext) {
         if self.level >= Level::SHOPS {
             let span = self.quiet_for();
@@ -53,12 +54,12 @@ impl Inventory {
         }
     }
 
-    /// A buyer whose last order is this old needs no units of SKUs without a limit.
+    /// How long after a buyer's last order the counts for SKUs without a per-buyer limit are forgotten.
     fn quiet_for(&self) -> Millis {
         Millis(self.params().buyer_retention.0.saturating_add(self.params().idempotency_ttl.0))
     }
 
-    /// The buyers of the next shard that change, as they will be, in order of their hashes.
+    /// Returns the updated records of those buyers in the next shard that lose counts or can be forgotten, sorted by hash.
     fn judge_buyers(&self, cx: &EntryContext) -> Vec<(BuyerHash, Buyer)> {
         let quiet_since = self.timeline.last_older_than(cx.clock, self.quiet_for());
         let is_kept = |buyer: &Buyer, bought: &Bought| {

@@ -1,5 +1,5 @@
-//! Forgets keys by the clock of the log, so at the same entry on every node. A released, expired or cancelled order is forgotten with its
-//! key; a confirmed one at the end of `cancel_window`.
+//! Forgets idempotency keys by cluster time, so every node forgets a key at the same entry. A released, expired or cancelled order is
+//! forgotten with its key. A confirmed order is kept until the end of `cancel_window`.
 
 use crate::KeyHash;
 use crate::planted::{self, Planted};
@@ -14,7 +14,7 @@ impl Inventory {
             let Some(key) = self.key_deadlines.pop_due(cx.clock) else { return };
             let Some(entry) = self.keys.get(key).copied() else { continue };
             match self.orders.get(entry.order).copied() {
-                // A later step extended the key's life.
+                // A later status change has extended the key's retention.
                 Some(record) if record.key_until() > cx.clock && !planted::is(Planted::EvictKeysEarly) => {
                     self.key_deadlines.push(record.key_until(), key);
                 }
@@ -31,7 +31,7 @@ impl Inventory {
         self.buyers.update(entry.buyer, |buyer| buyer.keys = buyer.keys.saturating_sub(1));
     }
 
-    /// Forgets the order of a forgotten key, or keeps it until the end of `cancel_window`.
+    /// Handles an order whose key was just forgotten: forgets the order too, unless it is confirmed and still within `cancel_window`.
     fn leave_order(&mut self, cx: &EntryContext, at: Packed, record: Option<OrderRecord>) {
         let Some(record) = record else { return };
         let until = record.since + self.params().cancel_window;

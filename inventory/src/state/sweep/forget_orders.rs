@@ -12,7 +12,7 @@ impl Inventory {
         }
     }
 
-    /// Forgets an order, if it is remembered without its key.
+    /// Forgets an order if its idempotency key is already forgotten. Otherwise does nothing.
     pub(in crate::state) fn forget_keyless(&mut self, at: Packed) {
         if self.orders.get(at).is_some_and(|record| !record.keyed) {
             self.forget_order(at);

@@ -1,7 +1,7 @@
 //! Deadlines, in buckets of time. Each bucket is a list, and entries are never removed from its middle.
 //!
-//! A hold that was confirmed or extended leaves its old entry. The sweep checks the record of each due entry, so a stale one has no effect.
-//! It costs a little memory until then.
+//! A hold that was confirmed or extended leaves its old entry behind. The sweep checks the record of each due entry, so a stale entry has
+//! no effect. It only costs a little memory until it is due.
 
 use std::collections::BTreeMap;
 
@@ -56,7 +56,7 @@ impl<T: Copy> Deadlines<T> {
         due.0 / self.granule < clock.0 / self.granule
     }
 
-    /// Takes one entry of the oldest bucket if that is past: the entry that was added last.
+    /// If the oldest bucket is entirely in the past, removes and returns the entry that was added to it last.
     pub(in crate::state) fn pop_due(&mut self, clock: Stamp) -> Option<T> {
         let mut oldest = self.buckets.first_entry()?;
         if *oldest.key() >= clock.0 / self.granule {
