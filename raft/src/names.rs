@@ -2,7 +2,7 @@
 //!
 //! A connection goes to the last addresses that its name had. The name is looked up again in the background, and a new result replaces an
 //! attempt that is still under way. A node that starts while the resolver is down knows no address. It then uses the address from which the
-//! peer has connected to it. A wrong address does no harm: the hello proves who answers.
+//! peer has connected to it. A wrong address does no harm: the handshake authenticates the node that answers.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::limits;
 
-/// The addresses of the members. It has an entry for each name that this process has dialled.
+/// A cache of the members' resolved addresses, with an entry for each host name that this process has dialled.
 #[derive(Debug)]
 pub(crate) struct Names {
     resolve: fn(&str) -> io::Result<Vec<SocketAddr>>,
@@ -55,7 +55,7 @@ impl Names {
         let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
         let source = locked(&self.sources).get(&peer).copied().zip(port).map(SocketAddr::from);
         let patience = Duration::from_millis(if source.is_some() { limits::LOOKUP_BEFORE_SOURCE_MS } else { limits::LOOKUP_MS });
-        // Only the end of the wait matters.
+        // A timeout is no error here: the loop below uses whichever addresses are known.
         drop(timeout(patience, name.wait_for(|name| !name.addresses.is_empty() || !name.is_asking)).await);
         loop {
             let (known, error) = {

@@ -33,7 +33,7 @@ mod tcp {
     }
 
     impl PeerListener {
-        /// A second handle, for an async task.
+        /// Duplicates the socket as a Tokio listener.
         pub(crate) fn listen(&self) -> io::Result<Listener> {
             let own = self.0.try_clone()?;
             own.set_nonblocking(true)?;
@@ -41,8 +41,8 @@ mod tcp {
         }
     }
 
-    /// Sends small frames at once, and ends the connection if the peer has vanished: after `unacknowledged` if it owes an acknowledgement,
-    /// otherwise by keepalive. Linux sends no keepalive probe while bytes are unacknowledged. It only repeats the bytes, at intervals that
+    /// Disables Nagle's algorithm, and ends the connection if the peer has vanished: after `unacknowledged` if it owes an acknowledgement,
+    /// otherwise by keepalive. Linux sends no keepalive probe while bytes are unacknowledged. It only retransmits them, at intervals that
     /// double: after a cut of 30 s, the next attempt may come 20 s later.
     pub(crate) fn tune(stream: &Stream, unacknowledged: Duration) -> io::Result<()> {
         stream.set_nodelay(true)?;

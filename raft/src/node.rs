@@ -79,7 +79,7 @@ pub(crate) struct Handle {
     /// Cancelled to stop serving peers.
     pub(crate) stopping: CancellationToken,
     pub(crate) levels: Arc<Levels>,
-    /// Whether this node knows that the cluster has its first level.
+    /// Whether this node knows that founding is complete, that is, the cluster's initial level is set.
     pub(crate) is_founded: AtomicBool,
     pub(crate) roll: Arc<Roll>,
     pub(crate) dialer: Dialer,
@@ -102,7 +102,7 @@ impl RaftNode {
         &self.0.identity
     }
 
-    /// The newest level that the build of a member knows; none if it has not said hello since this node started.
+    /// The newest level that a member's build knows. `None` if there has been no handshake with it since this node started.
     pub fn known_level(&self, member: NodeId) -> Option<Level> {
         if member == self.0.own { Some(Level::NEWEST) } else { self.0.levels.known(member.0) }
     }
@@ -197,7 +197,7 @@ impl RaftNode {
         is_alone || acked.is_some_and(|at| membership::elapsed_ms(&*at) < self.0.timing.silence_ms())
     }
 
-    /// The refusal of a node that may not propose yet, whether it leads or not.
+    /// The error for a proposal that comes too early: before founding is complete, or before the leader knows cluster time.
     fn not_yet(&self) -> ProposeError {
         ProposeError::NotLeader { leader: self.0.leader.borrow().leader.filter(|leader| *leader != self.0.own) }
     }
@@ -214,7 +214,7 @@ impl RaftNode {
     /// On the leader: an index up to which the log holds everything that was acknowledged before this call. A quorum has confirmed the
     /// leader since. The index may not be applied here yet.
     pub async fn read_index(&self) -> Result<LogIndex, ProposeError> {
-        // An age of zero asks for a new round of heartbeats. Any other would be a lease read, which trusts clocks.
+        // A maximum age of zero forces a new round of heartbeats. Any other age would be a lease read, which trusts clocks.
         let confirmed = LinearizerOption::new(Some(Duration::ZERO), true).with_wait_timeout(Duration::from_millis(limits::READ_INDEX_MS));
         match self.0.consensus.get_read_linearizer(confirmed).await {
             Ok(read) => Ok(log_index(read.read_log_id().log_id())),
@@ -226,7 +226,7 @@ impl RaftNode {
 
     /// Waits until `index` is applied here, for `limit` at most. Returns whether it is.
     pub async fn await_applied(&self, index: LogIndex, limit: Duration) -> bool {
-        // Nearly every confirm ends here, without a timer.
+        // Fast path without a timer. Nearly every confirm request takes it.
         if *self.0.progress.borrow() >= index {
             return true;
         }
@@ -234,7 +234,7 @@ impl RaftNode {
         matches!(Box::pin(tokio::time::timeout(limit, progress.wait_for(|applied| *applied >= index))).await, Ok(Ok(_)))
     }
 
-    /// The last entry of this node's log, committed or not, unless it is applied.
+    /// The index of the last entry in this node's log, committed or not. `None` if that entry is already applied.
     pub fn last_unapplied(&self) -> Option<LogIndex> {
         let last = LogIndex(self.0.consensus.metrics().borrow_watched().last_log_index? + 1);
         (last > *self.0.progress.borrow()).then_some(last)
@@ -261,7 +261,7 @@ impl RaftNode {
         self.0.cleaning.cleanliness(self.0.orders.scrubbed_index(), last)
     }
 
-    /// The current leader, and notice of changes.
+    /// Subscribes to the current leader, as this node sees it.
     pub fn leader(&self) -> watch::Receiver<LeaderView> {
         self.0.leader.clone()
     }
@@ -271,15 +271,15 @@ impl RaftNode {
         self.voters().explain()
     }
 
-    /// Advice if a caller doubts this node's disk, if this node is short of processor time, or if the network is too slow for the configured
-    /// timeouts. Only a leader says the last: the measurements of a follower are old.
+    /// Alarm texts for operators: a peer's unverified claim that this disk is an older copy, a lack of processor time, a network too slow
+    /// for the timeouts (on the leader only, since a follower's measurements are stale), and problems of the order log.
     pub fn alarms(&self) -> Vec<String> {
         let leads = self.0.leader.borrow().is_self;
         let alarms = [self.0.dialer.gate.vetting.alarm(), self.0.starvation.alarm(leads), self.voters().too_far().filter(|_| leads)];
         alarms.into_iter().flatten().chain(self.0.orders.alarms()).collect()
     }
 
-    /// Which cluster this one replaces and which one has replaced it, and notice of changes.
+    /// Subscribes to which cluster this one supersedes, and which cluster has superseded it.
     pub fn succession(&self) -> watch::Receiver<Succession> {
         self.0.dialer.gate.strangers.watch()
     }
@@ -308,7 +308,7 @@ impl RaftNode {
 
     /// Role, log positions and members.
     pub fn status(&self) -> RaftStatus {
-        // Cloned, because a borrowed value would block consensus.
+        // Clone the metrics, because holding the borrow would block openraft.
         let now = self.0.consensus.metrics().borrow_watched().clone();
         let at = |id: &Option<LogId>| id.as_ref().map_or(LogIndex(0), log_index);
         RaftStatus {
@@ -373,13 +373,13 @@ impl RaftNode {
         self.0.stopping.cancel();
         let serving = self.0.serving.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(serving) = serving {
-            // Only its end matters, not how it ended.
+            // Wait for the task to end. Its result does not matter.
             drop(serving.await);
         }
         let tasks = std::mem::take(&mut *self.0.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         for task in tasks {
             task.abort();
-            // The result says that it was cancelled.
+            // The result only says that the task was cancelled.
             drop(task.await);
         }
         if let Err(error) = self.0.consensus.shutdown().await {

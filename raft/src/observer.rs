@@ -1,10 +1,10 @@
-//! What the caller of this crate implements.
+//! The traits that the user of this crate implements.
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use holdfast_inventory::{Applied, NodeId, Stamp};
 
-/// Is notified of applied entries. The task that applies them makes the calls, so implementations must return at once and never block.
+/// Receives the applied entries. The apply task makes the calls, so implementations must return at once and never block.
 pub trait Observer: Send + Sync + 'static {
     /// These entries were applied, in log order and without gaps. The state is not locked, and may already be ahead of the last of them.
     fn applied(&self, batch: Vec<Applied>);
@@ -15,7 +15,7 @@ pub trait Observer: Send + Sync + 'static {
 
 /// Handles the [calls](crate::RaftNode::call) of other nodes.
 pub trait Service: Send + Sync + 'static {
-    /// `from` has proved its identity. The future is dropped when the caller disconnects.
+    /// Handles one call from the authenticated node `from`. The future is dropped when the caller disconnects.
     fn handle(&self, from: NodeId, body: Bytes) -> BoxFuture<'static, Bytes>;
 }
 

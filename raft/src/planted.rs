@@ -9,17 +9,17 @@ pub enum Planted {
     CallBackBeforeSync,
     /// The log reports a vote as durable when it is only queued.
     VoteNotAwaited,
-    /// A snapshot is made, and the log purged behind it, before the order log is durable up to it.
+    /// A snapshot is made, and the log purged up to it, before the order log is durable up to that index.
     SnapshotBeforeOrders,
-    /// A member is believed on any disk.
+    /// A member is admitted with any disk id.
     BelieveAnyDisk,
     /// The log is purged although a learner is catching up from it.
     PurgeUnderLearner,
     /// The order log does not get the erased set of a snapshot.
     ForgetMaskAtInstall,
-    /// Nodes that know TLS talk plainly, also at the level that forbids it.
+    /// Nodes that support TLS connect without it, even at the level that forbids that.
     FallBackAtLevel,
-    /// The proofs of the hello hold on any TLS connection.
+    /// The handshake's HMACs are not bound to the TLS connection.
     ProofWithoutExporter,
     /// A node expects its peer's frames to be numbered by its own secret.
     SequenceByOwnSecret,
@@ -31,7 +31,7 @@ pub enum Planted {
     HideBadLinks,
     /// A caller is admitted without an inquiry at its address.
     AdmitAnyCaller,
-    /// A node stops on the word of any caller.
+    /// A node stops when any caller refuses its disk, without verifying that caller.
     ObeyAnyCaller,
     /// A node asks what a peer remembers of its disk only on a connection that records its start.
     RecordBeforeAsking,
@@ -41,7 +41,7 @@ pub enum Planted {
     KeepStuckLeader,
     /// A log file has entries that the node has not applied.
     ShipUncommitted,
-    /// A restore goes on behind a missing log file.
+    /// A restore continues after a missing log file.
     SkipMissingFile,
     /// A restore accepts a file of another cluster.
     AcceptOtherCluster,

@@ -15,7 +15,7 @@ mod linux {
 
 #[cfg(any(test, not(all(target_os = "linux", not(holdfast_portable)))))]
 mod portable {
-    /// Does nothing.
+    /// Does nothing, because only Linux has this socket option.
     #[allow(clippy::unnecessary_wraps, reason = "the signature of the other one")]
     pub(crate) fn limit_unacknowledged(_: &socket2::Socket, _: std::time::Duration) -> std::io::Result<()> {
         Ok(())

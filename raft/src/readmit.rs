@@ -14,7 +14,7 @@ use crate::stores::stored_term;
 use crate::types::Vote;
 use crate::{StartError, limits};
 
-/// Returns the node that the directory belongs to. Blocks. If it is interrupted, the directory is still refused.
+/// Readmits the directory, and returns the id of its node. Blocks. If this call is interrupted, the cluster still refuses the directory.
 pub fn readmit(data: &DataDir) -> Result<NodeId, StartError> {
     let node = data.peek()?.ok_or_else(|| OpenError::NoData(data.path().to_owned()))?.node;
     let (log, (done, saved)) = (data.log()?, mpsc::channel());

@@ -1,4 +1,4 @@
-//! This node's copy of the state, with the stores behind it and the observers of its changes.
+//! This node's copy of the state, with the stores that persist it and the observers of its changes.
 
 use std::sync::{Arc, RwLock};
 
@@ -14,7 +14,7 @@ use crate::log::Log;
 use crate::members::{Levels, Roll};
 use crate::stores::Stores;
 
-/// Cheap to clone; clones share everything.
+/// The state, the stores and the observers of one node. Clones share everything.
 #[derive(Clone)]
 pub(crate) struct Replica {
     pub(crate) inventory: Arc<RwLock<Inventory>>,
@@ -34,7 +34,7 @@ pub(crate) struct Replica {
 }
 
 impl Replica {
-    /// With an empty state, which consensus fills from the newest snapshot and the log.
+    /// Creates a replica with an empty state, which openraft fills from the newest snapshot and the log.
     pub(crate) fn new(
         stores: &Stores,
         observer: Arc<dyn Observer>,

@@ -19,8 +19,9 @@ pub(crate) fn unneeded((older, newest): (u64, u64), least: Option<u64>, policy: 
     older.min(newest.saturating_sub(policy.keep_entries)).min(least.unwrap_or(u64::MAX))
 }
 
-/// Most bytes of log to keep, if the newest snapshot has `newest` bytes. A node further behind than half of that recovers faster from the
-/// snapshot. A node that is catching up by a snapshot needs everything logged meanwhile, so the configured size is kept for it.
+/// Most bytes of log to keep, if the newest snapshot has `newest` bytes. A node further behind than half the snapshot's size recovers
+/// faster from the snapshot. A node that is catching up by a snapshot needs everything logged meanwhile, so the configured size is kept for
+/// it.
 pub(crate) fn keep_bytes(newest: u64, is_catching_up: bool, policy: SnapshotPolicy) -> u64 {
     let enough = if is_catching_up { u64::MAX } else { limits::LOG_KEEP_SMALL_BYTES.max(newest / 2) };
     enough.min(policy.keep_bytes)
@@ -34,7 +35,7 @@ pub(crate) fn is_early(log: &LogStore, snapshots: &Snapshots, policy: SnapshotPo
     log.purge_keeping(needed).is_none_or(|upto| upto <= newest.index)
 }
 
-/// Bytes of log that need no new snapshot after one of `snapshot_bytes`.
+/// How many bytes may be logged after a snapshot of `snapshot_bytes` before another snapshot is worth its cost.
 fn part_of(snapshot_bytes: u64) -> u64 {
     snapshot_bytes / limits::SNAPSHOT_TAIL_PART
 }

@@ -13,7 +13,8 @@ use crate::chance;
 /// Processor time of openraft's core in this process: the one task through which every entry passes.
 pub static CONSENSUS_TIME: CpuTime = CpuTime::zero();
 
-/// openraft gives its tasks no names, but their types have. A test of `holdfast bench` fails if this no longer finds the core.
+/// Whether the future `T` is openraft's core task. openraft does not name its tasks, so this checks the type name. A test of `holdfast
+/// bench` fails if this no longer finds the core.
 fn is_core<T>() -> bool {
     type_name::<T>().contains("::RaftCore<") && type_name::<T>().contains(">::main::")
 }

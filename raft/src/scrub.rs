@@ -18,11 +18,11 @@ use crate::stores::Stores;
 pub struct Scrubbed {
     /// The last entry that the node knows to be committed. The scrub covers all erasures up to it.
     pub index: LogIndex,
-    /// The last of them. If there is none, the order log was left as it is.
+    /// The last erasure up to `index`. If there is none, the order log was left unchanged.
     pub last_erasure: Option<EntryAt>,
-    /// The number of orders that they have erased.
+    /// The number of orders that those erasures cover.
     pub erased_orders: usize,
-    /// What has changed.
+    /// What the scrub changed in the order log.
     pub orders: ScrubbedOrders,
     /// Whether the Raft log and the snapshots are clean too. Otherwise the node cleans them after its next start.
     pub is_log_clean: bool,
@@ -39,10 +39,10 @@ pub enum ScrubError {
         "damage was found, and {0} was set aside: start the node, wait until `holdfast status` shows no gap or accept it, and scrub again"
     )]
     Damage(String),
-    /// There is no room for the copy.
+    /// The disk has no room for the scrubbed copy of the order log.
     #[error("{0}: make room on this disk, and scrub again; the order log is as it was")]
     NoRoom(io::Error),
-    /// The copy failed.
+    /// Writing the scrubbed copy failed.
     #[error("the scrub failed, and no order was lost: {0}")]
     Copy(io::Error),
 }
@@ -68,7 +68,7 @@ pub fn scrub(data: &DataDir, progress: &mut dyn FnMut(ScrubStep)) -> Result<Scru
     Ok(Scrubbed { index, last_erasure, erased_orders, orders, is_log_clean })
 }
 
-/// Opens the stores as a start does, but counts no start.
+/// Opens the stores as a start does, but does not increment the incarnation.
 fn open(data: &DataDir) -> Result<Stores, ReplayError> {
     let identity = data.peek()?.ok_or_else(|| OpenError::NoData(data.path().to_owned()))?;
     let damage = data.suspect_orders()?;

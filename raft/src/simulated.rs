@@ -13,12 +13,12 @@ pub(crate) use rand::rngs::SmallRng as Rng;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Mutex, mpsc};
 
-/// A connection.
+/// A byte stream that can serve as a simulated connection.
 pub trait Socket: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Socket for T {}
 
-/// A connection of any kind.
+/// A simulated connection.
 pub type Stream = Box<dyn Socket>;
 
 /// Connects the nodes of a simulation.
@@ -44,10 +44,10 @@ pub(crate) fn note_pre_vote() {
     NETWORK.with_borrow(|network| network.iter().for_each(|network| network.note_pre_vote()));
 }
 
-/// Where a connection came from.
+/// The source address of a connection. A simulation has none.
 pub(crate) type Source = ();
 
-/// The network of a simulation knows all names.
+/// Replaces the resolver: the simulated network connects by name directly.
 #[derive(Debug, Default)]
 pub(crate) struct Names {}
 
@@ -61,7 +61,7 @@ impl Names {
     }
 }
 
-/// Does nothing.
+/// Does nothing, because a simulated connection has no socket options.
 #[allow(clippy::unnecessary_wraps, reason = "the signature of the other one")]
 pub(crate) fn tune(_: &Stream, _: Duration) -> io::Result<()> {
     Ok(())

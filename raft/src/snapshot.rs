@@ -18,7 +18,7 @@ use crate::{limits, threads};
 /// A snapshot as openraft carries it: a file, never its bytes.
 #[derive(Debug)]
 pub(crate) enum SnapshotFile {
-    /// Complete in a snapshot directory.
+    /// A complete file in a snapshot directory.
     Stored(SnapshotInfo),
     /// Received whole from a peer, and hidden until it is installed.
     Received(Box<SnapshotReceiver>),
@@ -49,8 +49,8 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         // When the node stops, this future is dropped, and the thread below gives up.
         let _cancels = cancelled.clone().drop_guard();
         let info = blocking(move || {
-            // Order: the order log is durable up to `last`, then the snapshot is listed, then the log is purged behind it. A purged log
-            // could not give the order log the events that it lost in a crash.
+            // The order matters: sync the order log up to `last`, then list the snapshot, then purge the Raft log up to it. Otherwise a
+            // crash could lose events of the order log that the purged Raft log can no longer reproduce.
             if let Some(last) = last.as_ref().filter(|_| !planted::is(Planted::SnapshotBeforeOrders)) {
                 orders.sync_through(log_index(last))?;
             }
@@ -105,13 +105,14 @@ fn copy(from: &mut impl io::Read, to: &mut SnapshotReceiver) -> io::Result<()> {
     }
 }
 
-/// The state in a snapshot file. Intact chunks that do not form a state are no damage of the disk, so the error has another kind.
+/// Decodes the state in a snapshot file. If the chunks are intact but form no valid state, the error kind differs from that of corruption,
+/// because the disk is not at fault.
 pub(crate) fn read_state(chunks: &mut StoredReader) -> io::Result<Inventory> {
     let mut reader = SnapshotReader::new();
     // The file bypasses the page cache, so the kernel reads nothing ahead.
     threads::ahead(chunks, limits::SNAPSHOT_CHUNKS_AHEAD, |chunks| {
         let mut pushed = Ok(());
-        // To the end even after an error: damage of the file must not be lost with the chunks that were read ahead.
+        // Read to the end even after a decoding error, so that corruption in a chunk that was read ahead is still reported.
         for chunk in chunks {
             let chunk = chunk?;
             pushed = pushed.and_then(|()| reader.push(&chunk));

@@ -177,7 +177,8 @@ fn dialer(config: &RaftConfig, mut gate: Gate, succession: Succession, roll: &Ar
     Ok(Dialer::new(Arc::new(gate), tls, Arc::clone(roll), configured))
 }
 
-/// Runs before anything is written, so that a directory given by mistake stays unchanged.
+/// Validates the configuration against the data directory. Runs before anything is written, so that a directory given by mistake stays
+/// unchanged.
 fn check(config: &RaftConfig, data: &DataDir) -> Result<(), StartError> {
     if !config.members.contains_key(&config.node) {
         return Err(StartError::Config(format!(
@@ -231,7 +232,7 @@ async fn until_refused<T>(host: &Host, work: impl Future<Output = Result<T, Star
     }
 }
 
-/// Makes the cluster's id durable, then uses it.
+/// Persists the roster with the cluster's id, and only then starts admitting peers by it.
 fn settle(data: &DataDir, identity: &mut Identity, host: &Host, roster: &Roster) -> Result<(), StartError> {
     data.set_roster(identity, roster.clone())?;
     host.bootstrap.write().unwrap_or_else(PoisonError::into_inner).roster = Some(bootstrap::to_wire(roster));
@@ -260,8 +261,8 @@ fn enter(
     Ok(())
 }
 
-/// Makes an inquiry at every other member at once, which raises the alarm if this disk is an older copy. So one member that knows better
-/// stops the copy before another records its start. Members that do not answer in time are asked before the first connection to them.
+/// Asks all other members in parallel whether this disk is an older copy, and stops this node if so. Thus one member that knows better
+/// stops the copy before another records its start. Members that do not respond in time are asked before the first connection to them.
 async fn inquire(dialer: &Dialer) {
     let limit = Duration::from_millis(limits::INQUIRY_MS);
     join_all(dialer.others().into_iter().map(|id| tokio::time::timeout(limit, dialer.inquire(id, "")))).await;
@@ -280,13 +281,13 @@ fn settings(config: &RaftConfig) -> openraft::Config {
     openraft::Config {
         cluster_name: "holdfast".into(),
         heartbeat_interval: config.timing.heartbeat_ms,
-        // `elections` starts them. openraft takes its lease from the longest timeout.
+        // The module `elections` starts elections instead. openraft uses the longest election timeout as the lease.
         enable_elect: false,
         election_timeout_min: config.timing.lease_ms() - 1,
         election_timeout_max: config.timing.lease_ms(),
         heartbeat_min_interval: None,
         enable_pre_vote: Some(true),
-        // It would also silence a leader that was only paused. `changes::stuck` hands over if another voter can lead.
+        // This probe would also silence a leader that was only paused. Instead, `changes::stuck` hands over if another voter can lead.
         quorum_loss_probe_interval: None,
         // A leader that resumed its term after a restart would have lost proposals without notice to their proposers.
         enable_leader_restore: Some(false),
@@ -343,7 +344,7 @@ fn spawn_tasks(
 /// Writes a raised level into the data directory, so that an older build refuses the directory with its reason instead of stopping at a log
 /// entry that it cannot read. The level is in the log already: after a crash in between, the next start comes here again.
 async fn record_level(data: DataDir, mut used: watch::Receiver<Level>, alarm: Alarm) {
-    // The start may have applied the entry already.
+    // Run once immediately, because startup may already have applied an entry that raises the level.
     used.mark_changed();
     while used.changed().await.is_ok() {
         let (data, level) = (data.clone(), *used.borrow_and_update());

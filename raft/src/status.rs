@@ -25,22 +25,22 @@ pub struct LeaderView {
 pub enum RaftRole {
     /// Receives the log and has no vote.
     Learner,
-    /// Follows a leader.
+    /// Receives the log from a leader, and may vote.
     Follower,
-    /// Asks for votes.
+    /// Asks for votes in an election.
     Candidate,
-    /// Leads.
+    /// Replicates the log to the other members.
     Leader,
-    /// Has stopped.
+    /// Consensus has stopped on this node.
     Stopped,
 }
 
 /// A member of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberStatus {
-    /// Its addresses, disk and weight.
+    /// The member's addresses, disk id and weight.
     pub node: PeerNode,
-    /// Whether it votes.
+    /// Whether the member is a voter rather than a learner.
     pub voter: bool,
     /// Leader only: the last entry that this member is known to hold durably.
     pub matched: Option<LogIndex>,
@@ -56,19 +56,19 @@ pub struct MemberStatus {
 /// Role, log positions and members of a node. Index 0 means none yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RaftStatus {
-    /// Its role.
+    /// The node's current role in Raft.
     pub state: RaftRole,
-    /// Its term.
+    /// The node's current term.
     pub term: u64,
     /// The leader, if the node knows one.
     pub leader: Option<NodeId>,
-    /// The last entry of its log.
+    /// The index of the last entry in the node's log, committed or not.
     pub last_log: LogIndex,
-    /// The last entry that it knows to be committed.
+    /// The index of the last entry that the node knows to be committed.
     pub committed: LogIndex,
     /// The last applied entry.
     pub applied: LogIndex,
-    /// The last entry in its newest snapshot.
+    /// The index of the last entry that the node's newest snapshot covers.
     pub snapshot_index: LogIndex,
     /// The last entry that was removed from the log.
     pub purged: LogIndex,
@@ -81,30 +81,30 @@ pub struct RaftStatus {
 /// Whether a node encrypts its traffic with the other nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerTraffic {
-    /// Never, because the cluster has no secret.
+    /// Traffic is never encrypted, because the cluster has no secret.
     Plain,
-    /// Unless the peer runs an older build, which the level of the cluster still admits.
+    /// Traffic is encrypted unless the peer runs an older build without TLS, which the cluster's level still admits.
     Preferred,
-    /// Always.
+    /// Traffic is always encrypted.
     Encrypted,
 }
 
-/// A node's connections, and the times that a commit waits for.
+/// The security of a node's peer connections, and the disk and network latencies that a commit waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkStatus {
-    /// Whether they are encrypted.
+    /// Whether peer connections are encrypted.
     pub traffic: PeerTraffic,
     /// The members whose builds know no TLS. Empty unless traffic is [`PeerTraffic::Preferred`].
     pub older_peers: Vec<NodeId>,
     /// Whether the node accepts a second secret, as during a rotation.
     pub accepts_other_secret: bool,
-    /// The median of the latest syncs of its log; none before the first.
+    /// The median duration of the latest syncs of the node's Raft log. `None` before the first sync.
     pub sync: Option<Duration>,
     /// Leader only: the shortest of the latest round trips to each member that answers.
     pub round_trips: BTreeMap<NodeId, Duration>,
 }
 
-/// The member records of the cluster. Written as it is: never add a field.
+/// The member records of the cluster. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordList {
     /// The leader that gave the list. None if it did not answer: then the list is what this node has applied, without progress.
@@ -115,21 +115,21 @@ pub struct RecordList {
     pub pending: Vec<Pending>,
 }
 
-/// A member record, and how its member is doing. Written as it is: never add a field.
+/// A member record, and the current status of its member. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordStatus {
-    /// What is wanted of the member.
+    /// The member record: the state that operators want the member to have.
     pub record: MemberRecord,
-    /// Whether it is joining, present, leaving or gone.
+    /// Whether the member is joining, present, leaving or gone.
     pub standing: Standing,
-    /// Whether it votes now. `record.vote` says whether it shall.
+    /// Whether the member votes now. `record.vote` says whether it should.
     pub votes: bool,
-    /// Where it is reached; empty if it was removed.
+    /// The member's addresses. Empty if it was removed.
     pub addresses: Addresses,
-    /// Whether it sells: it has an open session.
+    /// Whether the member sells, that is, has an open session.
     pub sells: bool,
-    /// Leader only: entries that it is behind.
+    /// Leader only: how many entries the member lags behind the leader's log.
     pub behind: Option<u64>,
-    /// Leader only: how long ago it last answered.
+    /// Leader only: the time since the member's last response.
     pub silent: Option<Millis>,
 }

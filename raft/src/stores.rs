@@ -17,12 +17,12 @@ pub(crate) struct Stores {
     pub(crate) log: LogStore,
     pub(crate) orders: OrderLog,
     pub(crate) snapshots: Snapshots,
-    /// The state in the newest snapshot, until consensus asks for it.
+    /// The state in the newest snapshot, kept until openraft installs that snapshot.
     pub(crate) loaded: Option<Box<Loaded<Inventory>>>,
 }
 
 impl Stores {
-    /// Counts a new start of this node, durably, and opens its stores. Sets damaged history aside.
+    /// Durably increments this node's incarnation, and opens its stores. Sets damaged history aside.
     pub(crate) async fn open(data: &DataDir, node: NodeId) -> Result<(Identity, Self), StartError> {
         let data = data.clone();
         let opening = blocking(move || -> Result<_, StartError> {
@@ -34,7 +34,7 @@ impl Stores {
         opening.await.map_err(|error| StartError::Raft(error.to_string()))?
     }
 
-    /// Counts a new start, and reads every small file of the directory.
+    /// Increments the incarnation, and validates the small metadata files of the directory by reading them.
     pub(crate) fn begin(data: &DataDir, node: NodeId) -> Result<Identity, OpenError> {
         data.members()?;
         let identity = data.start(node)?;
@@ -72,7 +72,7 @@ impl Stores {
         Ok(Confirmed { term: stored_term(&self.log)?, index: last.max(self.snapshot().unwrap_or_default()).0 })
     }
 
-    /// A snapshot file that somebody copied from another cluster would replace this cluster's state, and the log before it.
+    /// Fails if the newest snapshot was copied from another cluster. Installing it would replace this cluster's state and log.
     fn refuse_foreign(&self, identity: &Identity) -> Result<(), StartError> {
         let Some(Loaded { info, value }) = self.loaded.as_deref() else { return Ok(()) };
         let meta: SnapshotMetaV1 = from_disk(&info.meta).map_err(|error| StartError::Raft(format!("{}: {error}", info.path.display())))?;
@@ -84,7 +84,7 @@ impl Stores {
         if disks.any(is_founder) { Ok(()) } else { Err(StartError::ForeignSnapshot(info.path.display().to_string())) }
     }
 
-    /// A store that fails stops the node.
+    /// Registers callbacks that stop the node when the Raft log or the order log fails.
     pub(crate) fn alarm_on_fault(&self, alarm: &Alarm) {
         let (log, orders) = (alarm.clone(), alarm.clone());
         self.log.on_poison(Box::new(move |reason| log.fault(format!("the Raft log failed: {reason}"))));
@@ -95,8 +95,8 @@ impl Stores {
     }
 }
 
-/// The state is a snapshot and the log entries after it, so no entry may be missing between the two. The node must not drop its log to
-/// close a gap: a majority may rest on its copy of an entry.
+/// Fails if entries are missing between the newest snapshot and the start of the log, because the state is rebuilt from those two. The node
+/// must not drop its log to close the gap: a quorum may depend on its copy of an entry.
 pub(crate) fn refuse_gap(log: &LogStore, snapshots: &Snapshots, data: &DataDir) -> Result<(), StartError> {
     let purged = last_purged(log);
     let reached = LogIndex(snapshots.newest().map_or(0, |snapshot| snapshot.index));

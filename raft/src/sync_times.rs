@@ -8,16 +8,16 @@ use tokio::time::Instant;
 
 use crate::limits;
 
-/// The measurements of one node; a cheap handle.
+/// The sync and election times of one node. Clones share the data.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SyncTimes(Arc<Mutex<Times>>);
 
 #[derive(Debug, Default)]
 struct Times {
-    /// The newest first.
+    /// The durations of the latest syncs, newest first.
     latest_syncs: VecDeque<Duration>,
     unsynced_writes: usize,
-    /// The last completed write, or the first write after an idle time.
+    /// When the last write completed, or when the first write after an idle period began.
     progress: Option<Instant>,
     election: Option<Election>,
 }
@@ -26,12 +26,12 @@ struct Times {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Election {
     pub(crate) at: Instant,
-    /// What a sync took at that time.
+    /// The duration of the latest sync at that time.
     pub(crate) sync: Duration,
 }
 
 impl SyncTimes {
-    /// Records a write to the log. Call the result when the write is synced.
+    /// Records the start of a write to the log. Call the returned closure when the write is synced.
     pub(crate) fn write(&self) -> impl FnOnce() + Send + use<> {
         let (syncs, began) = (self.clone(), Instant::now());
         let mut times = self.lock();

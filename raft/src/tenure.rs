@@ -19,7 +19,7 @@ impl Tenure {
         Millis(since.map_or(0, |since| u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX)))
     }
 
-    /// Runs until the node stops.
+    /// Tracks when this node gains and loses the leadership, until the node stops.
     pub(crate) async fn follow(self: Arc<Self>, mut leader: watch::Receiver<LeaderView>) {
         leader.mark_changed();
         while leader.changed().await.is_ok() {

@@ -95,7 +95,7 @@ impl Seller {
         self.events.last().unwrap()
     }
 
-    /// Returns the index of its entry.
+    /// Applies a batch with this one request, and returns the log index of its entry.
     pub(crate) fn ask(&mut self, request: Request<'_>) -> LogIndex {
         self.seq += 1;
         let applied = self.apply(Command::Batch(Batch { session: SessionId(3), seq: Seq(self.seq), requests: vec![request] }));
@@ -122,7 +122,7 @@ impl Seller {
         self.ask(step(sold.transition()).with(sold.options()));
     }
 
-    /// Returns what is left.
+    /// Cancels one seat of an order, and returns the rest of the order.
     pub(crate) fn cancel_seat(&mut self, sold: &Sold, seat: u32) -> Sold {
         let (mut back, mut left, mut options) = (sold.seats.clone(), sold.seats.clone(), sold.options());
         back.seats.retain(|other| other.0 == seat);

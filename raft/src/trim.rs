@@ -32,7 +32,7 @@ use crate::replica::Replica;
 use crate::retention::{keep_bytes, tail_bytes, unneeded};
 use crate::types::LogId;
 
-/// The task with all that it needs.
+/// The task that purges the Raft log and triggers snapshots.
 pub(crate) struct Trimmer {
     pub(crate) consensus: Consensus,
     pub(crate) replica: Replica,
@@ -40,12 +40,12 @@ pub(crate) struct Trimmer {
     pub(crate) log_source: LogSource,
 }
 
-/// Numbers of entries, counted from the first of the log.
+/// Positions in the log, each as a number of entries counted from the start of the log.
 struct Progress {
     applied: u64,
-    /// Those that every member which is catching up has, and every continuous backup; none if the log is kept for none of them.
+    /// The lowest position among the members that are catching up and the continuous backups. `None` if the log is kept for none of them.
     least: Option<u64>,
-    /// Those in the newest snapshot, and its size.
+    /// The entries that the newest snapshot covers. `newest_bytes` is that snapshot's size.
     newest: u64,
     newest_bytes: u64,
 }
@@ -55,8 +55,8 @@ struct Progress {
 struct Learners(BTreeMap<u64, (u64, Instant)>);
 
 impl Learners {
-    /// The number of entries that each learner has which is catching up by the log; none if none is. One that lacks purged entries gets a
-    /// snapshot.
+    /// The lowest number of entries among the learners that are catching up from the log. `None` if there is no such learner. A learner
+    /// that lacks purged entries does not count, because it gets a snapshot.
     fn least(&mut self, learners: &BTreeMap<u64, u64>, purged: u64, newest: u64) -> Option<u64> {
         self.0.retain(|learner, _| learners.contains_key(learner));
         for (learner, has) in learners {
@@ -74,7 +74,7 @@ impl Learners {
 impl Trimmer {
     /// Checks the log after each snapshot, and once in [`limits::TRIM_EVERY_MS`], until consensus ends.
     pub(crate) async fn run(self, mut cleaner: Cleaner) {
-        // The newest snapshot when another was last triggered, so that each is triggered once.
+        // The index of the newest snapshot when the next one was triggered. It prevents triggering the same snapshot twice.
         let mut triggered_after = None;
         let mut learners = Learners::default();
         loop {
@@ -89,7 +89,7 @@ impl Trimmer {
             let behind = log.purge_keeping(kept).filter(|last| *last >= now.newest);
             // openraft may refuse a snapshot because the log has just been purged. It is triggered again when the log has grown.
             triggered_after = triggered_after.filter(|_| behind.is_some());
-            // A snapshot now would hold only applied entries.
+            // A snapshot covers only applied entries, so it helps only once the excess entries are applied.
             let is_due = behind.is_some_and(|last| last < now.applied) && triggered_after != Some(now.newest);
             let made = if is_due {
                 triggered_after = Some(now.newest);
@@ -123,7 +123,7 @@ impl Trimmer {
         Progress { applied, least, newest, newest_bytes }
     }
 
-    /// The last entry to purge, as the log counts; none if there is nothing to purge.
+    /// The zero-based index of the last entry to purge. `None` if there is nothing to purge.
     fn purgeable(&self, now: &Progress, need: Option<Need>) -> Option<u64> {
         let (log, policy) = (self.replica.log.store(), self.replica.policy);
         let fallback = self.replica.snapshots.fallback().map_or(0, |older| older.index);

@@ -27,7 +27,7 @@ impl fmt::Debug for Payload {
 }
 
 impl fmt::Display for Payload {
-    /// The length only: entries hold buyers' names, and one of them the cluster's secret.
+    /// Prints only the length, because entries hold buyers' names, and one entry holds the cluster's secret.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} bytes", self.0.len())
     }
@@ -36,11 +36,11 @@ impl fmt::Display for Payload {
 /// The result of a proposal.
 #[derive(Clone, Debug)]
 pub(crate) struct Response {
-    /// Where it was applied.
+    /// The log index of the applied entry.
     pub(crate) index: LogIndex,
-    /// The cluster clock after it.
+    /// Cluster time after the entry was applied.
     pub(crate) stamp: Stamp,
-    /// What it did.
+    /// The outcome of the command.
     pub(crate) outcome: CommandOutcome,
 }
 
@@ -53,7 +53,7 @@ impl<T: OptionalSend + 'static> Responder<TypeConfig, T> for Callback<T> {
     }
 }
 
-/// Written out, because openraft's macro accepts no responder.
+/// openraft's type parameters. Implemented by hand, because openraft's macro accepts no custom responder.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TypeConfig;
 

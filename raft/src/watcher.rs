@@ -14,7 +14,7 @@ use crate::machine::Consensus;
 pub(crate) async fn follow(consensus: Consensus, own: u64, leader: watch::Sender<LeaderView>, alarm: Alarm) {
     let mut metrics = consensus.metrics();
     loop {
-        // Cloned, because a borrowed value would block consensus.
+        // Copy the values out, because holding the borrow would block openraft.
         let (running, view) = {
             let now = metrics.borrow_watched();
             let is_self = now.state == ServerState::Leader && now.current_leader == Some(own);

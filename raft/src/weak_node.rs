@@ -1,4 +1,4 @@
-//! The handle that a node's own tasks have of it.
+//! A weak handle to the node, for the node's own background tasks.
 
 use std::sync::{Arc, Weak};
 

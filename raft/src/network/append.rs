@@ -59,7 +59,7 @@ where
 
 struct Exchange<S> {
     connection: Connection,
-    /// None after its end.
+    /// The requests to send. `None` once that stream has ended.
     input: Option<S>,
     notices: Notices,
     /// Requests that were sent and have no response yet.
@@ -74,7 +74,7 @@ impl<S> Exchange<S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
 {
-    /// The next response; none after the last one.
+    /// Sends the requests that are ready, and polls for the next response. Yields `None` after the last response.
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<AppendResult<TypeConfig>>, WireError>> {
         match (self.poll_write(cx), self.poll_response(cx)) {
             // Responses that arrived before the connection broke come first.

@@ -29,14 +29,14 @@ struct Call {
     response: oneshot::Sender<Response>,
 }
 
-/// The calls to one peer.
+/// The queue, the concurrency limit and the connection task for calls to one peer.
 struct PeerCalls {
     queue: mpsc::Sender<Call>,
     permits: Arc<Semaphore>,
     _task: AbortOnDropHandle<()>,
 }
 
-/// The calls of this node. Dropping it ends them.
+/// This node's outgoing calls to all peers. Dropping this value ends them.
 pub(crate) struct Calls {
     spares: Spares,
     peers: Mutex<BTreeMap<u64, PeerCalls>>,
@@ -58,7 +58,7 @@ impl Calls {
         let (queue, permits) = self.peer(peer);
         let _permit = permits.try_acquire_owned().map_err(|_| CallError::Overloaded)?;
         let (response, responded) = oneshot::channel();
-        // The queue has a place for each permit.
+        // Cannot fail, because the queue has room for as many calls as there are permits.
         queue.try_send(Call { body, response }).map_err(|_| CallError::Overloaded)?;
         match tokio::time::timeout(timeout, responded).await {
             Ok(response) => response.unwrap_or(Err(CallError::Broken)),
@@ -103,9 +103,9 @@ const SILENCE: Duration = Duration::from_millis(limits::CALL_SILENCE_MS);
 struct Pending(Mutex<Due>);
 
 struct Due {
-    /// With those whose caller has stopped waiting: the peer responds to them too.
+    /// The pending calls by id. Includes calls whose caller has stopped waiting, because the peer responds to those too.
     responses: BTreeMap<u64, oneshot::Sender<Response>>,
-    /// The last response, or the call after which the first one was due.
+    /// When the current silence began: at the last response, or when a call was sent while none was pending.
     since: Instant,
 }
 

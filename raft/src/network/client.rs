@@ -33,7 +33,7 @@ use crate::wire::{ControlRequest, ControlResponse};
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
 
-/// Makes a client for each peer and purpose. It opens no connections itself.
+/// openraft's network factory: creates a client for each peer and purpose. It opens no connections itself.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     pub(crate) spares: Spares,
@@ -93,7 +93,8 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 }
 
 impl PeerClient {
-    /// Ignores openraft's time limit, which is too short for slow links and disks. openraft counts a late response too.
+    /// Sends a request on a control connection. Ignores openraft's time limit, which is too short for slow links and disks; openraft
+    /// accepts a late response too.
     async fn request(&self, request: ControlRequest) -> Rpc<ControlResponse> {
         control::request(&self.network.spares, self.to, &self.address, &request).await.map_err(|error| append::unreachable(&error))
     }

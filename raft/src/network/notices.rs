@@ -29,14 +29,14 @@ type Request = AppendEntriesRequest<TypeConfig>;
 
 const DELAY: Duration = Duration::from_millis(limits::NOTICE_DELAY_MS);
 
-/// Which followers wait for commits; a cheap handle. It has an entry for each member that this process has led.
+/// Tracks which followers wait for commits, with an entry for each member that this process has led. Clones share the data.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Waiting(Arc<Mutex<BTreeMap<u64, Follower>>>);
 
 #[derive(Debug, Default)]
 struct Follower {
     waits_until: Option<Instant>,
-    /// The stream that holds a notice for it.
+    /// Wakes the append stream that is holding back a notice for this follower.
     stream: Option<Waker>,
 }
 
@@ -57,7 +57,7 @@ impl Waiting {
         }
     }
 
-    /// Every follower gets the notice of what is committed now at once.
+    /// Sends the notices that are held back to all followers now.
     pub(crate) fn all_wait(&self) {
         self.lock().values_mut().for_each(|follower| follower.waits(DELAY));
     }
@@ -87,12 +87,12 @@ impl Waiting {
 pub(super) struct Notices {
     waiting: Waiting,
     peer: u64,
-    /// The last entry that may be something else than a batch.
+    /// The last entry that may be something other than a batch. No notice is held back until this entry's commit is announced.
     urgent: Option<LogId>,
     /// The commit index of the last request that was not held.
     announced: Option<LogId>,
     held: Option<Request>,
-    /// Ends the wait of `held`.
+    /// Fires when `held` must be sent.
     timer: Pin<Box<Sleep>>,
 }
 
@@ -107,14 +107,14 @@ impl Notices {
             return None;
         }
         let other = request.entries.iter().rfind(|entry| !is_batch(entry)).map(|entry| entry.log_id);
-        // A stream does not know the entries before its first request.
+        // The entries before a stream's first request are unknown, so they count as urgent.
         self.urgent = other.or(self.urgent).or(request.prev_log_id);
         self.announced = request.leader_commit;
         self.held = None;
         Some(request)
     }
 
-    /// The held notice, when its follower waits or its time is over.
+    /// Yields the held notice once the follower waits for it or the delay is over.
     pub(super) fn poll_due(&mut self, cx: &mut Context<'_>) -> Poll<Request> {
         if self.held.is_some() && self.waiting.poll_waits(self.peer, cx).is_pending() {
             ready!(self.timer.as_mut().poll(cx));

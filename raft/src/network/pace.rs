@@ -42,7 +42,7 @@ impl Newcomers {
 
     pub(super) fn has(&self, node: u64) -> bool {
         let Some((metrics, inventory)) = self.0.get() else { return false };
-        // Not the voters in the state: the entry that gives a member its vote may need that vote to commit.
+        // Use openraft's voters, not the applied ones: the entry that makes a member a voter may need that member's vote to commit.
         let votes = metrics.borrow_watched().membership_config.membership().voter_ids().any(|voter| voter == node);
         !votes && inventory.read().unwrap_or_else(PoisonError::into_inner).session_of(NodeId(node)).is_none()
     }
@@ -54,7 +54,7 @@ impl fmt::Debug for Newcomers {
     }
 }
 
-/// The time by which one leader brings one member level; a cheap handle.
+/// The time by which a new member should have caught up. Shared by all streams from one leader to that member.
 #[derive(Clone, Default)]
 pub(super) struct Deadline(Arc<Mutex<Option<Instant>>>);
 
@@ -67,7 +67,7 @@ impl Deadline {
     }
 }
 
-/// The requests of `input`, in paced pieces for as long as `is_new` says so.
+/// Splits the requests of `input` into paced pieces, for as long as `is_new` returns true.
 pub(super) fn paced<S>(
     input: S,
     deadline: Deadline,
@@ -87,9 +87,9 @@ struct Pace<S, F> {
     input: S,
     is_new: F,
     deadline: Deadline,
-    /// What is left of a request.
+    /// The part of the current request that is not sent yet.
     rest: Option<Request>,
-    /// From the first piece of this stream to the deadline, and the lag before that piece.
+    /// The catch-up schedule: the time from this stream's first piece to the deadline, and the member's lag at its start.
     schedule: Option<(Range<Instant>, u64)>,
     /// When the pause after the last piece ends.
     due: Instant,
@@ -112,7 +112,7 @@ impl<S: Stream<Item = Request> + Unpin, F: Fn() -> bool> Pace<S, F> {
         Some(request)
     }
 
-    /// Whether a member that lacks so many committed entries is ahead of its schedule.
+    /// Whether a member that lacks `lag` committed entries is ahead of its schedule.
     fn is_ahead(&mut self, lag: u64) -> bool {
         let now = Instant::now();
         let (span, first_lag) = self.schedule.get_or_insert_with(|| (now..self.deadline.join(now), lag));

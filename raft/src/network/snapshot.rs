@@ -26,13 +26,13 @@ pub(crate) enum SendError {
     /// The connection broke. openraft tries again.
     #[error(transparent)]
     Network(#[from] WireError),
-    /// The receiver did not install it.
+    /// The receiver did not install the snapshot, for this reason.
     #[error("the receiver did not install the snapshot: {0}")]
     Refused(String),
-    /// Its file was deleted, because newer snapshots exist. The next attempt sends one of those.
+    /// The snapshot's file was deleted, because newer snapshots exist. The next attempt sends one of those.
     #[error("a newer snapshot has replaced this one")]
     Replaced,
-    /// Its file is damaged: this node must stop.
+    /// The snapshot's file is corrupted, so this node must stop.
     #[error("cannot read the snapshot: {0}")]
     Damaged(io::Error),
 }
@@ -54,7 +54,7 @@ pub(crate) async fn send(
     snapshots: Snapshots,
 ) -> Result<SnapshotResponse<TypeConfig>, SendError> {
     let (mut connection, _) = target.dialer.dial(target.to, target.address, Purpose::Snapshot).await.map_err(SendError::Unreachable)?;
-    // From here on, so that no log is kept for a node that is down.
+    // Register the transfer only after connecting, so that no log is kept for a node that is down.
     let _transfer = target.transfers.begin(target.to, info.index);
     feed(&mut connection, &SnapshotPart::Begin { vote: VoteV1::from(vote), meta }).await?;
     let (parts, ready) = mpsc::channel(limits::SNAPSHOT_PARTS_AHEAD);

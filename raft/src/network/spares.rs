@@ -26,7 +26,7 @@ const KEPT: [Purpose; 3] = [Purpose::Control, Purpose::Append, Purpose::Forward]
 
 type Idle = BTreeMap<u64, Vec<(Purpose, Connection)>>;
 
-/// The idle connections of a node; a cheap handle.
+/// A node's pool of idle peer connections. Clones share the pool.
 #[derive(Clone)]
 pub(crate) struct Spares {
     pub(crate) dialer: Dialer,
@@ -96,11 +96,11 @@ impl Spares {
     }
 
     fn with_open<T>(&self, to: u64, act: impl FnOnce(&mut Vec<(Purpose, Connection)>) -> T) -> T {
-        // The level may have risen since the hello, which would refuse an older build now.
+        // The level may have risen since the handshake. Connections to a build that is now too old must be dropped.
         let may_talk = self.dialer.knows_the_level(to);
         let mut idle = self.lock();
         let open = idle.entry(to).or_default();
-        // A peer sends nothing unasked, so whatever can be read is the end of the connection.
+        // A peer sends nothing unasked, so an idle connection that is readable has been closed.
         open.retain_mut(|(_, connection)| may_talk && connection.next().now_or_never().is_none());
         act(open)
     }
@@ -133,7 +133,7 @@ impl Spares {
         }
     }
 
-    /// Dials what is missing, and returns the peer.
+    /// Opens a spare connection to `to` for each purpose that has none. Returns `to`, so that the caller knows which peer is done.
     async fn fill(&self, to: u64, address: String) -> u64 {
         for purpose in KEPT {
             if self.with_open(to, |open| count(open, purpose)) == 0 {

@@ -20,14 +20,14 @@ pub(crate) struct Transfers(Arc<Mutex<BTreeMap<u64, Receiver>>>);
 
 #[derive(Debug)]
 struct Receiver {
-    /// Number of entries, from the first of the log, that it has or will have with the snapshot.
+    /// How many log entries, counted from the start of the log, the receiver has or will have once it installs the snapshot.
     has: u64,
     is_sending: bool,
-    /// When the last snapshot was sent, or it had more entries than before.
+    /// When the receiver last made progress: a snapshot was sent, or it acknowledged more entries.
     moved: Instant,
 }
 
-/// A snapshot that is being sent, until this is dropped.
+/// A guard that marks a snapshot transfer as in progress until it is dropped.
 pub(crate) struct Transfer {
     transfers: Transfers,
     to: u64,

@@ -1,15 +1,15 @@
 //! Replaces a leader whose heartbeats arrive, but which cannot commit for the others.
 //!
-//! The followers decide, because the leader may not notice, and its word may not get through. A voter *objects* to the leader if its link to
-//! it has been bad for six leases. A link that is only slow or thin counts while commits pause as well: a leader that is merely busy fills its
-//! links too, and so would the next one. A voter that objects asks those to which its links are good. If they make a majority and all object,
-//! it starts the election of a transfer, which waits for no lease.
+//! The followers decide, because the leader may not notice, and its messages may not get through. A voter *objects* to the leader if its
+//! link to it has been bad for six leases. A link that is only slow or thin counts while commits pause as well: a leader that is merely
+//! busy fills its links too, and so would the next one. A voter that objects asks the voters to which its links are good. If they make a
+//! majority and all object, it starts the election of a transfer, which waits for no lease.
 //!
 //! With five voters, the majority may need a voter whose own link to the leader is good. That voter joins the objection if the leader says
 //! itself that it has no working links to a majority.
 //!
-//! If its log is too short, it loses. The new term still ends the old leader's, and an ordinary election follows. In that one the old leader
-//! starts last (`elections`). Timing decides only who leads: no read rests on a lease.
+//! A challenger whose log is too short loses. The new term still deposes the old leader, and an ordinary election follows. In that election
+//! the old leader starts last (`elections`). Timing decides only who leads: no read relies on a lease.
 
 use std::sync::PoisonError;
 
@@ -31,7 +31,7 @@ struct Watch {
     since: Instant,
     applied: Option<u64>,
     applied_at: Instant,
-    /// The last look that found a pause between commits.
+    /// The time of the last check that found commits paused.
     paused_at: Option<Instant>,
 }
 
@@ -40,7 +40,7 @@ impl Watch {
         Self { vote, since: now, applied: None, applied_at: now, paused_at: None }
     }
 
-    /// Takes a look, and returns whether the lasting `fault` of the link to the leader is a reason to replace it.
+    /// Checks the progress of commits, and returns whether the lasting `fault` of the link to the leader is a reason to replace the leader.
     fn objects(&mut self, applied: Option<u64>, fault: Option<LinkFault>, now: Instant, timing: Timing) -> bool {
         if std::mem::replace(&mut self.applied, applied) != applied {
             self.applied_at = now;
@@ -94,7 +94,7 @@ impl Pings {
         let (members, own, now) = (self.members(), self.own(), Instant::now());
         let near: Vec<u64> = members.voter_ids().filter(|voter| self.links.is_good(*voter, now)).collect();
         let with_this = |others: &[u64]| is_majority(members.membership(), |voter| voter == own || others.contains(&voter));
-        // A voter that the others cannot dial would be replaced next, and so on for ever.
+        // Only a voter with good links to a majority may challenge. Otherwise it would be replaced next, and so on for ever.
         if !members.voter_ids().any(|voter| voter == own) || !with_this(&near) || !self.reaches_majority() {
             return false;
         }
@@ -109,7 +109,7 @@ mod tests {
 
     use super::*;
 
-    /// The first look, in milliseconds since the election, at which a follower objects. An entry is applied every `commit_ms`.
+    /// The time of the first check at which a follower objects, in milliseconds since the election. An entry is applied every `commit_ms`.
     fn first_objection(fault: Option<LinkFault>, commit_ms: u64) -> Option<u64> {
         let elected = Instant::now();
         let mut watch = Watch::new(Vote::new_committed(2, 3), elected);

@@ -40,7 +40,7 @@ pub(crate) struct Pings {
     spares: Spares,
     syncs: SyncTimes,
     timing: Timing,
-    /// The most that each member is known to have had on its disk.
+    /// The highest term and committed index that each member is known to have had on its disk.
     confirmed: Mutex<BTreeMap<u64, Confirmed>>,
     /// The leader that this node wants replaced.
     objection: Mutex<Option<VoteV1>>,
@@ -52,7 +52,7 @@ impl Pings {
         Arc::new(Self { links, consensus, spares, syncs, timing, confirmed: Mutex::default(), objection: Mutex::default() })
     }
 
-    /// Runs until the node stops. A disk that turns out to be an older image stops it.
+    /// Pings the other members and replaces bad leaders, until the node stops. Stops the node if its disk turns out to be an older image.
     pub(crate) async fn run(self: Arc<Self>) {
         let (mut following, mut followed) = (FuturesUnordered::new(), Vec::new());
         let mut deposing = pin!(self.depose_bad_leaders());
@@ -78,7 +78,7 @@ impl Pings {
         self.pong(peer, padding)
     }
 
-    /// What this node has to tell `peer`.
+    /// Builds the status that this node reports to `peer` in response to a ping.
     pub(crate) fn pong(&self, peer: u64, padding: bytes::Bytes) -> Pong {
         Pong {
             padding,
@@ -126,12 +126,12 @@ impl Pings {
         voters.into_iter().filter(is_target).collect()
     }
 
-    /// None before the peer's first hello.
+    /// Whether the peer's build supports pings. `None` before the first handshake with the peer.
     fn knows_pings(&self, peer: u64) -> Option<bool> {
         self.spares.dialer.known_level(peer).map(|level| level >= Level::CHANGES)
     }
 
-    /// Pings `peer` for as long as it is a target, and returns it.
+    /// Pings `peer` for as long as it is among the targets. Returns `peer`, so that the caller knows which loop ended.
     async fn follow(&self, peer: u64) -> u64 {
         let mut connection = None;
         while self.targets().contains(&peer) {
@@ -145,7 +145,7 @@ impl Pings {
                 self.spares.dialer.gate.strangers.learn(pong.succession);
                 self.check_disks(peer, &pong).await;
             }
-            // A change is confirmed or refuted soon. Lasting slowness gets no more traffic than a good link.
+            // Ping again soon to confirm or refute a new problem. A link that stays slow gets no more traffic than a good one.
             let is_news = (grade != Grade::Good || inbound.is_some()) && since.elapsed() < self.timing.lasting();
             let is_urgent = is_news || grade == Grade::Bad(LinkFault::Unreachable);
             sleep(Duration::from_millis(if is_urgent { limits::PING_AGAIN_MS } else { limits::PING_EVERY_MS })).await;
@@ -154,9 +154,9 @@ impl Pings {
         peer
     }
 
-    /// Sends both pings. The connection is `kept` only if no response is due on it.
+    /// Sends a small and a large ping, and grades the link. Stores the connection in `kept` only if no response is outstanding on it.
     async fn measure(&self, peer: u64, kept: &mut Option<Connection>) -> Result<(Grade, Option<Pong>), LinkFault> {
-        // Most firewalls spare the connections that exist, so an old one says nothing about new ones.
+        // Most firewalls let established connections through, so after a failed dial the test needs a new connection.
         let must_dial = self.spares.take_failure(peer);
         let mut connection = if let Some(connection) = kept.take().filter(|_| !must_dial) {
             connection

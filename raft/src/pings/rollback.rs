@@ -1,12 +1,13 @@
-//! Refuses a node that was put back to an image of its running machine.
+//! Refuses a node that was rolled back to an image of its running machine.
 //!
-//! Such a disk lists the right starts, so the hello admits it. But it has forgotten votes and entries that the others count on. Each member
-//! therefore remembers the highest term and the last committed entry that every other one had on its disk, and tells it in each response to a
-//! ping. Neither ever goes back on a sound disk. A node that has less stops. It first asks in an inquiry, before the peer records its start
-//! (`members::vetting`). The pings here cover older builds, and a machine that is put back together with its memory.
+//! Such a disk lists the right starts, so the handshake admits it. But it has forgotten votes and entries that the others count on. Each
+//! member therefore remembers the highest term and the last committed entry that every other one had on its disk, and tells it in each
+//! response to a ping. Neither value ever decreases on a healthy disk. A node that has less stops. A starting node first asks in an
+//! inquiry, before the peer records its start (`members::vetting`). The pings here cover older builds, and a machine that is rolled back
+//! together with its memory.
 //!
-//! The memory is not on disk. An image is recognised as long as one member that saw the later state is running: the leader knows of every
-//! commit, and the others of those until the last ping.
+//! The remembered values are not persisted. An image is recognised as long as one member that saw the later state is running: the leader
+//! knows of every commit, and the other members know of the commits up to their last ping.
 
 use std::sync::PoisonError;
 use std::time::Duration;
@@ -21,7 +22,8 @@ use crate::types::{LogId, log_index};
 use crate::wire::{Confirmed, Pong};
 
 impl Pings {
-    /// Asks the members that have said hello. Must run before this node votes or takes entries, which would hide what it lacks.
+    /// Asks the reachable members what they remember of this node's disk. Must run before this node votes or accepts entries, which would
+    /// hide what the disk lacks.
     pub(crate) async fn check_own_disk(&self) {
         let check = async |peer: u64| {
             if let Some(pong) = self.ask(peer, Duration::from_millis(limits::INQUIRY_MS)).await {
@@ -42,17 +44,18 @@ impl Pings {
         }
     }
 
-    /// What this node has synced and can never drop.
+    /// The term and the committed index that this node has synced to disk, and can therefore never lose.
     pub(super) fn own_disk(&self) -> Confirmed {
         let Some(synced) = self.consensus.watch_log_progress().get() else { return Confirmed::default() };
         let applied = self.consensus.metrics().borrow_watched().last_applied;
-        // A synced entry of another leader than the applied one may have been replaced since.
+        // If the synced and the applied entry are from different leaders, the synced one may have been overwritten since.
         let both =
             synced.last_log_id.zip(applied).filter(|(synced, applied)| synced.committed_leader_id() == applied.committed_leader_id());
         Confirmed { term: synced.vote.leader_id.term, index: index(both.map(|(synced, applied)| synced.min(applied)).as_ref()) }
     }
 
-    /// What `peer` is known to have had. A leader adds the committed entries that it has acknowledged.
+    /// The highest term and index that `peer` is known to have had. On the leader this includes the committed entries that `peer`
+    /// acknowledged.
     pub(super) fn disk_of(&self, peer: u64) -> Confirmed {
         let acknowledged = {
             let metrics = self.consensus.metrics();

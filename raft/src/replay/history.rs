@@ -10,28 +10,29 @@ use super::ledger::Ledger;
 
 /// How far the order log was compared with the state.
 pub enum History {
-    /// Completely. The state agrees with these sums.
+    /// The whole order log was compared, and the state agrees with these sums.
     Whole(Ledger),
-    /// Entries in this range are missing from it. A running node fetches pages that a snapshot skipped from a peer.
+    /// The order log lacks entries in this range. A running node fetches pages that a snapshot skipped from a peer.
     Missing {
         /// The first missing entry.
         from: LogIndex,
-        /// The last missing entry. Some before it may be there.
+        /// The last missing entry. Some entries between `from` and this one may be present.
         through: LogIndex,
-        /// Whether an operator has accepted the loss of all of them.
+        /// Whether an operator has accepted the loss of all missing entries.
         is_accepted: bool,
     },
-    /// It ends before the newest snapshot. Either the snapshot came from a peer or the order log lost its end; a start fetches the entries
-    /// in between from a peer in both cases.
+    /// The order log ends before the newest snapshot. Either the snapshot came from a peer or the order log lost its end; a start fetches
+    /// the entries in between from a peer in both cases.
     Behind {
         /// The last entry in the order log.
         reached: Option<LogIndex>,
         /// Index of the snapshot.
         snapshot: LogIndex,
     },
-    /// An operator has dropped its oldest part, so it does not add up to the stock. It begins with this entry, and has no gap.
+    /// An operator has dropped the oldest part of the order log, so the rest does not add up to the stock. The order log begins at this
+    /// index, and has no gap.
     Dropped(LogIndex),
-    /// It reaches this index, beyond the end of the log.
+    /// The order log reaches this index, which is beyond the end of the Raft log.
     Ahead(LogIndex),
 }
 
@@ -45,8 +46,9 @@ impl History {
     }
 }
 
-/// The index that the order log has certainly reached. The log purges an entry only when the order log is durable up to it, apart from
-/// recorded gaps. The same holds for a node's own snapshots. They look like those of a peer, but a cluster of one has no peers.
+/// The index that the order log must have reached. The Raft log purges an entry only when the order log is durable up to it, apart from
+/// recorded gaps. The same holds for a snapshot that this node made, but not for one from a peer. The two cannot be told apart, so the
+/// snapshot counts only in a cluster of one.
 pub(super) fn certainly_reached(data: &DataDir, purged: LogIndex, snapshot: Option<LogIndex>) -> Result<LogIndex, OpenError> {
     let is_founder_alone = data.peek()?.is_some_and(|own| own.cluster.is_some_and(|roster| roster.members.keys().eq([&own.node])));
     let is_alone = is_founder_alone && data.members()?.is_none_or(|known| known.records.iter().count() == 1);

@@ -1,7 +1,7 @@
-//! The sums of a stopped node's order log, computed without the state. Both must have the same numbers.
+//! The sums of a stopped node's order log, computed without the state. The sums must equal the state's numbers.
 //!
-//! Events have only goods. The state says which sale they are in now, and that is where all their units count: goods move only while no order
-//! has any.
+//! Events name only goods, never sales. All units of such a SKU count towards the sale that it is in now, according to the state. That is
+//! correct because a SKU can move to another sale only while no order has units of it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -32,19 +32,19 @@ pub struct Ledger {
 /// The sums of one SKU.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SkuLedger {
-    /// Orders with a line of it, or of goods that are under it now.
+    /// The number of orders, by status, that include this SKU or (for a sale) goods that are under it now.
     pub orders: OrdersByStatus,
     /// Units in held orders.
     pub held: u64,
     /// Units in confirmed orders.
     pub confirmed: u64,
-    /// Number of stock adjustments since it was created.
+    /// The number of stock adjustments since the SKU was created.
     pub adjustments: u64,
     /// Sum of the adjustments, in units.
     pub adjusted: i64,
-    /// Places of its line that got an order.
+    /// The number of places in the SKU's waiting line that got an order.
     served: u64,
-    /// Number of tickets and seed of the latest draw of its line.
+    /// The number of tickets and the seed of the latest draw of the SKU's waiting line.
     drawn: Option<(u32, [u8; 32])>,
     /// The stock after the latest adjustment.
     stock: Option<u64>,
@@ -87,7 +87,7 @@ impl Ledger {
                         follows_its_order.then(|| ledger.skus.entry(place.sku).or_default().served += 1)
                     }
                     EventKind::Drawn { sku, count, seed } => {
-                        // Only a draw among nobody may be made again.
+                        // A draw may be repeated only if it had no participants.
                         let before = ledger.skus.entry(sku).or_default().drawn.replace((count, seed));
                         before.is_none_or(|(count, _)| count == 0).then_some(())
                     }
@@ -98,7 +98,7 @@ impl Ledger {
         }
     }
 
-    /// None if a sum overflows, which only happens if the order log is wrong.
+    /// Adds an order to the sums. Returns `None` if a sum overflows, which only happens if the order log is corrupted.
     fn count(&mut self, inventory: &Inventory, order: &Order, status: Status) -> Option<()> {
         *self.orders.entry(status.word()).or_default() += 1;
         for (id, taken) in units_by_sku(inventory, &order.lines) {
@@ -149,7 +149,7 @@ fn units_by_sku(inventory: &Inventory, lines: &[Line]) -> BTreeMap<SkuId, u64> {
 }
 
 impl SkuLedger {
-    /// The units in orders of this status; none if they are back in stock.
+    /// The counter for units in orders of this status. `None` for a status whose units are back in stock.
     fn units(&mut self, status: Status) -> Option<&mut u64> {
         match status {
             Status::Held { .. } => Some(&mut self.held),
@@ -158,7 +158,7 @@ impl SkuLedger {
         }
     }
 
-    /// None if `stock` is not the stock before plus `delta`.
+    /// Adds a stock adjustment. Returns `None` if `stock` is not the previous stock plus `delta`.
     fn adjust(&mut self, delta: i64, stock: u64) -> Option<()> {
         let follows = self.stock.is_none_or(|before| before.checked_add_signed(delta) == Some(stock));
         self.adjustments += 1;

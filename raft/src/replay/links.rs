@@ -4,18 +4,18 @@
 
 use holdfast_inventory::{EventKind, OrderRef, Status};
 
-/// Follows the links.
+/// Validates that each replaced order and its replacement name each other, and counts these pairs.
 #[derive(Debug, Default)]
 pub(super) struct Links {
     /// The order that the last event released or cancelled.
     ended: Option<OrderRef>,
-    /// An order and its successor, until that names it too.
+    /// A replaced order and its replacement, until the replacement's event names the replaced order too.
     open: Option<(OrderRef, OrderRef)>,
     count: u64,
 }
 
 impl Links {
-    /// Follows the next event of history. The error is the end of a sentence.
+    /// Processes the next event of the order log. The error text completes a sentence that the caller begins.
     pub(super) fn follow(&mut self, event: &EventKind) -> Result<(), &'static str> {
         let ended = self.ended.take();
         match event {

@@ -1,7 +1,7 @@
-//! Finds out at a start whether the order log has lost history, and says so.
+//! Detects at startup whether the order log has lost history, and logs the loss.
 //!
-//! What is dropped becomes a missing range, which is fetched from a peer if one has it. An order log with holes is dropped whole, unless it
-//! adds up to the state: entries without events have no page, so nothing tells which entries a hole has taken.
+//! Dropped history becomes a missing range, which is fetched from a peer if one has it. An order log with holes is dropped entirely, unless
+//! its sums match the state. Entries without events have no page, so there is no way to tell which entries were in a hole.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -12,9 +12,10 @@ use super::{Replay, replay_stores};
 use crate::stores::{Stores, last_purged};
 
 impl Stores {
-    /// Returns the stores with an order log that lacks only what it records as missing. `damage` is what its file had before it was opened.
+    /// Repairs the order log, so that everything it lacks is recorded as missing. `damage` is what was found in its file before it was
+    /// opened.
     pub(crate) fn mend(mut self, data: &DataDir, damage: Option<OrderDamage>) -> Result<Self, OpenError> {
-        // Such a log was set aside and logged when it was opened.
+        // An order log that could not be opened has already been set aside, and that has been logged.
         let was_reset = self.orders.was_reset();
         let has_holes = damage == Some(OrderDamage::Holes) && !was_reset && !self.adds_up();
         if has_holes {

@@ -51,7 +51,7 @@ pub struct Replay {
     pub snapshot: Option<LogIndex>,
     /// Whether the replay started before that snapshot and produced its digest.
     pub passed_snapshot: bool,
-    /// How far the order log was compared with the state.
+    /// The result of comparing the order log with the state.
     pub history: History,
 }
 
@@ -79,7 +79,7 @@ pub enum ReplayError {
     /// Log, state and snapshot contradict each other.
     #[error("the data directory is damaged at index {index}: {reason}")]
     Contradiction {
-        /// The entry.
+        /// The log index at which the contradiction was found.
         index: u64,
         /// How they contradict each other.
         reason: String,
@@ -92,7 +92,7 @@ pub fn replay(data: &DataDir) -> Result<Replay, ReplayError> {
     let identity = Stores::begin(data, node)?;
     let has_holes = data.orders_have_holes()?;
     let stores = Stores::read(data)?;
-    // Reported last: a replay names more exactly what does not fit.
+    // Report this error last, because the replay describes an inconsistency more precisely.
     let refused = stores.refuse(&identity, data);
     let replay = check_stores(data, stores)?;
     if has_holes && replay.history.ledger().is_none() {
@@ -101,7 +101,7 @@ pub fn replay(data: &DataDir) -> Result<Replay, ReplayError> {
     Ok(refused.map(|()| replay)?)
 }
 
-/// Reports the damage that a start would mend, and replays.
+/// Fails on damage that a start would repair, and otherwise replays the stores.
 fn check_stores(data: &DataDir, Stores { log, orders, snapshots, loaded }: Stores) -> Result<Replay, ReplayError> {
     if let Some(name) = snapshots.damaged().first().cloned().map_or_else(|| snapshots.find_damaged_older(), |name| Ok(Some(name)))? {
         return Err(ReplayError::Snapshot(name));
@@ -135,9 +135,9 @@ fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -
     Ok(Replay { inventory, first, entries, snapshot, passed_snapshot, history })
 }
 
-/// Replays the newest good snapshot and all entries after it, as this node would after it had won an election. A follower learns last that an
-/// entry is committed, so acknowledged orders may lie behind its mark. Accepts what a start accepts, because this disk may be the last one.
-/// Returns the state, its history, and its last entry.
+/// Replays the newest good snapshot and all entries after it, as this node would after it had won an election. A follower learns last that
+/// an entry is committed, so acknowledged orders may lie after its stored commit index. Accepts what a start accepts, because this disk may
+/// be the last one. Returns the state, its history, and its last entry.
 pub(crate) fn replay_to_end(data: &DataDir) -> Result<(Inventory, OrderLog, Option<LogId>), ReplayError> {
     let damage = data.suspect_orders()?;
     let stores = Stores::read(data)?.mend(data, damage)?;
@@ -158,7 +158,7 @@ pub(crate) fn replay_committed(data: &DataDir, stores: Stores) -> Result<(Invent
     replay_after_snapshot(data, stores, end)
 }
 
-/// `end` is as the log counts.
+/// Replays the newest good snapshot and the entries after it, up to `end`: an exclusive, zero-based index of the Raft log.
 fn replay_after_snapshot(data: &DataDir, stores: Stores, end: u64) -> Result<(Inventory, OrderLog), ReplayError> {
     let snapshot = stores.snapshot();
     let Stores { log, orders, snapshots, loaded } = stores;
@@ -172,16 +172,16 @@ fn replay_after_snapshot(data: &DataDir, stores: Stores, end: u64) -> Result<(In
     Ok((replaying.inventory, orders))
 }
 
-/// The end of the range of entries that were certainly applied, as the log counts.
+/// The exclusive end of the entries that were certainly applied, as a zero-based index of the Raft log.
 fn applied_end(log: &LogStore, orders: &OrderLog) -> io::Result<u64> {
     let committed = committed_in(log)?.map_or(0, |committed| committed + 1);
     let logged = log.bounds().last.map_or(0, |(last, _)| last + 1);
-    // The order log counts from 1, so the index of its last entry is the end in the log.
+    // The order log counts from 1, so its last index equals the exclusive end in the zero-based Raft log.
     let recorded = orders.reached_index()?.map_or(0, |reached| reached.0);
     Ok(committed.max(recorded.min(logged)))
 }
 
-/// A node that has reached any index has a vote and entries in its log, or a mark that they were purged.
+/// Fails if the Raft log is empty although the node had `reached` an index. Such a node must have a vote, entries or a purge marker.
 fn refuse_lost_log(log: &LogStore, reached: Option<LogIndex>) -> Result<(), ReplayError> {
     let bounds = log.bounds();
     match reached {
@@ -195,7 +195,7 @@ fn has_first_entry(log: &LogStore, stored: &Inventory) -> bool {
     stored.last_index() == LogIndex(0) || log.read(0, 1, REPLAY_BYTES).is_ok_and(|records| !records.is_empty())
 }
 
-/// A replay that is not complete.
+/// A replay in progress.
 struct Replaying {
     inventory: Inventory,
     first: LogIndex,
@@ -204,7 +204,8 @@ struct Replaying {
 }
 
 impl Replaying {
-    /// Applies the entries in `range`, as the log counts. On the way the state must equal that of the snapshot `passing`.
+    /// Applies the entries in `range` (zero-based indexes of the Raft log). At the index of the snapshot `passing`, the digests must be
+    /// equal.
     fn follow(
         &mut self,
         log: &LogStore,

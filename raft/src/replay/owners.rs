@@ -1,4 +1,4 @@
-//! Which order has each seat on each leg, by the order log alone. The state's maps must have the same bits.
+//! Derives from the order log alone which order has each seat on each leg. The state's seat maps must agree.
 //!
 //! A removed or retired SKU has no map any more, so its seats are skipped.
 
@@ -32,7 +32,7 @@ struct Ticket {
 }
 
 impl Owners {
-    /// Follows the next event of history. The error is the end of a sentence.
+    /// Processes the next event of the order log. The error text completes a sentence that the caller begins.
     pub(super) fn follow(&mut self, inventory: &Inventory, event: &EventKind) -> Result<(), String> {
         match (event, self.last.take()) {
             (EventKind::Accepted { order, status }, _) => self.last = Some((order.at, *status)),
@@ -90,7 +90,7 @@ impl Map {
         Some(Self { name: sku.name.as_str().to_owned(), seating, tickets: BTreeMap::new(), blocked: BTreeSet::new() })
     }
 
-    /// An order has the seat from here on. It may have had it before.
+    /// Assigns the seat to the ticket's order. The same order may already have it, as when a hold is confirmed.
     fn take(&mut self, seat: Seat, ticket: Ticket) -> Result<(), String> {
         let Journey { from, to } = ticket.journey;
         if seat.0 >= self.seating.plan.seat_count() || from >= to || to > self.seating.route().to {

@@ -133,7 +133,7 @@ fn in_a_cluster_of_one_an_order_log_behind_the_snapshot_is_damaged() {
     assert!(error.to_string().contains("reaches index 3, but had reached index 6"), "{error}");
 }
 
-/// Its snapshot may be that of a member that joined.
+/// The snapshot of such a cluster may have come from a member that joined, so it proves nothing about the order log.
 #[test]
 fn in_a_cluster_that_was_founded_alone_and_grew_it_is_not() {
     let root = tempfile::tempdir().unwrap();
@@ -154,7 +154,7 @@ fn a_gap_between_snapshots_and_log_gives_the_error_of_a_start() {
     assert!(error.to_string().contains("the log starts at entry 7"), "{error}");
 }
 
-/// `orders.suspect` is what a start leaves that has found holes and crashed before its verdict.
+/// A start that found holes and crashed before deciding on them leaves the marker file `orders.suspect`.
 #[test]
 fn an_order_log_with_holes_is_set_aside_unless_it_adds_up() {
     for has_lost in [false, true] {
@@ -175,8 +175,8 @@ fn an_order_log_with_holes_is_set_aside_unless_it_adds_up() {
     }
 }
 
-/// `orders.suspect-cut` is what a start leaves that has found a torn tail and crashed before its verdict. The log has a gap, so it would not
-/// add up.
+/// A start that found a torn tail and crashed before deciding on it leaves the marker file `orders.suspect-cut`. The order log has a gap,
+/// so its sums would not match the state.
 #[test]
 fn a_torn_tail_costs_no_history_after_an_unfinished_start() {
     let (_, log, events) = testing::history();

@@ -71,7 +71,7 @@ async fn handle(host: &Arc<Host>, from: NodeId, body: CallBody) -> Option<Bytes>
             let pages = blocking(move || orders.pages(place, LogIndex(through), max)).await.ok()?;
             match pages {
                 Ok(block) => block.map(|block| Bytes::from(codec::encode(&block))),
-                // The peer asks another node.
+                // Respond with no pages, so that the peer asks another node.
                 Err(error) if holdfast_storage::is_damage(&error) => None,
                 Err(error) => {
                     host.alarm.fault(format!("cannot read the order log: {error}"));

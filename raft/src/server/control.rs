@@ -34,7 +34,7 @@ pub(crate) async fn serve_inquiry(mut connection: Connection, peer: u64, running
     }
 }
 
-/// None if consensus has stopped.
+/// Handles one control request. Returns `None` if consensus has stopped.
 async fn respond(request: ControlRequest, peer: u64, running: &Running) -> Option<ControlResponse> {
     let Running { consensus, syncs, timing, pings } = running;
     match request {
@@ -64,7 +64,8 @@ async fn heartbeat(request: AppendEntriesRequest<TypeConfig>, Running { consensu
     Some(Appended::from(&response))
 }
 
-/// The chosen node takes over when its log is synced. openraft waits for that no longer than a lease, so it is asked again.
+/// Handles a leadership transfer. The chosen node takes over once its log is synced. openraft waits at most one lease for that, so this
+/// function retries.
 async fn transfer(request: TransferLeaderRequest<TypeConfig>, Running { consensus, syncs, .. }: &Running) -> Option<ControlResponse> {
     let until = Instant::now() + Duration::from_millis(limits::CONTROL_RESPONSE_MS);
     loop {

@@ -1,4 +1,4 @@
-//! The server side of the peer network: accepts connections, completes the hello, then serves the connection's one purpose.
+//! The server side of the peer network: accepts connections, completes the handshake, then serves the connection's one purpose.
 
 mod append;
 mod calls;
@@ -27,14 +27,14 @@ use crate::{MemberError, Service, Timing, limits};
 
 /// Answers requests about the members, once the node runs.
 pub(crate) trait Members: Send + Sync {
-    /// As the leader, or about this node only.
+    /// Handles a request as the leader. Only `History` works on any node, because it concerns only that node.
     fn lead(&self, request: MemberRequest) -> BoxFuture<'static, MemberAnswer>;
 
     /// Has the leader give a new node its member record, or record the new addresses of a member that moved.
     fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> BoxFuture<'static, Result<Admitted, MemberError>>;
 }
 
-/// Consensus, and what its timers need.
+/// The openraft instance, and the timing data that serving it needs.
 pub(crate) struct Running {
     pub(crate) consensus: Consensus,
     pub(crate) syncs: SyncTimes,
@@ -42,7 +42,7 @@ pub(crate) struct Running {
     pub(crate) pings: Arc<Pings>,
 }
 
-/// What the connections share.
+/// The state that all incoming peer connections share.
 pub(crate) struct Host {
     pub(crate) gate: Arc<Gate>,
     dialer: Dialer,
@@ -54,7 +54,7 @@ pub(crate) struct Host {
     pub(crate) stopping: CancellationToken,
     /// Empty until consensus runs. Until then only founders of a cluster and starting nodes get answers.
     running: OnceLock<Running>,
-    /// Empty until the node runs.
+    /// The handler of membership requests. Empty until the node has started.
     pub(crate) members: OnceLock<Box<dyn Members>>,
     pub(crate) bootstrap: RwLock<BootstrapInfo>,
 }
@@ -75,7 +75,7 @@ impl Host {
         }
     }
 
-    /// Serves every purpose from here on.
+    /// Starts serving connections of every purpose, now that consensus runs.
     pub(crate) fn open(&self, running: Running) {
         self.running.get_or_init(|| running);
     }
@@ -134,7 +134,7 @@ async fn serve_connection(stream: Stream, source: Source, host: &Arc<Host>) -> R
 async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> Result<(), WireError> {
     let (stopping, running) = (&host.stopping, host.running.get().ok_or(WireError::Closed));
     match peer.purpose {
-        // What this node remembers of the member says nothing about another disk.
+        // The caller has another disk than the member with its id, so what this node remembers of the member does not apply.
         Purpose::Inquiry if host.gate.knows_other_disk(peer.node, peer.start.disk) => Ok(()),
         Purpose::Inquiry => stopping.run_until_cancelled(control::serve_inquiry(connection, peer.node, running?)).await.unwrap_or(Ok(())),
         Purpose::Join => {
@@ -147,7 +147,7 @@ async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> R
             let own = host.bootstrap.read().unwrap_or_else(PoisonError::into_inner).clone();
             wire::send(&mut connection, &own).await
         }
-        // These two stop between two requests to consensus, never within one.
+        // These two handle `stopping` themselves, so that they stop between requests to openraft, never during one.
         Purpose::Append => append::serve(connection, &running?.consensus, stopping).await,
         Purpose::Control => control::serve(connection, peer.node, running?, stopping).await,
         Purpose::Snapshot => {

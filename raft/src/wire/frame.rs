@@ -1,8 +1,8 @@
 //! Frames: a length and its checksum, then version, kind, checksum and an encoded body.
 //!
 //! The length has its own checksum: a reader that trusted a wrong length would wait for bytes that never come, and take the next frames for
-//! part of this one. After the hello, both checksums are masked with the frame's number in its [`Sequence`]. So a frame that is repeated,
-//! missing, out of order or from another connection ends the connection.
+//! part of this one. After the handshake, both checksums are masked with the frame's number in its [`Sequence`]. So a frame that is
+//! repeated, missing, out of order or from another connection ends the connection.
 
 use std::io;
 use std::time::Duration;
@@ -39,11 +39,11 @@ pub(crate) type Connection = Framed<Link, FrameCodec>;
 #[derive(Debug)]
 pub(crate) struct FrameCodec {
     max_bytes: usize,
-    /// None until the hello is complete.
+    /// The frame counters of both directions. `None` until the handshake is complete.
     sequences: Option<Sequences>,
 }
 
-/// The two directions of a connection.
+/// The frame sequences of a connection, one for each direction.
 #[derive(Debug)]
 pub(crate) struct Sequences {
     pub(crate) sent: Sequence,
@@ -138,12 +138,12 @@ pub(crate) fn connection(stream: Stream) -> Connection {
     over(Link::new(stream))
 }
 
-/// Frames on a new link. Until [`admit`], none may be longer than a hello.
+/// Wraps a new link in the frame codec. Until [`admit`] is called, only the small frames of the handshake are accepted.
 pub(super) fn over(link: Link) -> Connection {
     Framed::new(link, FrameCodec { max_bytes: limits::MAX_HELLO_BYTES, sequences: None })
 }
 
-/// Allows full-sized frames after the hello, and numbers them.
+/// Allows full-sized frames after the handshake, and starts numbering them.
 pub(crate) fn admit(connection: &mut Connection, sequences: Sequences) {
     *connection.codec_mut() = FrameCodec { max_bytes: limits::MAX_FRAME_BYTES, sequences: Some(sequences) };
     connection.set_backpressure_boundary(limits::WRITE_BUFFER_BYTES);
@@ -151,7 +151,7 @@ pub(crate) fn admit(connection: &mut Connection, sequences: Sequences) {
 
 /// A type that has its own kind of frame.
 pub(crate) trait Message: Serialize + DeserializeOwned {
-    /// Unique among all messages.
+    /// The byte that identifies this type in a frame. Unique among all messages.
     const KIND: u8;
 }
 

@@ -1,9 +1,9 @@
 //! A socket, plain or with TLS, that closes when its peer has restarted.
 //!
 //! A machine that loses power closes no connection. A node that waits for a response would wait until the operating system gives up, some
-//! seconds, or for as long as installing a snapshot may take. Meanwhile the peer is back and gets no entries. The hello of a later start
-//! proves that nobody is left at the other end of older connections, so they are closed. While a peer stays away, the operating system (see
-//! `net`) and the time limit of each use end its connections.
+//! seconds, or for as long as installing a snapshot may take. Meanwhile the peer is back and gets no entries. A handshake with a later
+//! incarnation of the peer shows that the process behind older connections is gone, so they are closed. While a peer stays away, the
+//! operating system (see `net`) and the time limit of each use end its connections.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -32,8 +32,8 @@ struct Start {
 }
 
 impl PeerStarts {
-    /// Records that `node` has proved its start `incarnation`, and ends connections to earlier starts. The returned token is cancelled when
-    /// a later start is recorded.
+    /// Records that `node` has authenticated with `incarnation`, and ends connections to earlier starts. The returned token is cancelled
+    /// when a later start is recorded.
     pub(crate) fn record(&self, node: u64, incarnation: u64) -> CancellationToken {
         let mut starts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let latest = starts.entry(node).or_insert_with(|| Start { incarnation, replaced: CancellationToken::new() });
@@ -42,7 +42,7 @@ impl PeerStarts {
             *latest = Start { incarnation, replaced: CancellationToken::new() };
         }
         if latest.incarnation > incarnation {
-            // Two hellos were checked in one order and arrived here in the other.
+            // Two handshakes raced, and the one with the older incarnation arrived here last.
             let replaced = CancellationToken::new();
             replaced.cancel();
             return replaced;
@@ -64,7 +64,7 @@ pub(crate) type Exporter = [u8; 32];
 /// One end of a connection.
 pub(crate) struct Link {
     transport: Transport,
-    /// Each of these ends the connection. Empty until the hello is complete.
+    /// Cancellation of any of these tokens ends the connection. Empty until the handshake is complete.
     ends: Vec<Pin<Box<WaitForCancellationFutureOwned>>>,
 }
 
@@ -86,7 +86,7 @@ impl Link {
         Self { transport: Transport::Tls(Box::new(stream), exporter), ends: Vec::new() }
     }
 
-    /// None if the connection is plain.
+    /// The TLS exporter value, which binds the handshake to this connection. `None` without TLS.
     pub(crate) fn exporter(&self) -> Option<Exporter> {
         match &self.transport {
             Transport::Plain(_) => None,
@@ -99,7 +99,7 @@ impl Link {
         self.ends.push(Box::pin(end.cancelled_owned()));
     }
 
-    /// Waits this long for the rest of a TLS record, where a new connection would cost more.
+    /// Sets how long to wait for the rest of a TLS record. A longer wait suits connections that are costly to restart.
     pub(crate) fn wait_for_records(&mut self, patience: Duration) {
         if let Transport::Tls(tls, _) = &mut self.transport {
             tls.get_mut().0.patience = patience;

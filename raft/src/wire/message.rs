@@ -1,4 +1,4 @@
-//! The messages after the hello, by purpose of the connection.
+//! The messages that follow the handshake, grouped by the purpose of the connection.
 
 use std::collections::BTreeMap;
 
@@ -56,7 +56,7 @@ pub(crate) enum Appended {
     Matched(Option<LogIdV1>),
     /// The follower does not have this entry.
     Conflict(LogIdV1),
-    /// The follower has promised a later leader.
+    /// The follower has voted for a later leader.
     HigherVote(VoteV1),
 }
 
@@ -171,29 +171,29 @@ impl Message for ControlRequest {
 /// The response to a [`ControlRequest`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum ControlResponse {
-    /// To an append.
+    /// The response to an append.
     Appended(Appended),
-    /// To a candidate.
+    /// The response to a request for a vote or a pre-vote.
     Ballot(Ballot),
-    /// To a transfer: refused, because the vote has changed.
+    /// The transfer was refused, because the responding node's vote has changed.
     VoteChanged {
         /// The vote in the request.
         expected: VoteV1,
         /// The vote of the responding node.
         actual: VoteV1,
     },
-    /// To a transfer: refused, because the log is too short.
+    /// The transfer was refused, because the responding node's durable log is too short.
     LogNotFlushed {
         /// The last entry that the node needs.
         expected: Option<LogIdV1>,
-        /// Its last durable entry.
+        /// The responding node's last durable entry.
         actual: Option<LogIdV1>,
     },
-    /// To a transfer: done.
+    /// The transfer was accepted.
     Transferred,
     /// The node has stopped.
     Stopped,
-    /// To a ping.
+    /// The response to a ping.
     Pong(Pong),
 }
 
@@ -244,7 +244,6 @@ impl Message for SnapshotDone {
 pub(crate) struct CallRequest {
     /// Unique on this connection.
     pub(crate) id: u64,
-    /// What is requested.
     pub(crate) body: CallBody,
 }
 
@@ -279,23 +278,21 @@ pub(crate) enum MemberRequest {
     List,
     /// Changes a member record.
     Change {
-        /// The change.
         command: MemberCommand,
-        /// Whether two voters are enough.
+        /// Whether the change may leave fewer than three voters.
         no_spare: bool,
     },
     /// Hands the leadership over.
     Transfer {
-        /// To this voter, or to the one that is most level with the log.
+        /// The voter that should lead. With `None`, the leader chooses the best one.
         to: Option<NodeId>,
     },
-    /// Changes a member record for an operator, whom history names.
+    /// Like `Change`, but records the operator in the audit log.
     ChangeBy {
         /// The operator.
         who: Who,
-        /// The change.
         command: MemberCommand,
-        /// Whether two voters are enough.
+        /// Whether the change may leave fewer than three voters.
         no_spare: bool,
     },
 }
@@ -303,16 +300,16 @@ pub(crate) enum MemberRequest {
 /// The response to a [`MemberRequest`].
 pub(crate) type MemberAnswer = Result<MemberReply, MemberError>;
 
-/// A [`MemberRequest`] that was not refused.
+/// The successful response to a [`MemberRequest`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum MemberReply {
-    /// To `History`.
+    /// The response to `History`.
     History(HeldHistory),
-    /// To `List`.
+    /// The response to `List`.
     Listed(RecordList),
-    /// To `Change` and `ChangeBy`.
+    /// The response to `Change` and `ChangeBy`.
     Done(MemberDone),
-    /// To `Transfer`: the node that leads now.
+    /// The response to `Transfer`: the node that leads now.
     Leads(NodeId),
 }
 
@@ -325,7 +322,7 @@ pub(crate) struct HeldHistory {
     pub(crate) missing: Vec<Missing>,
 }
 
-/// From a node that the leader may not reach. Its id and its disk are in the hello.
+/// A request from a new or moved node, which the leader may be unable to dial. The handshake supplies the node's id and disk.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum JoinRequest {
     /// A new node asks for a member record.
@@ -368,7 +365,7 @@ impl Message for CallResponse {
     const KIND: u8 = 17;
 }
 
-/// The cluster that a node belongs to, or wants to found. Its disk is in the hello.
+/// The cluster that a node belongs to, or wants to found. The handshake supplies the node's disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct BootstrapInfo {
     /// The configured members.

@@ -1,4 +1,4 @@
-//! The messages of peer connections, the frames that carry them, and TLS below those. `members` builds the hello on top of it.
+//! The messages of peer connections, the frames that carry them, and TLS below those. `members` builds the handshake on top of this module.
 
 pub(crate) mod frame;
 pub(crate) mod link;

@@ -1,4 +1,4 @@
-//! A ping, and what a member tells in the response.
+//! Pings, and the status that a member reports in its response.
 
 use std::time::Duration;
 
@@ -13,21 +13,21 @@ use crate::{LinkFault, limits};
 /// The response to a ping.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Pong {
-    /// That of the ping.
+    /// The ping's padding, echoed back.
     pub(crate) padding: Bytes,
     /// What the responding node has on its disk.
     pub(crate) own: Confirmed,
-    /// What it knows the caller to have had.
+    /// What the responding node remembers the caller's disk to have held.
     pub(crate) yours: Confirmed,
-    /// The lasting fault that its own pings to the caller show.
+    /// The lasting fault that the responding node's own pings to the caller show.
     pub(crate) fault: Option<LinkFault>,
-    /// The leader that it wants replaced.
+    /// The leader that the responding node wants replaced.
     pub(crate) objection: Option<VoteV1>,
-    /// Whether it has working links to a majority.
+    /// Whether the responding node has working links to a majority.
     pub(crate) reaches_majority: bool,
-    /// The typical time of its syncs, or that of its current one if its disk is stalled.
+    /// The typical duration of the responding node's syncs, or the duration of the current one if its disk is stalled.
     pub(crate) sync_ms: u64,
-    /// What it knows of the clusters before and after this one.
+    /// Which cluster this one supersedes and is superseded by, as far as the responding node knows.
     pub(crate) succession: Succession,
 }
 

@@ -1,4 +1,4 @@
-//! The socket below TLS: reads in large pieces, and fails when a record does not become whole.
+//! The socket below TLS: reads in large pieces, and fails when a record stays incomplete.
 //!
 //! rustls asks for 4 KiB at a time, which would cost a system call each.
 //!
@@ -38,7 +38,7 @@ pub(super) struct Records<S> {
 #[derive(Default)]
 struct Position {
     head: [u8; HEAD_BYTES],
-    /// 0 between two records.
+    /// How many bytes of the record's header have been read. 0 between two records.
     head_bytes: usize,
     body_left: usize,
 }
@@ -68,7 +68,7 @@ impl Position {
 }
 
 impl<S> Records<S> {
-    /// `first` has been read from `stream` already.
+    /// Wraps `stream`. `first` holds the bytes that were already read from it.
     pub(super) fn new(stream: S, first: &[u8]) -> Self {
         let (mut buffer, mut position) = (vec![0; limits::READ_BUFFER_BYTES].into_boxed_slice(), Position::default());
         buffer[..first.len()].copy_from_slice(first);

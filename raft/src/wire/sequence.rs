@@ -4,12 +4,12 @@
 //! every later request gets the response to the one before. A leader that was paused would then take an old heartbeat response for a new
 //! one, and believe that it still has a quorum.
 //!
-//! The number is not sent. It goes into the checksums, together with a key that both sides derive from the hello.
+//! The number is not sent. It goes into the checksums, together with a key that both sides derive from the handshake.
 
 /// The frames in one direction.
 #[derive(Debug)]
 pub(crate) struct Sequence {
-    /// Has hashed what is unique to this connection and direction.
+    /// A hasher that is seeded with bytes unique to this connection and direction.
     origin: crc32fast::Hasher,
     number: u64,
 }

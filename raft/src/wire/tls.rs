@@ -1,11 +1,11 @@
-//! TLS 1.3 between nodes. It encrypts, and authenticates nobody: the hello does that.
+//! TLS 1.3 between nodes. TLS only encrypts. Holdfast's own handshake, the *hello*, authenticates the nodes.
 //!
 //! The called node presents a raw key that it made at its start, and the caller accepts any. Both then put the connection's exporter value
-//! (RFC 9266) into every proof of the hello. A relay that ends TLS has another value towards each side, so no proof holds. So the cluster
-//! secret is the only credential, and no certificate expires.
+//! (RFC 9266) into every HMAC of the hello. A relay that terminates TLS has a different value towards each side, so the HMACs fail. So the
+//! cluster secret is the only credential, and no certificate expires.
 //!
-//! There is one cipher suite, one group and one signature scheme, and no resumption. Every message of the handshake then has a fixed length,
-//! and a simulation repeats its schedule although the bytes are random.
+//! There is one cipher suite, one group and one signature scheme, and no resumption. Every message of the TLS handshake then has a fixed
+//! length, and a simulation repeats its schedule although the bytes are random.
 
 use std::io;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ const HANDSHAKE: u8 = 0x16;
 /// What precedes the 32 bytes of an Ed25519 key in PKCS #8 (RFC 8410).
 const KEY_HEAD: [u8; 16] = [0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20];
 
-/// Both sides of TLS, with this start's key; cheap to clone.
+/// The TLS client and server configuration, with a key that is generated at startup. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Tls {
     connector: TlsConnector,
@@ -46,7 +46,7 @@ impl std::fmt::Debug for Tls {
 }
 
 impl Tls {
-    /// Makes a new key.
+    /// Generates a new key, and configures both sides with it.
     pub(crate) fn new() -> Result<Self, Error> {
         #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
         let provider = Arc::new(CryptoProvider {
@@ -74,7 +74,7 @@ impl Tls {
         Ok(Self { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
     }
 
-    /// The caller's handshake. An older build hangs up on it.
+    /// Runs the client side of the TLS handshake. An older build without TLS closes the connection.
     pub(crate) async fn connect(&self, stream: Stream) -> io::Result<Connection> {
         let name = ServerName::try_from("holdfast").map_err(io::Error::other)?;
         // Boxed, because the state of TLS would enlarge every future that dials.
@@ -83,7 +83,8 @@ impl Tls {
         Ok(over(Link::encrypted(tls.into(), exporter)))
     }
 
-    /// The called node's handshake, if the caller begins one. The hello decides whether a plain caller is admitted.
+    /// Runs the server side of the TLS handshake, if the caller begins one. The hello later decides whether a caller without TLS is
+    /// admitted.
     pub(crate) async fn accept(&self, mut stream: Stream) -> io::Result<Connection> {
         let first = stream.read_u8().await?;
         if first != HANDSHAKE {
