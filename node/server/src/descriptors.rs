@@ -9,7 +9,7 @@ use holdfast_node_process::raise_open_files;
 use crate::config::HttpSection;
 use crate::limits::OWN_DESCRIPTORS;
 
-/// Most connections of each listener.
+/// The maximum number of connections of each listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Share {
     pub(crate) api: usize,

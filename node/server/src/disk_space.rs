@@ -33,7 +33,7 @@ pub(crate) fn directory_alarm(data: &Path) -> Option<String> {
     lacks.then(|| "its disk has no free inodes, so it cannot create files: remove other files from it (`df -i` counts them)".into())
 }
 
-/// Some file systems have no fixed number of inodes, and report none.
+/// Whether the file system is nearly out of inodes. Some file systems have no fixed number of inodes, and report a total of 0.
 fn lacks_inodes(stat: &StatVfs) -> bool {
     stat.f_files > 0 && stat.f_favail < SPACE_RESERVE_INODES
 }
@@ -41,14 +41,14 @@ fn lacks_inodes(stat: &StatVfs) -> bool {
 /// The free space of a data directory, and how much of it the node needs to go on.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Headroom {
-    /// With what an unfinished snapshot has taken so far: the reserve is there for it.
+    /// The free bytes, plus what an unfinished snapshot has written so far, because the reserve already accounts for that snapshot.
     pub(crate) free_bytes: u64,
     /// Room for the next snapshot and for the logs.
     pub(crate) reserve_bytes: u64,
 }
 
 impl Headroom {
-    /// For a state that remembers so many `orders`. `None` if the file system does not tell its size. Blocks.
+    /// Measures the headroom for a state that remembers this many `orders`. `None` if the file system does not report its size. Blocks.
     pub(crate) fn of(data: &Path, orders: u64) -> Option<Self> {
         let stat = rustix::fs::statvfs(data).ok().filter(|stat| stat.f_blocks > 0)?;
         let free_bytes = if lacks_inodes(&stat) { 0 } else { stat.f_bavail.saturating_mul(stat.f_frsize) };
@@ -70,7 +70,8 @@ impl Headroom {
         Self { free_bytes: free_bytes.saturating_add(unfinished.min(next)), reserve_bytes: next + SPACE_RESERVE_BYTES }
     }
 
-    /// A node that was short needs a little more to have room again, so that sales do not stop and start with every file.
+    /// Whether free space is below the reserve. A node that `was_short` needs a little extra to recover, so that sales do not stop and
+    /// resume with every file.
     pub(crate) fn is_short(self, was_short: bool) -> bool {
         self.free_bytes < self.reserve_bytes + if was_short { SPACE_RESUME_BYTES } else { 0 }
     }

@@ -8,7 +8,7 @@ use thiserror::Error;
 
 use crate::config::ConfigError;
 
-/// The advice of consensus to a node that is no member.
+/// The advice in the Raft layer's error for a node that is not a member. `of_founder` replaces this text.
 const OWN_CONFIGURATION: &str = "give it the configuration of its own cluster";
 
 /// Why a node did not start, or stopped by itself.
@@ -35,7 +35,8 @@ impl ServeError {
         }
     }
 
-    /// The error of a start with `--bootstrap`. Consensus takes a founder whom the cluster lacks for a node of another cluster.
+    /// Adapts the error of a start with `--bootstrap`. The Raft layer assumes that an unknown founder belongs to another cluster, but the
+    /// operator may have meant `--join`.
     pub(crate) fn of_founder(self) -> Self {
         let way_out = format!("to add it, start it with --join instead of --bootstrap. Otherwise {OWN_CONFIGURATION}");
         match self {

@@ -19,7 +19,7 @@ const VERSION_1: Layout = Layout {
     cache: "total_inactive_file ",
 };
 
-/// The free bytes; `None` if the system does not tell. Blocks.
+/// The bytes of memory that this process may still take. `None` if the system does not report that. Blocks.
 pub(crate) fn bytes() -> Option<u64> {
     below(Path::new("/"))
 }
@@ -36,7 +36,7 @@ fn below(root: &Path) -> Option<u64> {
     groups.lines().filter_map(of_group).chain(machine).min()
 }
 
-/// `None` if the group has no limit.
+/// The bytes left below a control group's limit, counting droppable page cache as free. `None` if the group has no limit.
 fn left_in(group: &Path, layout: &Layout) -> Option<u64> {
     let (limit, usage) = (number(&group.join(layout.limit), "")?, number(&group.join(layout.usage), "")?);
     Some(limit.saturating_sub(usage.saturating_sub(number(&group.join("memory.stat"), layout.cache).unwrap_or(0))))

@@ -20,7 +20,7 @@ pub const OWN_DESCRIPTORS: usize = 512;
 /// have stopped.
 pub const SPACE_RESERVE_BYTES: u64 = 96 << 20;
 
-/// The next snapshot is expected to exceed the largest one by this part of it at most.
+/// The next snapshot is expected to exceed the largest one by at most that size divided by this number.
 pub const SPACE_SNAPSHOT_GROWTH_PART: u64 = 2;
 
 /// Room in the next snapshot for each remembered order. A confirmed one takes about 120 bytes, a held one more.
@@ -29,12 +29,13 @@ pub const SPACE_ORDER_BYTES: u64 = 200;
 /// A disk with fewer free inodes counts as full. A snapshot, a segment of the log and each small file need one.
 pub const SPACE_RESERVE_INODES: u64 = 16;
 
-/// A disk that was nearly full has room again with this much more than its reserve.
+/// A disk that was nearly full counts as having room again once it has this many bytes more than its reserve.
 pub const SPACE_RESUME_BYTES: u64 = 16 << 20;
 
-/// Time between the end of new connections and the first refusal of a stopping node. Buyers who keep a connection busy leave it meanwhile.
+/// How long a stopping node keeps accepting orders after it has stopped accepting connections. Clients with a busy connection move to
+/// another node meanwhile.
 pub const BUYERS_LEAVE_WITHIN: Duration = Duration::from_millis(250);
-/// Time for clients to take their last answers, after the longest drain.
+/// Time for clients to read their last responses, in addition to the drain timeout.
 pub const ANSWERS_TAKEN_WITHIN: Duration = Duration::from_secs(1);
 /// Time for the runtime's tasks and consensus to stop.
 pub const CONSENSUS_STOPPED_WITHIN: Duration = Duration::from_secs(5);

@@ -24,7 +24,7 @@ pub struct ServeOptions {
     pub bootstrap: bool,
     /// Whether and how to join a running cluster if the directory is empty.
     pub join: Option<Join>,
-    /// The highest level at which a new cluster begins, to test the rise of the level.
+    /// The highest level at which a new cluster begins. Tests lower it, so that they can raise the level later.
     pub founding_level: Level,
     /// Milliseconds added to this node's wall clock, to test clock faults.
     pub clock_offset_ms: i64,

@@ -49,7 +49,7 @@ impl Listeners {
     }
 }
 
-/// The ways of requests into the node.
+/// The entry points through which HTTP requests reach the node.
 #[derive(Default)]
 struct Entrances {
     api: Entrance<Front<Serving>>,
@@ -112,7 +112,7 @@ async fn run(options: ServeOptions) -> Result<(), ServeError> {
     if let Some(tls) = &tls {
         tokio::spawn(Arc::clone(tls).run(http_stop.clone()));
     }
-    // Both listeners share its certificate and its memory for requests.
+    // Both listeners share this configuration's certificate and its memory budget for requests.
     let common = ListenConfig { tls, ..wiring::listen_config(http) };
     let serving = entrances.serve((listeners.api, listeners.admin), (&common, &http.cors_origins), share, [&leaving, &http_stop]);
     let Node { runtime, raft, gate, metrics } = tokio::select! {
@@ -148,7 +148,7 @@ async fn run(options: ServeOptions) -> Result<(), ServeError> {
     let drained_by = Instant::now() + drain_limit;
     runtime.leave(drain_limit).await;
     http_stop.cancel();
-    // Clients may take their last answers for as long as the drain may still take.
+    // Clients may read their last responses until shortly after the drain's deadline.
     drop(tokio::time::timeout_at(drained_by + ANSWERS_TAKEN_WITHIN, serving).await);
     upkeep.abort();
     drop(tokio::time::timeout(CONSENSUS_STOPPED_WITHIN, runtime.stop()).await);
@@ -185,7 +185,8 @@ pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerList
     Ok(Node { runtime, raft, gate, metrics })
 }
 
-/// All founders vote. The configuration of a running cluster may name more members.
+/// Fails if a new cluster would have more founders than voters are allowed, because all founders vote. The configuration of a running
+/// cluster may name more members.
 fn refuse_many_founders(options: &ServeOptions, data: &DataDir) -> Result<(), ServeError> {
     let founders = options.config.members.len();
     if options.bootstrap && founders > MAX_VOTERS && data.peek()?.is_none_or(|identity| identity.cluster.is_none()) {
@@ -246,7 +247,7 @@ mod tests {
     use crate::runtime::limits::HAND_OVER_WITHIN;
     use holdfast_node_process::limits::LOG_WRITTEN_WITHIN;
 
-    /// At the end the stores write what they have gathered. A write that takes longer than their limit has failed.
+    /// At shutdown the stores flush their buffers. A write that exceeds their time limit counts as failed, which bounds the stop.
     #[test]
     fn the_systemd_unit_waits_for_the_longest_clean_stop() {
         let unit = include_str!("../../../deploy/systemd/holdfast@.service");

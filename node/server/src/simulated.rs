@@ -70,12 +70,12 @@ impl SimulatedNode {
         self.raft.status()
     }
 
-    /// The id of its cluster.
+    /// The id of the node's cluster.
     pub fn cluster(&self) -> Option<ClusterId> {
         self.raft.identity().cluster.as_ref().map(|roster| roster.cluster)
     }
 
-    /// The other cluster that it has met lately.
+    /// The id of another cluster with the same name and secret that the node has recently been in contact with.
     pub fn other_cluster(&self) -> Option<ClusterId> {
         self.raft.other_cluster()
     }
@@ -91,7 +91,7 @@ impl SimulatedNode {
         holdfast_node_process::locks::read(self.raft.inventory()).session_of(node).filter(|session| session.open).map(|session| session.id)
     }
 
-    /// The members, with the last applied entry. There are none below the level of members.
+    /// The last applied index and the member records at that index. There are no records below `Level::MEMBERS`.
     pub fn member_records(&self) -> (LogIndex, Arc<MemberRecords>) {
         let inventory = holdfast_node_process::locks::read(self.raft.inventory());
         (inventory.last_index(), Arc::clone(inventory.member_records()))

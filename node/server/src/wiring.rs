@@ -61,7 +61,7 @@ pub(crate) fn named_params(config: &Config) -> Vec<(&'static str, u64)> {
     params_by_name(&config.params()).into_iter().filter(|(key, _)| config.named_keys.iter().any(|named| named == key)).collect()
 }
 
-/// The access secret.
+/// Reads the access secret from `access.secret_file`, if that key is set.
 pub(crate) fn access_secret(options: &ServeOptions) -> Result<Option<Root>, ServeError> {
     let read = |file: &PathBuf| Root::read(file).map_err(|error| ServeError::Failed(format!("access.secret_file: {error}")));
     options.config.access.secret_file.as_ref().map(read).transpose()
@@ -87,7 +87,7 @@ pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> Raf
         cluster_name: config.cluster.name.clone(),
         cluster_secret: config.cluster.secret.as_ref().map(|secret| secret.reveal().to_owned()).unwrap_or_default(),
         other_secret: config.cluster.other_secret.as_ref().map(|secret| secret.reveal().to_owned()),
-        // Releases that know no TLS refuse this key, so no member that shares the configuration runs one.
+        // Releases without TLS reject the key `access.required`, so no member that shares this configuration runs such a release.
         tls_only: config.access.required,
         ignore_successor: config.cluster.ignore_successor.as_deref().and_then(|id| id.parse().ok()),
         timing: Timing {
@@ -113,7 +113,7 @@ pub(crate) fn http_limits(config: &Config) -> HttpLimits {
         max_body_bytes: http.max_body_bytes as usize,
         max_batch_body_bytes: http.max_batch_body_bytes as usize,
         max_event_streams: http.max_event_streams as usize,
-        // Two thirds of the connections, so that orders find one.
+        // Event streams get at most two thirds of the connections, so that some remain for orders.
         max_buyer_streams: http.max_buyer_streams.min(http.max_connections / 3 * 2) as usize,
     }
 }

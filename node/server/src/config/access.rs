@@ -1,4 +1,4 @@
-//! `[access]`: who may ask.
+//! `[access]`: authentication of callers.
 
 use std::path::PathBuf;
 

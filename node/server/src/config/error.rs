@@ -11,7 +11,7 @@ pub enum ConfigError {
     /// The file could not be read.
     #[error("{}: cannot be read: {source}", file.display())]
     Unreadable {
-        /// The file.
+        /// The path of the configuration file.
         file: PathBuf,
         /// Error of the operating system.
         source: io::Error,
@@ -19,7 +19,7 @@ pub enum ConfigError {
     /// A key is unknown, or its value is not allowed.
     #[error("{}: {key}: {reason}", file.display())]
     Refused {
-        /// The file.
+        /// The path of the configuration file.
         file: PathBuf,
         /// The key, such as `raft.heartbeat_ms` or `members[1].peer`.
         key: String,

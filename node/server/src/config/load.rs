@@ -74,18 +74,18 @@ fn outside_secret(config: &Config, file: &Path) -> Result<Option<ClusterSecret>,
     Ok(Some(ClusterSecret::new(secret.trim_end())))
 }
 
-/// The keys of the sections with replicated parameters, in a text that has parsed.
+/// The keys that `text` sets in the sections with replicated parameters. `text` must already have parsed.
 fn named_keys(text: &str) -> Vec<String> {
     let file: toml::Table = toml::from_str(text).unwrap_or_default();
     ["stock", "orders"].into_iter().filter_map(|section| file.get(section)?.as_table()).flat_map(|keys| keys.keys().cloned()).collect()
 }
 
-/// A path that a configuration names relative to itself.
+/// Resolves the path `named` relative to the folder of the configuration `file`.
 fn beside(file: &Path, named: &Path) -> PathBuf {
     file.parent().unwrap_or(Path::new(".")).join(named)
 }
 
-/// The parser's error in one sentence, with the key, the line number, and the character that it may be about.
+/// Turns a TOML syntax error into one sentence with the key, the line number, and any lookalike character that may have caused it.
 fn syntax(text: &str, error: &toml::de::Error) -> Flaw {
     let at = error.span().map_or(0, |span| span.start);
     let before = text.get(..at).unwrap_or_default();

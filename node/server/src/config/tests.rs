@@ -208,7 +208,7 @@ fn a_configuration_is_read_as_windows_saves_it() {
     );
 }
 
-/// Nodes of version 0.1.0 read it as part of the secret: without it, an upgraded node would be refused by the others.
+/// Nodes of version 0.1.0 read a byte order mark as part of the secret. An upgraded node that stripped it would be refused by the others.
 #[test]
 fn a_mark_before_the_secret_is_part_of_it_and_warned_of() {
     let (directory, file) = write_config(&with("#secret_file", "secret_file"));

@@ -1,7 +1,7 @@
 //! Reads text files as people and their editors save them.
 //!
-//! Windows tools write byte order marks and UTF-16, and hide the end of a file's name. Word processors replace quotation marks, hyphens and
-//! spaces by others that look the same. What is clear is read. For the rest the error names the cause.
+//! Windows tools write byte order marks and UTF-16, and hide file extensions. Word processors replace quotation marks, hyphens and spaces
+//! by others that look the same. Unambiguous input is accepted. Otherwise the error names the cause.
 
 use std::fs;
 use std::io;
@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 
-/// Begins a text in UTF-8 that a Windows tool wrote.
+/// The byte order mark, which Windows tools put at the start of UTF-8 text.
 pub(super) const MARK: char = '\u{feff}';
 
 /// Reads a text file in UTF-8, or in UTF-16 with a byte order mark.
 ///
-/// A mark before UTF-8 stays in the text: it belongs to a secret that all nodes read with it so far.
+/// A byte order mark before UTF-8 stays in the text, because earlier releases read it as part of a secret, and all nodes must agree.
 pub(super) fn read(file: &Path) -> io::Result<String> {
     let bytes = bounded_file::read(file, MAX_SMALL_FILE_BYTES).map_err(|error| explained(file, error))?;
     match &bytes[..] {
@@ -69,7 +69,7 @@ fn namesake(file: &Path) -> Option<PathBuf> {
     names.filter(|name| name.to_str().is_some_and(|name| plain(name) == wanted)).min().map(|name| file.with_file_name(name))
 }
 
-/// Says what to write instead of the first character of `line` that only looks right; `None` if there is none.
+/// Finds the first character of `line` that only looks like ASCII, and says what to write instead. `None` if there is none.
 pub(super) fn lookalike(line: &str) -> Option<String> {
     // A comment may contain anything.
     line.split('#').next()?.chars().find_map(|found| {

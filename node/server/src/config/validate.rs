@@ -13,7 +13,7 @@ pub(super) fn all(config: &Config) -> Checked {
     cluster(config)?;
     members(&config.members)?;
     raft(config)?;
-    // First, because limits of [stock] depend on them.
+    // Validate [orders] first, because limits of [stock] depend on it.
     orders(config)?;
     stock(config)?;
     http(config)?;
@@ -156,7 +156,7 @@ fn orders(config: &Config) -> Checked {
     let orders = &config.orders;
     within("orders.request_ttl_ms", orders.request_ttl_ms.0, 10, 60_000)?;
     at_least("orders.max_waiting", orders.max_waiting.into(), 1)?;
-    // Also those of [stock]. The state judges a change of them by the same bounds.
+    // This also validates the replicated parameters of [stock]. The state applies the same bounds to later changes.
     config.params().check().map_err(|flaw| Flaw::new(flaw.key(), flaw.to_string()))
 }
 

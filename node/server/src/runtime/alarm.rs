@@ -25,7 +25,7 @@ impl Default for Alarm {
 impl Alarm {
     /// Requests that the alarm fires at `moment` or earlier.
     pub(crate) fn set(&self, moment: Option<Moment>) {
-        // Every order comes here. Reading first keeps the cache line shared between the cores.
+        // Every order calls this. Loading before writing keeps the cache line shared between the cores.
         if let Some(moment) = moment
             && moment.0 < self.at.load(Ordering::Acquire)
             && moment.0 < self.at.fetch_min(moment.0, Ordering::AcqRel)
@@ -47,7 +47,7 @@ impl Alarm {
                 biased;
                 () = self.earlier.notified() => {}
                 () = tokio::time::sleep_until(instant) => {
-                    // Unset before the return, so that no later request is lost.
+                    // Reset before returning, so that a later call of `set` is not lost.
                     self.at.store(UNSET, Ordering::Release);
                     return;
                 }

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep};
 use super::message::{self, Message, Reply};
 use super::{Runtime, limits};
 
-/// The runtime as the service behind the Raft layer's forward connections.
+/// Lets the runtime handle the calls of other nodes, as the Raft layer's [`Service`].
 pub struct Answers(pub Arc<Runtime>);
 
 impl Service for Answers {
@@ -118,8 +118,8 @@ fn refuse_unless_batch(command: &[u8]) -> Option<Reply> {
     }
 }
 
-/// An adjustment that waits for returned units. It ends on drop, also if the caller disconnects: otherwise the SKU would get no more
-/// grants.
+/// A guard that tells the stock policy that an adjustment waits for returned units. Dropping it ends the wait, also if the caller
+/// disconnects: otherwise the SKU would get no more grants.
 struct Waiting<'a> {
     runtime: &'a Runtime,
     sku: SkuId,
@@ -140,7 +140,7 @@ impl Drop for Waiting<'_> {
     }
 }
 
-// By value, because `map_or_else` passes it so.
+// Takes the error by value, because callers pass this function to `map_or_else`.
 #[allow(clippy::needless_pass_by_value)]
 pub(super) fn refused(error: ProposeError) -> Reply {
     match error {
@@ -161,7 +161,7 @@ mod tests {
         let requests = vec![Request::Return { sku: SkuId(1), units: 2 }];
         let batch = codec::encode(&Command::Batch(Batch { session: SessionId(4), seq: Seq(1), requests }));
         assert!(refuse_unless_batch(&batch).is_none());
-        // An unknown kind of request, as of a newer build.
+        // An unknown kind of request, as a newer build might send.
         let mut newer = batch.clone();
         newer[4] = 6;
         let longer = [&batch[..], &[0]].concat();

@@ -13,7 +13,7 @@ use super::Runtime;
 use super::message::{self, Message, Reply};
 
 impl Runtime {
-    /// Sleeps while no limit is set.
+    /// Sends this node's charges to the other members at intervals. Sleeps while no rate limit is set.
     pub(crate) async fn run_charges(self: Arc<Self>) {
         let Some(raft) = self.consensus() else { return };
         loop {
@@ -21,7 +21,7 @@ impl Runtime {
             let charges = message::encode(&Message::Charges(self.meter.take_charges()));
             let members = read(raft.inventory()).members().to_vec();
             for node in members.into_iter().filter(|node| *node != self.config.node) {
-                // In a task of its own, so that a slow member delays no other. A call that nobody waits for is not sent.
+                // Use a separate task, so that a slow member delays no other. The task must await the call, or it would not be sent.
                 let (raft, charges) = (raft.clone(), charges.clone());
                 self.spawn(async move { drop(raft.call(node, charges, SHARE_WITHIN).await) });
             }

@@ -24,7 +24,7 @@ use super::steering::{Steered, Steering};
 
 /// Maximum drift between two nodes' hardware clocks, in parts per million. A generous bound.
 const DRIFT_PPM: u64 = 500;
-/// Error bound of an estimate before this node has settled, or has the answer of a leader.
+/// The error bound of cluster time until this node has set the time as leader, or has received it from a leader.
 const UNKNOWN_ERROR: Millis = Millis(3_600_000);
 
 /// The node's clocks.
@@ -42,11 +42,11 @@ pub(crate) struct Clock {
 struct Inner {
     steering: Steering,
     leads: bool,
-    /// The last answer of a leader.
+    /// The last cluster time that a leader reported to this node.
     reading: Option<Reading>,
 }
 
-/// Cluster time as a leader answered it. It is taken as true in the middle of the round trip, so half the round trip is its error.
+/// Cluster time as a leader reported it. The value is assumed to be from the middle of the round trip, so its error is half the round trip.
 #[derive(Clone, Copy, Debug)]
 struct Reading {
     stamp: Stamp,
@@ -105,7 +105,7 @@ impl Clock {
         }
     }
 
-    /// Records an applied stamp.
+    /// Advances the clock to the stamp of an applied entry, if the clock is behind it.
     pub(crate) fn saw(&self, stamp: Stamp) {
         let now = self.moment();
         if stamp > self.inner.load().steering.at(now) {
@@ -113,13 +113,13 @@ impl Clock {
         }
     }
 
-    /// Records a leader's answer to a message of `sent`: cluster time was `stamp` at some moment between `sent` and now.
+    /// Records a leader's response to a message sent at `sent`: cluster time was `stamp` at some moment between `sent` and now.
     pub(crate) fn leader_answered(&self, stamp: Stamp, sent: Moment) {
         let now = self.moment();
         let half = now.since(sent).0.div_ceil(2);
         let at = Moment(sent.0 + (now.0 - sent.0) / 2);
         self.change(|inner| {
-            // The answer of the last leader must not set the clock of this one back.
+            // A late response of the previous leader must not set this leader's clock back.
             if !inner.leads {
                 inner.reading = Some(Reading { stamp, at, half_trip: Millis(half) });
                 inner.steering.told(stamp, now.since(sent), now);

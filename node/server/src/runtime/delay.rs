@@ -23,16 +23,16 @@ use tokio::time::sleep_until;
 use super::Runtime;
 use super::limits::{DELAY_LOOK, DELAY_SAMPLES, PACE_GRAIN, SHED_LISTS_AT_PART, SHED_ORDERS_AT_PART, SHED_READS_AT_PART, SLOWEST_PACE};
 
-/// The delay of a node.
+/// The estimate of how long a new request would wait on this node.
 #[derive(Default)]
 pub(super) struct Delay {
     lateness_ms: AtomicU64,
-    /// Batches that leave before a request that arrives now, and the time for each.
+    /// The number of full batches ahead of a request that arrives now. `batch_micros` is the time that each takes.
     full_batches: AtomicU64,
     batch_micros: AtomicU64,
-    /// The commit time that the Desk's waits follow.
+    /// The rounded commit time by which the Desk's timeouts are scaled.
     pace_ms: AtomicU64,
-    /// Whether a request has asked since the last sample. An idle node takes none.
+    /// Whether a request has read the delay since the last sample. An idle node takes no samples.
     is_wanted: AtomicBool,
     wanted: Notify,
     estimate: Mutex<Estimate>,
@@ -41,14 +41,14 @@ pub(super) struct Delay {
 #[derive(Default)]
 struct Estimate {
     samples: [u64; DELAY_SAMPLES],
-    /// How long the last two batches took, in microseconds. The shorter one counts, as the other may have met a stall.
+    /// How long the last two batches took, in microseconds. The shorter time counts, because the other batch may have hit a stall.
     commits: [u64; 2],
-    /// From when on delay counts. `None` without a leader.
+    /// The moment from which samples count. `None` while there is no leader.
     counts_from: Option<Moment>,
 }
 
 impl Delay {
-    /// Records how long a commit took. Returns the time that the Desk's waits must follow, if that has changed.
+    /// Records how long a commit took. Returns the rounded commit time for scaling the Desk's timeouts, if that has changed.
     pub(super) fn committed(&self, micros: u64) -> Option<Millis> {
         let commits = &mut locked(&self.estimate).commits;
         *commits = [commits[1], micros];
@@ -58,7 +58,7 @@ impl Delay {
         (self.pace_ms.swap(pace, Relaxed) != pace).then_some(Millis(pace))
     }
 
-    /// No delay counts until the requests from before `now` are over.
+    /// Resets the estimate after a change of leader. No delay counts until the requests from before `now` have timed out.
     pub(super) fn leader_changed(&self, now: Moment, leader: Option<NodeId>, request_ttl: Millis) {
         let mut estimate = locked(&self.estimate);
         *estimate = Estimate { counts_from: leader.map(|_| now.after(request_ttl)), ..Estimate::default() };
@@ -69,7 +69,7 @@ impl Delay {
     /// Records the length of the Desk's queue.
     pub(super) fn queued(&self, requests: usize, per_batch: usize) {
         let full_batches = (requests / per_batch.max(1)) as u64;
-        // Every order reads it, so it is written only when it changes.
+        // Every order reads this value, so write it only when it changes.
         if self.full_batches.load(Relaxed) != full_batches {
             self.full_batches.store(full_batches, Relaxed);
         }

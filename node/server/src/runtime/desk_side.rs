@@ -34,7 +34,7 @@ impl Runtime {
             let result = act(&mut desk, &records, now);
             self.delay.queued(desk.queued(), self.config.desk.max_batch_requests);
             let effects = desk.take_effects();
-            // Taken under the Desk's lock: the thread that applies lets go of the entries once the Desk has settled them.
+            // Clone the entries under the Desk's lock, because the apply thread drops them once the Desk has processed them.
             let accepts = effects.iter().any(|effect| matches!(effect, Effect::Answer(_, Answer::Accepted { .. })));
             let entries = if accepts { locked(&self.settling).clone() } else { None };
             (result, effects, entries, desk.wake_at(), desk.is_drained())
@@ -47,7 +47,8 @@ impl Runtime {
         Some(result)
     }
 
-    /// `entries` are those that the Desk is settling. Their events have the seats of new orders.
+    /// Carries out the Desk's effects. `entries` are the applied entries that the Desk is processing; their events hold the seats of new
+    /// orders.
     fn carry_out(&self, effects: Effects, entries: &[Applied]) {
         for effect in effects {
             match effect {
@@ -73,7 +74,7 @@ impl Runtime {
         drop(self.proposals.try_send(batch));
     }
 
-    /// Reading first keeps the cache line shared between the cores.
+    /// Records that a buyer has sent a request. Loading before storing keeps the cache line shared between the cores.
     fn note_asked(&self) {
         if !self.asked.load(Ordering::Acquire) {
             self.asked.store(true, Ordering::Release);
@@ -106,8 +107,8 @@ impl Runtime {
         self.with_desk(|desk, _, _| desk.bound_batches(requests, bytes));
     }
 
-    /// Publishes the version of the applied access policy. The Raft layer reports an entry here before it counts as applied, so a freshness
-    /// proof never covers a policy that is not published.
+    /// Publishes the version of the applied access policy. The Raft layer reports an entry here before it counts as applied, so a node that
+    /// has caught up with a read index has also published the policy at that index.
     fn publish_access(&self) {
         let Some(version) = self.state().map(|state| state.policy().version) else { return };
         self.access.fetch_max(version, Ordering::AcqRel);
@@ -146,7 +147,8 @@ impl Runtime {
         }
     }
 
-    /// Releases the lock after each piece of a large batch: other threads admit requests while this one delivers the answers.
+    /// Passes applied entries to the Desk. Releases the lock after each piece of a large batch, so that other threads can admit requests
+    /// while this one delivers the answers.
     fn pass_to_desk(&self, entries: &Arc<[Applied]>) {
         *locked(&self.settling) = Some(Arc::clone(entries));
         let mut entries = entries.iter();

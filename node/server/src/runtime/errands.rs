@@ -1,4 +1,4 @@
-//! Background tasks of every node: open a session, prove freshness, report to the leader.
+//! Background tasks of every node: open a session, confirm with a read index that the state is current, and report to the leader.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,7 +13,7 @@ use super::message::{Message, NodeReport, Refill, Reply};
 use super::readiness::lossy_link_to_leader;
 use super::{Proof, Runtime, limits};
 
-/// The last look at why this node has no majority, or the start.
+/// When this node last checked why it has no majority (or when it started), and the cause that it found.
 struct Warned {
     at: Instant,
     cause: String,
@@ -47,7 +47,7 @@ impl Runtime {
 
     /// Opens a session. The Desk requests one only after it has caught up with a read index, so it never sells from stale state.
     async fn open_session(&self, open: OpenSession) -> bool {
-        // Slices would be lost to the others for as long as no batch gets through.
+        // Open no session while this node cannot get batches committed: the other nodes could not sell the slices that it would receive.
         if self.is_new_and_behind() || self.consensus().and_then(lossy_link_to_leader).is_some() {
             return false;
         }
@@ -55,8 +55,8 @@ impl Runtime {
         self.command(&Command::OpenSession(open)).await.is_ok()
     }
 
-    /// Whether this is a new member that is still far behind. The read index that it has reached is old then. A session would end the pace at which
-    /// the leader sends the log, long before the end of that log.
+    /// Whether this is a new member that is still far behind, so that the read index which it has reached is outdated. Opening a session
+    /// would end the leader's throttling of the log long before the member has caught up.
     fn is_new_and_behind(&self) -> bool {
         let own = self.config.node;
         self.is_behind.load(Ordering::Acquire)
@@ -71,8 +71,9 @@ impl Runtime {
         }
     }
 
-    /// Closes the session of a drained or leaving node if the Desk is done, and the session has units all the same: those of an earlier
-    /// process, or of a grant that was on its way. Otherwise nobody could sell them until the leader closes the session ten seconds later.
+    /// Closes the session of a drained or leaving node if the Desk has finished but the session still has units. These come from an earlier
+    /// process, or from a grant that was in flight. Otherwise no node could sell them until the leader closes the session ten seconds
+    /// later.
     pub(crate) async fn run_retirement(self: Arc<Self>) {
         loop {
             sleep(limits::RETIREMENT_LOOK).await;
@@ -91,7 +92,8 @@ impl Runtime {
         session.filter(|_| is_done && is_retired).map(|session| session.id)
     }
 
-    /// Gets freshness proofs on request, one at a time.
+    /// On request, fetches a read index and waits until it is applied, which confirms that this node's state is current. One runs at a
+    /// time.
     pub(crate) async fn run_probes(self: Arc<Self>) {
         loop {
             self.probe_wanted.notified().await;
@@ -128,7 +130,7 @@ impl Runtime {
         }
     }
 
-    /// Renews the freshness proof also without requests, because readiness depends on it.
+    /// Requests a new read index if the last one is old, even without client requests, because readiness depends on it.
     fn keep_proof(&self) {
         let now = self.clock.moment();
         if self.proof.borrow().is_none_or(|proof| now.since(proof.sent) >= limits::PROOF_KEPT) {
@@ -136,7 +138,7 @@ impl Runtime {
         }
     }
 
-    /// Whether a quorum confirmed this node's state lately.
+    /// Whether this node has recently caught up with a read index, which a quorum confirmed.
     pub(crate) fn is_proven(&self) -> bool {
         let now = self.clock.moment();
         self.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= READY_PROOF_AGE)

@@ -1,4 +1,5 @@
-//! What each node reports of its set-up and its machine, for `status` and `doctor`. They judge it; nothing here raises an alarm.
+//! The facts that each node reports about its configuration and its machine. The commands `status` and `doctor` evaluate them; nothing here
+//! raises an alarm.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use crate::disk_space::free_bytes;
 use crate::free_memory;
 
 impl Runtime {
-    /// Gives the runtime the gate, which knows the mode that this node enforces. Only the first call has an effect.
+    /// Gives the runtime the HTTP gate, which knows the access mode that this node enforces. Only the first call has an effect.
     pub(crate) fn report_access_of(&self, gate: &Arc<Gate<Serving>>) {
         self.gate.get_or_init(|| Arc::downgrade(gate));
     }
@@ -46,11 +47,11 @@ impl Runtime {
         facts.map_or_else(|| Reply::Refused("the node is starting or stopping".into()), |facts| Reply::Facts(SentFacts::new(&facts)))
     }
 
-    /// None while the node has no gate.
+    /// This node's own facts. `None` while the HTTP gate does not exist.
     async fn own_facts(&self, raft: &RaftNode) -> Option<NodeFacts> {
         let mut facts = NodeFacts::default();
         facts.access = self.gate.get()?.upgrade()?.enforced_mode();
-        // The numbers of the machine must not decide a simulated run.
+        // Skipped in a simulation, whose result must not depend on the real machine.
         if !cfg!(feature = "simulation") {
             let data = self.config.data.clone();
             let measure = move || (free_bytes(&data), free_memory::bytes());

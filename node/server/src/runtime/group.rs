@@ -39,7 +39,7 @@ pub(super) struct Batch {
 #[derive(Debug)]
 pub(super) struct Group<T> {
     held: Vec<(NodeId, T)>,
-    /// Nodes whose batches are logged and not applied yet. A batch may be lost, so they are forgotten when a wait ends.
+    /// Nodes whose batches are logged but not applied yet. Cleared when a wait times out, because a batch may be lost.
     in_flight: Vec<NodeId>,
     /// Nodes whose batches were applied since the last group was logged, and that have sent no new ones.
     answered: Vec<NodeId>,
@@ -49,7 +49,7 @@ pub(super) struct Group<T> {
     until: Moment,
     /// Number of next batches that pass without waiting.
     passing: usize,
-    /// Value of `passing` after the next wait without success.
+    /// The value that `passing` gets when the next wait times out. It doubles each time, as a backoff.
     penalty: usize,
     /// Number of batches in the last group.
     last_size: usize,
@@ -96,7 +96,7 @@ impl<T> Group<T> {
         if has_timed_out {
             self.wait_failed();
         } else if self.in_flight.is_empty() && self.held.len() >= self.expected {
-            // The expected batches came. One group of several may be chance, as when a node that seldom sells joins a busy one.
+            // The expected batches arrived. Reset the backoff only after two such groups in a row, because one may be a coincidence.
             self.penalty = if self.held.len() > 1 && self.last_size > 1 { 1 } else { self.penalty };
         } else if !passes && now < self.until && bytes < limits::GROUP_BYTES && self.held.len() < limits::GROUP_BATCHES {
             return Vec::new();
@@ -131,7 +131,7 @@ impl<T> Group<T> {
         batches
     }
 
-    /// A wait for busy nodes may last so many `syncs` longer than usual.
+    /// Starts a wait. If all nodes are busy, the wait is extended by the time of `syncs` disk syncs.
     fn begin_wait(&mut self, now: Moment, syncs: u32) {
         let longer = if self.has_idle_node { 0 } else { u64::try_from((self.sync * syncs).as_millis()).unwrap_or(u64::MAX) };
         self.until = now.after(limits::GROUP_WAIT).after(Millis(longer).min(limits::GROUP_DISK_WAIT_AT_MOST));
@@ -148,7 +148,7 @@ impl<T> Group<T> {
         self.landed(now, node);
     }
 
-    /// The node has no batch in flight any more. A batch that this leader does not count as in flight changes nothing.
+    /// Records that the batch of `node` is no longer in flight. Does nothing if this leader did not count it as in flight.
     fn landed(&mut self, now: Moment, node: NodeId) {
         if !self.in_flight.contains(&node) {
             return;

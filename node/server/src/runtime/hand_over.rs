@@ -15,7 +15,7 @@ impl Runtime {
     /// leader once this one is silent.
     pub async fn hand_over(&self) {
         let Some(raft) = self.consensus() else { return };
-        // Without a majority nobody can take it.
+        // Without a majority, no other node could become the leader.
         if !raft.leader().borrow().is_self || !self.is_proven() || other_voters(raft).next().is_none() {
             return;
         }
@@ -26,7 +26,7 @@ impl Runtime {
         }
     }
 
-    /// Looks regularly whether this node should lead on.
+    /// Checks at intervals whether this node is a drained leader, and hands over if a suitable voter exists.
     pub(crate) async fn run_hand_overs(self: Arc<Self>) {
         loop {
             sleep(limits::HAND_OVER_LOOK).await;
@@ -38,8 +38,8 @@ impl Runtime {
         }
     }
 
-    /// The other voters that may sell, if an operator drained this node and it has finished its orders. One of them must also lead well.
-    /// Otherwise the transfer would choose another drained voter, which would hand back.
+    /// The other voters that may sell. Empty unless an operator has drained this node and it has finished its orders. The caller hands over
+    /// only if one of them would also lead well: otherwise the transfer would choose another drained voter, which would hand back.
     fn better_than_drained(&self, raft: &RaftNode) -> Vec<NodeId> {
         let own = self.config.node;
         let voters: Vec<NodeId> = other_voters(raft).collect();

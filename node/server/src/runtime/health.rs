@@ -35,7 +35,7 @@ impl Runtime {
             return Heard::Said(self.condition(raft).await);
         }
         let knows_question = || raft.known_level(node) >= Some(Level::REPAIRS);
-        // Every build knows this message, and the connection for it tells which build the member runs now.
+        // Every build knows this message, and the handshake of its connection reveals which build the member runs now.
         if !knows_question() && self.ask_node(raft, node, &Message::Standing, HEALTH_TIMEOUT).await.is_err() {
             return Heard::Nothing;
         }
@@ -56,7 +56,7 @@ impl Runtime {
         Condition { unready, missing: raft.orders().missing(), alarms }
     }
 
-    /// What an operator should look at, of the things that only this node knows.
+    /// The alarms that only this node can detect, as texts for operators.
     async fn own_alarms(&self, raft: &RaftNode) -> Vec<String> {
         let mut alarms = raft.alarms();
         alarms.extend(meeting_alarm(raft).into_iter().chain(self.link_alarms(raft)));
@@ -78,14 +78,14 @@ impl Runtime {
         alarms
     }
 
-    /// A member without a vote may be far away on purpose.
+    /// The alarms about bad links. A learner ignores links that are only slow, because it may be far away on purpose.
     pub(super) fn link_alarms(&self, raft: &RaftNode) -> Vec<String> {
         let votes = || read(raft.inventory()).voters().contains(&self.config.node);
         let is_alarm = |link: &BadLink| !matches!(link.fault, LinkFault::Slow(_) | LinkFault::Thin(_)) || votes();
         raft.bad_links().into_iter().filter(is_alarm).map(|link| link.to_string()).collect()
     }
 
-    /// What was set aside in the data directory.
+    /// The names of the damaged files that were set aside in the data directory.
     pub(super) async fn set_aside(&self) -> Vec<String> {
         let data = self.config.data.clone();
         holdfast_raft::blocking(move || set_aside_in(&data)).await.unwrap_or_default()

@@ -1,4 +1,4 @@
-//! The leader's tasks: receive reports, run the stock policy, and have the cluster clock steered.
+//! The leader's tasks: receive reports, run the stock policy, and steer the cluster clock.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -45,7 +45,7 @@ impl Runtime {
         if self.clock.is_settling() {
             self.steer(raft);
         }
-        // The member would take any time in the answer for cluster time.
+        // Refuse until cluster time is known, because the member would adopt whatever time the response carries.
         let Some(stamp) = self.clock.stamp() else { return Reply::NotLeader(None) };
         let returns = locked(&self.reports).returns.remove(&node).unwrap_or_default().into_iter().collect();
         Reply::Report(ReportReply { now: stamp, returns })

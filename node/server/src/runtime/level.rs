@@ -24,7 +24,7 @@ impl Runtime {
                     return if is_applied { Ok(read(raft.inventory()).level()) } else { Err(Unavailable::Unknown.into()) };
                 }
                 Ok(Reply::OlderMembers(members)) => return Err(RaiseError::OlderMembers(members)),
-                // A build that does not know the message is itself too old.
+                // A leader that cannot decode the message runs a build that is itself too old.
                 Ok(Reply::Refused(_)) => return Err(RaiseError::OlderMembers(self.raft()?.leader().borrow().leader.into_iter().collect())),
                 Ok(Reply::NotLeader(_)) | Err(NoReply::NotSent) if !left.is_zero() => sleep(limits::LEADER_PAUSE).await,
                 Ok(Reply::NotLeader(_)) | Err(NoReply::NotSent) => return Err(Unavailable::NoLeader.into()),

@@ -13,7 +13,7 @@ pub const GROUP_WAIT: Millis = Millis(4);
 pub const GROUP_BUSY_REQUESTS: usize = 4;
 /// While a group of busy nodes is in flight, the wait may be longer by this many syncs.
 pub const GROUP_WAIT_SYNCS: u32 = 2;
-/// It may be longer by this time at most. Both waits together stay well below [`PROPOSE_TIMEOUT`].
+/// Upper bound of the time that a slow disk adds to a group's wait. Both waits together stay well below [`PROPOSE_TIMEOUT`].
 pub const GROUP_DISK_WAIT_AT_MOST: Millis = Millis(100);
 /// A batch of this many bytes or more never waits for a group, which would save little in comparison.
 pub const GROUP_BYTES: usize = 8 << 10;
@@ -32,7 +32,8 @@ pub const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 pub const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout of one request for a read index, which takes up to three round trips at a follower.
 pub const READ_TRY_TIMEOUT: Duration = Duration::from_secs(1);
-/// The cluster's status leaves out what only the leader knows if that does not answer within this time. `holdfast status` waits little longer.
+/// The cluster's status omits what only the leader knows if the leader does not respond within this time. `holdfast status` waits only a
+/// little longer.
 pub const STANDING_TIMEOUT: Duration = Duration::from_millis(500);
 /// An overview leaves out the counters of a member that does not answer within this time.
 pub const COUNTERS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -56,29 +57,29 @@ pub const AWAIT_NOTICE: Duration = Duration::from_millis(20);
 pub const ADJUSTMENT_WAIT: Duration = Duration::from_secs(1);
 /// Interval at which a waiting adjustment checks the pool.
 pub const ADJUSTMENT_LOOK: Duration = Duration::from_millis(10);
-/// A node renews its freshness proof at this age, also without requests.
+/// A node fetches a new read index when its last one is this old, even without client requests.
 pub const PROOF_KEPT: Millis = Millis(800);
 
 /// A node whose orders have waited this long for a commit is not ready.
 pub const UNCOMMITTED_READY_FOR: Millis = Millis(5_000);
 
-/// Interval at which a node without a majority looks for a new cause to log.
+/// Interval at which a node without a majority checks for a new cause to log.
 pub const NO_MAJORITY_WARNING_EVERY: Duration = Duration::from_secs(5);
 /// Maximum age of the last stamp in the log while buyers send requests.
 pub const STAMP_AGE: Millis = Millis(1_000);
-/// Longest time that a node spends on handing the leadership over. After it the others notice themselves that it is silent.
+/// Longest time that a node spends on handing the leadership over. If it gives up, the others elect a leader once it is silent.
 pub const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
-/// Interval at which a leader looks whether another node should lead.
+/// Interval at which a leader checks whether it is drained and should hand over.
 pub const HAND_OVER_LOOK: Duration = Duration::from_millis(250);
-/// Pause after such a leader has handed over, or has tried to.
+/// Pause after a drained leader has handed over, or has tried to.
 pub const HAND_OVER_PAUSE: Duration = Duration::from_secs(5);
 /// Interval at which a busy node samples its delay.
 pub const DELAY_LOOK: Millis = Millis(25);
-/// The least of this many samples is the wait for a processor.
+/// The wait for a processor is estimated as the minimum of this many samples of timer lateness.
 pub const DELAY_SAMPLES: usize = 5;
-/// The Desk's waits follow the commit time in steps of this size. The first step leaves the default waits as they are.
+/// The commit time that scales the Desk's timeouts is rounded up to a multiple of this. Up to this value, the default timeouts apply.
 pub const PACE_GRAIN: Millis = Millis(100);
-/// They follow it up to this time.
+/// Upper bound of the commit time that scales the Desk's timeouts.
 pub const SLOWEST_PACE: Millis = Millis(1_000);
 /// Costly reads of callers without a key are shed above a delay of `orders.request_ttl_ms` divided by this.
 pub const SHED_READS_AT_PART: u64 = 8;
@@ -88,11 +89,12 @@ pub const SHED_ORDERS_AT_PART: u64 = 4;
 pub const SHED_LISTS_AT_PART: u64 = 2;
 /// Interval at which a node measures its free disk space, and tells the leader.
 pub const SPACE_LOOK: Duration = Duration::from_millis(250);
-/// A member that is silent for so many of these intervals no longer counts as one with room. A restart or an election takes less.
+/// A member that is silent for this many [`SPACE_LOOK`] intervals no longer counts as having disk space. A restart or an election takes
+/// less.
 pub const SPACE_SILENT_LOOKS: u32 = 40;
 /// Interval at which a node compares the settings of the cluster with its configuration file.
 pub const SETTINGS_LOOK: Duration = Duration::from_secs(1);
 /// Pause between two attempts to open a session.
 pub const SESSION_PAUSE: Duration = Duration::from_millis(50);
-/// Interval at which a drained or leaving node looks whether its session has units that nobody returns.
+/// Interval at which a drained or leaving node checks whether its session still has units that would otherwise not be returned.
 pub const RETIREMENT_LOOK: Duration = Duration::from_millis(250);

@@ -37,7 +37,8 @@ impl Runtime {
         self.ask_node(raft, leader, message, limit).await
     }
 
-    /// The same for a message that may be repeated. The wait ends when the leader changes: the old one may never answer.
+    /// Like `ask_leader`, for a message that is safe to repeat. Stops waiting when the leader changes, because the old one may never
+    /// respond.
     pub(super) async fn ask_current_leader(&self, message: &Message, limit: Duration) -> Result<Reply, NoReply> {
         let mut leader = self.consensus().ok_or(NoReply::NotSent)?.leader();
         leader.mark_unchanged();

@@ -29,7 +29,7 @@ pub(crate) enum Message {
     Standing,
     /// Requests a higher level of the cluster.
     RaiseLevel(Level),
-    /// The same, as the act of an operator. Sent only at [`Level::ACCESS`] or above.
+    /// Like `RaiseLevel`, but records the operator in the audit log. Sent only at [`Level::ACCESS`] or above.
     RaiseLevelBy(Level, Who),
     /// Requests the receiver's counters, for `GET /v1/overview`.
     Counters,
@@ -61,7 +61,7 @@ pub(crate) struct NodeReport {
 /// A node's need for units of one SKU.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Refill {
-    /// The SKU.
+    /// The SKU that needs units.
     pub sku: SkuId,
     /// Units that would last the node for a while.
     pub units: u64,
@@ -96,7 +96,7 @@ pub(crate) struct Standing {
 /// The reply to a [`Message`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Reply {
-    /// The command is queued in the leader's log. The sender sees the outcome in its own apply.
+    /// The command is queued for the leader's log. The sender learns the outcome when it applies the entry itself.
     Queued,
     /// The leader has applied the command.
     Applied {
@@ -119,7 +119,7 @@ pub(crate) enum Reply {
     Unknown,
     /// The message is too long for the log, or this build cannot decode it. It had no effect.
     Refused(String),
-    /// The level stays: these members are down, or run a build that does not know the new one.
+    /// The level was not raised, because these members are down or run a build that does not know the new level.
     OlderMembers(Vec<NodeId>),
     /// The reply to [`Message::Counters`].
     Counters {
@@ -127,7 +127,7 @@ pub(crate) enum Reply {
         started: u64,
         /// Time since the node started.
         uptime_ms: u64,
-        /// What it has counted since.
+        /// The node's counters since its start.
         counted: Counted,
     },
     /// The reply to [`Message::Charges`].
@@ -155,7 +155,7 @@ impl From<CommandOutcome> for WireOutcome {
             CommandOutcome::Sku(done) => WireOutcome::Sku(done),
             CommandOutcome::Policy(set) => WireOutcome::Policy(set),
             CommandOutcome::Upkeep(done) => WireOutcome::Upkeep(done),
-            // A node sees the outcomes of its session and batches in its own apply.
+            // These outcomes need not be sent: a node learns those of its session and its batches when it applies the entries itself.
             CommandOutcome::Done
             | CommandOutcome::MembersSet
             | CommandOutcome::SessionOpened(SessionOpened::Opened { .. } | SessionOpened::Outdated | SessionOpened::NotMember)

@@ -98,9 +98,9 @@ pub struct RuntimeConfig {
     pub wall_offset_ms: i64,
     /// The replicated parameters that the configuration file names, with its values.
     pub named_params: Vec<(&'static str, u64)>,
-    /// The shortest election timeout, for operators.
+    /// The shortest election timeout. Only reported to operators.
     pub election_timeout: Millis,
-    /// Whether the listeners insist on TLS, for operators.
+    /// Whether the HTTP listeners require TLS. Only reported to operators.
     pub tls_only: bool,
 }
 
@@ -110,7 +110,7 @@ pub struct Runtime {
     clock: Arc<Clock>,
     metrics: Arc<Metrics>,
     core: OnceLock<Core>,
-    /// The entries that the Desk is settling. Any thread that calls the Desk may get some of their answers.
+    /// The applied entries that the Desk is processing. Any thread that calls the Desk may have to deliver some of their answers.
     settling: Mutex<Option<Arc<[Applied]>>>,
     alarm: Alarm,
     /// Batches for the proposer. The Desk has one in flight, so a short queue is enough.
@@ -130,7 +130,7 @@ pub struct Runtime {
     refills: Mutex<BTreeMap<SkuId, (u64, u64)>>,
     applied: watch::Sender<LogIndex>,
     proof: watch::Sender<Option<Proof>>,
-    /// Version of the access policy that this node has applied: for a look at every request, and to wait for a change.
+    /// The version of the access policy that this node has applied. Every request reads the atomic; tasks wait for a change on the channel.
     access: AtomicU64,
     access_changes: watch::Sender<u64>,
     meter: Meter,
@@ -139,7 +139,7 @@ pub struct Runtime {
     policy_wanted: Notify,
     reports: Mutex<PeerReports>,
     space: Mutex<space::Space>,
-    /// The function behind `/readyz`. It is the gate's, which is made after the runtime.
+    /// The function that answers `/readyz`. The HTTP gate supplies it later, because the gate is created after the runtime.
     readiness: OnceLock<Readiness>,
     /// Weak, because the gate owns the runtime.
     gate: OnceLock<Weak<Gate<Serving>>>,
@@ -164,10 +164,10 @@ struct Core {
     desk: Mutex<Desk<Waiter>>,
 }
 
-/// A proof that this node's state was fresh.
+/// Records that this node has caught up with a read index: its state includes everything that was committed before `sent`.
 #[derive(Clone, Copy, Debug)]
 pub struct Proof {
-    /// When the node requested the proof, in monotonic time.
+    /// When the node requested the read index, in monotonic time.
     pub sent: Moment,
     /// The same moment in cluster time, minus the error bound.
     pub as_of: Stamp,
@@ -256,7 +256,7 @@ impl Runtime {
         if !self.config.named_params.is_empty() {
             self.spawn(Self::run_settings(Arc::clone(self)));
         }
-        // Simulated disks have no size, and that of the machine must not decide a run.
+        // Skipped in a simulation: simulated disks have no size, and the real disk must not influence a run.
         if !cfg!(feature = "simulation") {
             self.spawn(Self::run_own_space(Arc::clone(self)));
             self.spawn(Self::run_space(Arc::clone(self)));
@@ -276,7 +276,8 @@ impl Runtime {
         });
     }
 
-    /// Drains within `limit`, then hands the leadership over. Both need a majority, so this ends as soon as the majority has.
+    /// Drains within `limit`, then hands the leadership over. Both steps need a majority, so this returns early if the majority has
+    /// stopped.
     pub async fn leave(self: &Arc<Self>, limit: std::time::Duration) {
         let Some(raft) = self.consensus() else { return self.drain(limit).await };
         tokio::select! {

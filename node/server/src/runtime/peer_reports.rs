@@ -23,14 +23,14 @@ pub(crate) struct PeerReport {
     pub applied: LogIndex,
     /// The member's wall clock at the report.
     wall: Stamp,
-    /// The same by the report before it.
+    /// The member's wall clock at the time of this report, extrapolated from the previous report.
     wall_before: Stamp,
     pub version: String,
 }
 
 impl PeerReport {
-    /// The member's wall clock at `now`: the reported time plus the monotonic time since. This node's wall clock may have been set in
-    /// between, and all other clocks would then seem to have moved with it.
+    /// The member's wall clock at `now`: the reported time plus the monotonic time since. This node's own wall clock is not used, because
+    /// it may have been set in between, and all other clocks would then seem to have moved with it.
     ///
     /// A report that was delayed shows a clock that is behind, so the later of the last two readings counts.
     pub(crate) fn wall_at(&self, now: Moment) -> Stamp {

@@ -48,7 +48,8 @@ impl Runtime {
         }
     }
 
-    /// Whether this node leads, or has sent the leader a batch lately. Other nodes get late notices.
+    /// Whether this node learns of commits without delay: it leads, or has sent the leader a batch lately. The leader delays commit
+    /// notifications to other nodes.
     pub(super) fn learns_commits_at_once(&self) -> bool {
         self.leads.load(Ordering::Acquire) || self.clock.moment().0 < self.awaits_until.load(Ordering::Acquire)
     }
@@ -83,13 +84,13 @@ impl Runtime {
             let dropped = self.dropped.clone();
             // If this queue is full, the batch is lost, and its node proposes it again.
             let result = raft.propose_unwatched(bytes, move |again| drop(dropped.try_send((node, again)))).await;
-            // A node that no longer waits for this sees the batch in its own apply, or proposes it again.
+            // If the sender no longer waits, its node sees the batch when it applies it, or proposes the batch again.
             drop(queued.send(result));
         }
     }
 
-    /// While this node leads, proposes batches again that consensus dropped. A batch that is logged twice has no second effect. This has no
-    /// test of its own, because consensus drops a queued batch only if a thread stalls between two looks at the clock.
+    /// While this node leads, proposes batches again that openraft dropped. A batch that is logged twice has no second effect. This has no
+    /// test of its own, because openraft drops a queued batch only if a thread stalls between two readings of the clock.
     /// `raft/tests/raft/replication.rs` tests that the drop is reported.
     pub(super) async fn run_dropped(self: Arc<Self>, mut dropped: mpsc::Receiver<(NodeId, Bytes)>) {
         while let Some(first) = dropped.recv().await {
@@ -130,7 +131,7 @@ impl Runtime {
                 let requests = if let BatchResult::Judged(judged) = result { judged.outcomes.len() } else { 0 };
                 let mut group = locked(&self.group);
                 group.saw_applied(now, *node, requests);
-                // The second wait may end before the first would have.
+                // Set the alarm again: the wait for the next batches may end earlier than the wait for the group in flight would have.
                 self.group_alarm.set(group.wake_at());
             }
         }

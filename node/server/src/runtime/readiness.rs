@@ -10,7 +10,7 @@ use super::superseded::why_superseded;
 use super::{Runtime, limits};
 
 impl Runtime {
-    /// A bad link is added to the reason: it is the likely cause of any other.
+    /// Whether this node can sell, or the reason why not. A bad link is appended to the reason, because it is the likely cause.
     pub(super) fn readiness(&self, raft: &RaftNode) -> Result<(), String> {
         if self.draining.load(Ordering::Acquire) {
             return Err(why_superseded(raft).unwrap_or_else(|| "the node is shutting down".into()));
@@ -54,7 +54,8 @@ impl Runtime {
     }
 }
 
-/// Such a link passes proofs of freshness and the command that opens a session, but no full batch.
+/// The link to the leader, if it loses large packets. Read indexes and the command that opens a session pass such a link, but no full
+/// batch.
 pub(super) fn lossy_link_to_leader(raft: &RaftNode) -> Option<BadLink> {
     let leader = raft.leader().borrow().leader?;
     raft.bad_links().into_iter().find(|link| link.node == leader && link.fault == LinkFault::LosesLarge)

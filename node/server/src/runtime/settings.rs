@@ -1,5 +1,5 @@
-//! Warns if this node's file names another value of a replicated parameter than the cluster has. An operator who edited the file would
-//! otherwise believe that the edit counts.
+//! Warns if this node's configuration file sets a replicated parameter to another value than the cluster has. An operator who edited the
+//! file would otherwise believe that the edit took effect.
 
 use std::sync::Arc;
 

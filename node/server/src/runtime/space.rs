@@ -29,12 +29,12 @@ pub(super) struct Space {
     orders_stopped: bool,
 }
 
-/// What the leader knows about the disks of the members. Sent as it is: never add a field.
+/// What the leader knows about the disks of the members. Nodes exchange this type, so the serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Disks {
-    /// Members that were short of space when they last said.
+    /// Members whose last report said that they are short of disk space.
     short: BTreeSet<NodeId>,
-    /// Members that do not report, with the number of looks since they did.
+    /// Members that do not report, each with the number of checks since its last report.
     silent: BTreeMap<NodeId, u32>,
 }
 
@@ -44,7 +44,7 @@ impl Disks {
         self.short.extend(is_short.then_some(node));
     }
 
-    /// Counts the silence of members, and forgets nodes that are none.
+    /// Counts one more silent check for each member that does not report. Forgets nodes that are down or no longer members.
     fn look(&mut self, members: &[NodeId], reports: impl Fn(NodeId) -> bool) {
         let silent = members.iter().filter(|node| !reports(**node));
         self.silent = silent.map(|node| (*node, self.silent.get(node).map_or(1, |looks| looks.saturating_add(1)))).collect();
@@ -55,7 +55,7 @@ impl Disks {
         self.silent.get(&node).is_some_and(|looks| *looks >= limits::SPACE_SILENT_LOOKS)
     }
 
-    /// Whether every majority of the running voters has one that is short.
+    /// Whether new orders must stop: a voter is short of space, and the running voters with room are no majority.
     fn stop_orders(&self, voters: &[NodeId]) -> bool {
         let with_room = voters.iter().filter(|node| !self.short.contains(node) && !self.is_down(**node)).count();
         voters.iter().any(|node| self.short.contains(node)) && with_room * 2 <= voters.len()
@@ -89,7 +89,7 @@ impl Runtime {
         (space.is_short, space.reserve_bytes) = (is_short, reserve_bytes);
     }
 
-    /// Exchanges news with the leader, and stops or resumes new orders.
+    /// Tells the leader whether this disk is short of space, copies what the leader knows of all disks, and stops or resumes new orders.
     pub(crate) async fn run_space(self: Arc<Self>) {
         loop {
             sleep(limits::SPACE_LOOK).await;
@@ -137,7 +137,7 @@ impl Runtime {
         Reply::Space(disks.clone())
     }
 
-    /// For operators. This node knows its own disk also without a leader.
+    /// The disk space status for operators. It includes this node's own disk even without a leader.
     pub(super) fn space_view(&self) -> holdfast_api::Space {
         let space = locked(&self.space);
         let mut disks = space.disks.clone();

@@ -38,7 +38,7 @@ impl Runtime {
         members.sort_unstable_by_key(|member| member.node);
         ClusterView {
             cluster_id: cluster_id(raft),
-            // An isolated leader still answers itself. Only a freshness proof shows that a majority follows it.
+            // An isolated leader still answers its own request. Only a recent read index shows that a majority follows it.
             leader: status.leader.filter(|_| standings.is_some() && self.is_proven()),
             term: status.term,
             committed: status.committed,
@@ -67,7 +67,7 @@ impl Runtime {
         let session = read(raft.inventory()).session_of(node).filter(|session| session.open).map(|session| session.id);
         let known = standings.and_then(|standings| standings.iter().find(|standing| standing.node == node));
         let record = records.get(node);
-        // A member that has moved told its addresses to its member record.
+        // A member that has moved has its current addresses in its member record.
         let moved = record.and_then(|record| record.addresses.as_ref());
         let address = |of_member: fn(&Addresses) -> &str, founded: &str| moved.map_or(founded, of_member).to_owned();
         MemberView {
@@ -113,7 +113,7 @@ impl Runtime {
     }
 }
 
-/// A member that has its member record, and gets no log yet.
+/// The status of a joining member that has a member record but is not in Raft's membership yet.
 fn joining_view(record: &MemberRecord) -> MemberView {
     let [api, admin, peer] = record.addresses.clone().map(|to| [to.api, to.admin, to.peer].map(String::from)).unwrap_or_default();
     MemberView {

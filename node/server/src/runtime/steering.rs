@@ -37,9 +37,9 @@ pub(crate) struct Steering {
     paced_for: Millis,
     /// Whether a step may still be taken in this term.
     may_step: bool,
-    /// Whether the clock shows cluster time: it has settled, or a leader has told the time.
+    /// Whether the clock shows cluster time: this node has settled it as leader, or has received the time from a leader.
     has_time: bool,
-    /// Since when a settling leader has a majority of the clocks.
+    /// When a settling leader had first measured a majority of the wall clocks.
     measured_since: Option<Moment>,
 }
 
@@ -56,9 +56,9 @@ pub(crate) enum Pace {
 pub(crate) enum Steered {
     /// The pace was set.
     Paced(Pace),
-    /// The clock has the time from now on.
+    /// The clock was set for the first time, and shows cluster time from now on.
     Settled,
-    /// The clock has the earliest time of a majority whose clocks disagree. A later step may correct it.
+    /// The clock was set for the first time, to the earliest time of a majority whose clocks disagree. A later step may correct it.
     SettledInDoubt,
     /// The clock was set forward by this much. Raises an alarm.
     Stepped(Millis),
@@ -66,7 +66,8 @@ pub(crate) enum Steered {
     Unmeasured,
 }
 
-/// What the measured clocks say about a majority of the voters. If all of an odd number are measured, all three are the median.
+/// Bounds on the time that a majority of the voters' wall clocks shows. With an odd number of voters that are all measured, all three
+/// fields equal the median.
 struct Majority {
     /// A majority shows at least this.
     reached: Stamp,
@@ -98,7 +99,7 @@ impl Steering {
         Self { anchor, anchored: now, pace: Pace::Even, paced_for: Millis(0), may_step: false, has_time: false, measured_since: None }
     }
 
-    /// Whether the clock shows cluster time. Otherwise it is only not ahead of it.
+    /// Whether the clock shows cluster time. Otherwise its value is only a lower bound of cluster time.
     pub(crate) fn has_time(&self) -> bool {
         self.has_time
     }
@@ -122,10 +123,10 @@ impl Steering {
         }
     }
 
-    /// Records the time that a leader has told at most `age` ago.
+    /// Records the cluster time that a leader reported at most `age` ago.
     ///
-    /// This also sets the clock back, to the most that the leader's can show by now. Otherwise a follower whose hardware clock runs fast would
-    /// gain on the leader for months, and put cluster time ahead when it is elected.
+    /// This also sets the clock back, to the latest time that the leader's clock can show by now. Otherwise a follower whose hardware clock
+    /// runs fast would gain on the leader for months, and put cluster time ahead when it is elected.
     pub(crate) fn told(&mut self, stamp: Stamp, age: Millis, now: Moment) {
         let latest = stamp + Millis(age.0.saturating_mul(2)) + TOLERANCE;
         self.re_anchor(self.at(now).clamp(stamp, latest), now);
@@ -172,7 +173,7 @@ impl Steering {
         steered
     }
 
-    /// Takes the first step, however small: no stamp of this leader lies before it.
+    /// Sets the clock for the first time. It steps however small the gap is, because this leader has issued no stamp yet.
     fn settle(&mut self, now: Moment, majority: &Majority) -> Steered {
         let first = self.anchor.max(majority.reached);
         let is_open = majority.may_have_reached - first > STEP_ABOVE;
@@ -238,7 +239,7 @@ mod tests {
     #[test]
     fn a_follower_with_a_fast_hardware_clock_does_not_put_time_ahead_when_it_leads() {
         let mut clock = Steering::new(Stamp(0), at(0));
-        // It gains a tenth: 100 s in this time.
+        // The follower's clock runs 10 % fast, and would gain 100 s during this loop.
         for second in 0..=1_000 {
             clock.told(LOG + Millis(second * 1_000), Millis(10), at(second * 1_100));
         }

@@ -1,6 +1,7 @@
 //! Stops selling when a restored cluster has replaced this one, and tells the operator when two clusters have met.
 //!
-//! The node refuses changes as one that shuts down, and keeps answering reads: operators may need its orders. Only a restart ends that.
+//! The node refuses changes as it does during a shutdown, and keeps answering reads: operators may need its orders. Only a restart ends
+//! this state.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

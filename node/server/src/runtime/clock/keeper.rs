@@ -9,11 +9,11 @@ use tokio::time::Instant;
 use crate::runtime::steering::Steered;
 use crate::runtime::{Runtime, limits};
 
-/// What the leader remembers between two looks at the clocks.
+/// What the leader remembers between two checks of the wall clocks.
 pub(crate) struct Timekeeper {
     looked: Instant,
     was_measured: bool,
-    /// The findings of the last look, each with whether it is logged.
+    /// The findings of the last check, each with whether it has been logged.
     findings: Vec<(Finding, bool)>,
 }
 
@@ -22,7 +22,8 @@ impl Timekeeper {
         Self { looked: Instant::now(), was_measured: true, findings: Vec::new() }
     }
 
-    /// Logs a finding once, when two looks in a row have made it: a leader that has just begun may have one late report of a member.
+    /// Logs a finding once, when two checks in a row have made it. One check is not enough, because a new leader may have only one delayed
+    /// report of a member.
     fn log(&mut self, findings: Vec<Finding>) {
         let before = std::mem::take(&mut self.findings);
         for finding in findings {
@@ -41,7 +42,7 @@ pub(crate) fn offset_ms(wall: Stamp, cluster: Stamp) -> i64 {
 }
 
 impl Runtime {
-    /// Looks at the clocks if that is due.
+    /// Steers cluster time and logs wrong wall clocks, if a check is due.
     pub(crate) fn keep_time(&self, raft: &RaftNode, keeper: &mut Timekeeper) {
         if keeper.looked.elapsed() < limits::STEER_EVERY && !self.clock.is_settling() {
             return;
@@ -74,7 +75,8 @@ impl Runtime {
         steered
     }
 
-    /// The members are those of the log, not of the state: after a start the state may have none yet, or those of long ago.
+    /// The wall clock of each member. Uses openraft's membership, because just after a start the applied state may have no members or
+    /// outdated ones.
     fn measure(&self, raft: &RaftNode) -> Vec<Measured> {
         let members = raft.status().members;
         let (reports, now) = (locked(&self.reports), self.clock.moment());
