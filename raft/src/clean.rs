@@ -2,12 +2,12 @@
 //!
 //! 1. The log stops reusing files, and removes its spare ones.
 //! 2. It continues in a new file.
-//! 3. Two snapshots are made behind that point, so that a start still has one to fall back on. They replace the older ones. In a quiet
+//! 3. Two snapshots are made after that point, so that a start still has one to fall back on. They replace the older ones. In a quiet
 //!    cluster each waits for the leader's next tick.
 //! 4. The log is purged up to that point, once no member is catching up from before it. That removes its old files.
 //! 5. When all removals are durable, the node notes which erasures they cover.
-//! 6. From level 12 on, the order log scrubs itself of the same erasures. Not earlier: now every start knows them, and so masks the pages that it
-//!    fetches from a peer.
+//! 6. From level 12 on, the order log scrubs itself of the same erasures. Not earlier: now every start knows them, and so masks the pages
+//! that it fetches from a peer.
 //!
 //! A restart begins again with the first step. Snapshots slow a busy node, so the next cleaning waits for
 //! [`clean_every_ms`](crate::SnapshotPolicy::clean_every_ms), or for a restart.

@@ -1,7 +1,8 @@
 //! When this process appended each entry to its log, so that a leader can say how old the oldest entry is that a member lacks.
 //!
 //! Entries share a span with their neighbours, and old spans are merged. An age is too low by [`limits::AGE_GRAIN_MS`] or by a
-//! [part](limits::AGE_ERROR_PART) of it at most. The stamps in the log would not do: entries of Raft itself have none, and the log is purged.
+//! [part](limits::AGE_ERROR_PART) of it at most. The stamps in the log would not do: entries of Raft itself have none, and the log is
+//! purged.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -1,13 +1,13 @@
 //! The state machine: applies committed entries to the state, writes their events to the order log, and notifies the observer.
 //!
-//! The order for each batch of entries: the state (one lock for each entry, so that readers wait for one entry at most), the memory of the
-//! order log, the observer, the proposers. Nothing of it is durable by itself. After a crash the newest snapshot and the log produce the
-//! same again, and the order log skips what it already has.
+//! Each batch of entries updates in turn: the state (one lock for each entry, so that readers wait for one entry at most), the memory of
+//! the order log, the observer, the proposers. Nothing of it is durable by itself. After a crash the newest snapshot and the log produce
+//! the same again, and the order log skips what it already has.
 //!
 //! The orders of a large entry are hashed before it gets here: see `ahead`.
 //!
-//! The order log gets the erased set under the lock of the state, and before the state of a snapshot. So no reader finds an order erased in the
-//! state and then its texts in the log.
+//! The order log gets the erased set under the lock of the state, and before the state of a snapshot. So no reader finds an order erased in
+//! the state and then its texts in the log.
 //!
 //! If an entry cannot be decoded, or an assertion of the state fails on it, the node stops. A node that skipped an entry which others apply
 //! would diverge from them.

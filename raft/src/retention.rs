@@ -12,7 +12,7 @@ pub(crate) fn tail_bytes(newest: u64, policy: SnapshotPolicy) -> u64 {
 
 /// The number of entries, counted from the first of the log, that neither a start nor another node needs.
 ///
-/// * A start may need those after the older snapshot. The two `snapshots` hold so many entries; the older one 0 if there is none.
+/// * A start may need those after the older snapshot. `older` and `newest` count their entries; `older` is 0 if there is none.
 /// * A node that lags a little needs the last [`SnapshotPolicy::keep_entries`] before the newest snapshot.
 /// * A member that is catching up by a snapshot needs those after the first `least`.
 pub(crate) fn unneeded((older, newest): (u64, u64), least: Option<u64>, policy: SnapshotPolicy) -> u64 {

@@ -1,7 +1,7 @@
 //! Starts a node, in this order:
 //!
 //! 1. The incarnation is durable and the stores are open.
-//! 2. Peers can say hello; nothing else is served yet.
+//! 2. Peers can complete a handshake; nothing else is served yet.
 //! 3. The roster is durable, if the cluster or this member is new.
 //! 4. No member that can be reached knows a later start or state of this disk. None has recorded this start yet.
 //! 5. Consensus runs, and members of older builds are asked for the state too.

@@ -1,7 +1,7 @@
 //! Keeps the Raft log within its size, and a start within its time.
 //!
-//! openraft would count entries, whose sizes differ a thousandfold, and would purge log that is still needed. So it purges nothing by itself
-//! before a snapshot is installed, and this task looks after three things:
+//! openraft would count entries, whose sizes differ a thousandfold, and would purge log that is still needed. So it purges nothing by
+//! itself before a snapshot is installed, and this task looks after three things:
 //!
 //! * A start applies all entries after the newest snapshot. If they exceed a size, the task triggers a snapshot.
 //! * Entries that neither a start nor another node needs are purged: `retention` says which. A start needs those after the older of the two
@@ -10,8 +10,8 @@
 //!
 //! It also makes the snapshots and the purge that `clean` needs after an erasure.
 //!
-//! A new member may receive the log from its first entry on, without a snapshot. What it still lacks is kept too, as long as it makes progress.
-//! So is what a continuous backup lacks, for a bounded time (`backup::source`).
+//! A new member may receive the log from its first entry on, without a snapshot. What it still lacks is kept too, as long as it makes
+//! progress. So is what a continuous backup lacks, for a bounded time (`backup::source`).
 //!
 //! A snapshot is listed only when the order log is durable up to it, so no purged entry is missing there.
 

@@ -3,8 +3,8 @@
 //! * **Start**: lock the data directory, bind the addresses, serve HTTP, start consensus and the runtime. The lock comes first, so that a
 //!   second process on the same directory fails before it touches anything else. Until the end of the start, HTTP answers that the node is
 //!   starting.
-//! * **Stop**: take no new connections, and a moment later no orders. Finish the accepted ones, return the slices and the session, let another
-//!   node lead, close the listeners, stop consensus.
+//! * **Stop**: take no new connections, and a moment later no orders. Finish the accepted ones, return the slices and the session, let
+//!   another node lead, close the listeners, stop consensus.
 //! * **Fault**: close the listeners and leave. Nothing is finished, because a failed disk may block for ever.
 
 use std::backtrace::{Backtrace, BacktraceStatus};

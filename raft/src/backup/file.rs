@@ -1,8 +1,8 @@
 //! The bytes of a backup file. Integers are little-endian.
 //!
-//! `HFBACKUP` and the version (1) are followed by parts: the manifest, chunks of the state's snapshot, blocks of order pages, and the end. A
-//! part is its kind (1), its length (4), its body, and a CRC-32 (4) of all kinds, lengths and bodies so far. So a part that is missing, repeated
-//! or moved is noticed like a changed one.
+//! `HFBACKUP` and the version (1) are followed by parts: the manifest, chunks of the state's snapshot, blocks of order pages, and the end.
+//! A part is its kind (1), its length (4), its body, and a CRC-32 (4) of all kinds, lengths and bodies so far. So a part that is missing,
+//! repeated or moved is noticed like a changed one.
 //!
 //! A log file begins with `HFBAKLOG`, and has other parts: its head, blocks of entries, and the end.
 

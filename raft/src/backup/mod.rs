@@ -1,17 +1,22 @@
-//! Backups: the state at one log index, and the history of orders up to it, in one file. A continuous backup is a folder of such files, its
-//! bases, and of log files with the committed entries since.
+//! Backups: the state at one log index, and the history of orders up to it, in one file. A continuous backup is a folder of such
+//! files, its bases, and of log files with the committed entries since.
 //!
 //! Promises:
 //!
-//! * A backup is made from a copy of the state in memory. It writes nothing on its node, so it also works when the disk is nearly full. * A
-//!   file that is cut, changed or followed by other bytes is refused. * It has no text of an order that was erased up to its index, whether
-//!   or not the node was scrubbed. * A log file has only applied entries, as they were logged: with texts that are erased later. * A folder
-//!   is restored up to the first entry that it lacks, and the restore reports the gap. Files of two clusters are refused. * A restore
-//!   founds a new cluster. It has another id and other disks, so no node of the old cluster is ever let in.
+//! * A backup is made from a copy of the state in memory. It writes nothing on its node, so it also works when the disk is nearly full.
+//! * A file that is cut, changed or followed by other bytes is refused.
+//! * It has no text of an order that was erased up to its index, whether or not the node was scrubbed.
+//! * A log file has only applied entries, as they were logged: with texts that are erased later.
+//! * A folder is restored up to the first entry that it lacks, and the gap is reported. Files of two clusters are refused.
+//! * A restore founds a new cluster. It has another id and other disks, so no node of the old cluster is ever let in.
 //!
-//! | file | holds | |---|---| | `file`, `manifest` | the format | | `write`, `read` | making a backup, of a running or a stopped node;
-//! checking one | | `log_file`, `source` | making and checking a log file; the entries that a node keeps for one | | `folder`, `recover` |
-//! the files of a continuous backup; the state that they give | | `restore` | writing the data directories of the new cluster |
+//! | file | holds |
+//! |---|---|
+//! | `file`, `manifest` | the format |
+//! | `write`, `read` | making a backup, of a running or a stopped node; checking one |
+//! | `log_file`, `source` | making and checking a log file; the entries that a node keeps for one |
+//! | `folder`, `recover` | the files of a continuous backup; the state that they give |
+//! | `restore` | writing the data directories of the new cluster |
 
 mod file;
 mod folder;

@@ -1,5 +1,5 @@
-//! Raises the cluster to [`Level::MEMBERS`] at the first change of members, and to [`Level::REPAIRS`] for a change that can be taken back only
-//! there. Both must work while members are lost.
+//! Raises the cluster to [`Level::MEMBERS`] at the first change of members, and to [`Level::REPAIRS`] for a change that can be taken back
+//! only there. Both must work while members are lost.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! The task that carries out the steward's steps while this node leads.
 //!
-//! Each step writes one membership entry, and names the membership on which it was decided: openraft refuses it if that is not the last one any
-//! more, or if no majority is common to both. openraft's own change of voters is not used. It writes two entries, the second one by the future
-//! that asked for the change, so a leader that dies in between leaves a joint membership, and forgets what else was to be done.
+//! Each step writes one membership entry, and names the membership on which it was decided: openraft refuses it if that is not the last one
+//! any more, or if no majority is common to both. openraft's own change of voters is not used. It writes two entries, the second one by the
+//! future that asked for the change, so a leader that dies in between leaves a joint membership, and forgets what else was to be done.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,9 +1,9 @@
 //! A leader that commits nothing hands over.
 //!
-//! Heartbeats keep the followers from electing another leader, and they pass where entries do not. The leader may also reach only a minority,
-//! or its own disk may hang. One rule covers every such cause: if work has waited for six leases without progress, the leader hands over to a
-//! voter that [would lead well](RaftNode::that_lead_well). The transfer also ends its heartbeats, so an election follows even if that voter
-//! never gets the request.
+//! Heartbeats keep the followers from electing another leader, and they pass where entries do not. The leader may also reach only a
+//! minority, or its own disk may hang. One rule covers every such cause: if work has waited for six leases without progress, the leader
+//! hands over to a voter that [would lead well](RaftNode::that_lead_well). The transfer also ends its heartbeats, so an election follows
+//! even if that voter never gets the request.
 //!
 //! The leader stays if no voter would lead well, as when all disks stall or a majority is down. It waits longer where its successor might
 //! fare no better:

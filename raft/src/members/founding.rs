@@ -1,8 +1,8 @@
 //! The first entries of a new cluster: its parameters, then the newest level that all its founders know.
 //!
 //! They are two entries, because founders of earlier releases must read them. So a leader may die in between, and the next one has to see
-//! from the state alone that the founding is unfinished. It does: until then a leader logs nothing else, so the cluster has no session and no
-//! SKU. Every cluster that has had a ready node has a session, and keeps its level through restarts and upgrades.
+//! from the state alone that the founding is unfinished. It does: until then a leader logs nothing else, so the cluster has no session and
+//! no SKU. Every cluster that has had a ready node has a session, and keeps its level through restarts and upgrades.
 //!
 //! A leader of an earlier release opens sessions at once. Its cluster begins at level 0.
 

@@ -1,8 +1,8 @@
 //! Tells a member from a copy of its disk, before either side of a connection records the other.
 //!
 //! A copy has the cluster's secret and the member's disk id, so its hello proves nothing. Only the address differs. The rule is:
-//! **a member is the process that answers at the member's address.** Before a node admits a start of a peer, it makes an *inquiry*: it dials
-//! that address, with a hello that records nothing. This has two results:
+//! **a member is the process that answers at the member's address.** Before a node admits a start of a peer, it makes an *inquiry*: it
+//!   dials that address, with a hello that records nothing. This has two results:
 //!
 //! * The node learns which start runs there. A caller with another start is a copy, and is refused for good.
 //! * The peer says what it knows of this node's own disk. An older copy stops at that point, so no peer records it, and the real disk can

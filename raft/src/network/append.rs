@@ -2,7 +2,8 @@
 //!
 //! One task writes and reads. It takes requests only while the stream of responses is polled, as many as fit into one write. The stream is
 //! complete when the input has ended and every request has its response; the next stream may then use the connection. It never closes half
-//! of the connection, because some relays do not pass that on. If the responses end earlier, the connection is broken; that is never success.
+//! of the connection, because some relays do not pass that on. If the responses end earlier, the connection is broken; that is never
+//! success.
 //!
 //! A request that only announces a commit may be sent late, or never: see `notices`.
 

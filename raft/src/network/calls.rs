@@ -1,7 +1,7 @@
 //! Calls to the services of other nodes. All calls to one peer share a connection; responses come in any order.
 //!
-//! The caller's own timeout does not end the connection, so that a slow call costs no other. Without any response it ends after a while: see
-//! [`limits::CALL_SILENCE_MS`].
+//! The caller's own timeout does not end the connection, so that a slow call costs no other. Without any response it ends after a while:
+//! see [`limits::CALL_SILENCE_MS`].
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,7 +1,7 @@
 //! Decides when a follower learns that entries are committed.
 //!
-//! Every request carries the leader's commit index. If no entries follow a commit, openraft makes a *notice*: a request without entries. For
-//! a lone order that doubles the messages. So a notice waits up to [`limits::NOTICE_DELAY_MS`], and the next request replaces it.
+//! Every request carries the leader's commit index. If no entries follow a commit, openraft makes a *notice*: a request without entries.
+//! For a lone order that doubles the messages. So a notice waits up to [`limits::NOTICE_DELAY_MS`], and the next request replaces it.
 //!
 //! A notice goes at once in these cases:
 //!

@@ -1,9 +1,9 @@
 //! Paces the log that a new member gets.
 //!
-//! A new member applies the whole log. At full speed that takes one of its cores, and its disk, until it is done. Buyers notice that wherever it
-//! shares a machine, a disk or a link with other nodes. Nobody waits for a member that neither votes nor sells, so it gets the log in small pieces
-//! at [`limits::CATCH_UP_BYTES_PER_SECOND`]. openraft takes the response to a piece as a partial success of its request. It ends its
-//! first probe at that response, so the rest of the probe is sent twice.
+//! A new member applies the whole log. At full speed that takes one of its cores, and its disk, until it is done. Buyers notice that
+//! wherever it shares a machine, a disk or a link with other nodes. No commit waits for a member that neither votes nor sells, so it gets
+//! the log in small pieces at [`limits::CATCH_UP_BYTES_PER_SECOND`]. openraft takes the response to a piece as a partial success of its
+//! request. It ends its first probe at that response, so the rest of the probe is sent twice.
 //!
 //! **The pace never keeps a member behind.** Its lag must shrink evenly to nothing within [`limits::CATCH_UP_MS`]. While it is behind that
 //! schedule, because the log is long or grows fast, the pieces leave without pauses. The time runs from a leader's first piece, over all

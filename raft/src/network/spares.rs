@@ -1,8 +1,8 @@
 //! Idle connections to peers, ready for use.
 //!
-//! A new connection costs four round trips with TLS, and the first one after a start also syncs a file on both nodes. A failover needs three in a
-//! row: for the votes, for the entries, and for the batches. So each voter keeps a spare of each kind to every other voter. A connection
-//! that has done its work returns here.
+//! A new connection costs four round trips with TLS, and the first one after a start also syncs a file on both nodes. A failover needs
+//! three in a row: for the votes, for the entries, and for the batches. So each voter keeps a spare of each kind to every other voter. A
+//! connection that has done its work returns here.
 //!
 //! In a contested election a node has several requests out to each peer, and one spare. So a request that must dial also takes the first
 //! connection that returns. Otherwise the winner's first heartbeat waits for a handshake, and its far voters start the next election.

@@ -1,8 +1,8 @@
 //! The members that catch up by a snapshot, and the log that they need.
 //!
-//! While a snapshot is sent and installed, the cluster commits further entries. If they were purged before the receiver has them, it would need
-//! another snapshot, and so on for ever if snapshots are made faster than one is sent. So the leader keeps the log for a receiver until it has
-//! reached the newest snapshot, or has made no progress for [`limits::RECEIVER_STALL_MS`].
+//! While a snapshot is sent and installed, the cluster commits further entries. If they were purged before the receiver has them, it would
+//! need another snapshot, and so on for ever if snapshots are made faster than one is sent. So the leader keeps the log for a receiver
+//! until it has reached the newest snapshot, or has made no progress for [`limits::RECEIVER_STALL_MS`].
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

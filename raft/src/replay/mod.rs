@@ -1,11 +1,12 @@
 //! Replays a stopped node's directory and checks that everything in it fits together.
 //!
-//! * The code of a start opens it, so everything that a start refuses is found.
+//! * The startup code opens it, so everything that a start refuses is found.
 //! * The state checks itself: its assertions (unit conservation among them) run on every entry, and each entry extends its digest.
 //! * A log that still has its first entry is replayed from there. On the way it must produce the digest of the newest snapshot.
 //! * The order log must be readable and reach as far as the log was purged. It must have the events of each replayed entry, and each order
 //!   that the state remembers, with the same status. If nothing is missing from it, all its orders and adjustments must add up to the
-//!   state's numbers, and give each seat at most one owner on each leg, as the state's maps have it. An order and its replacement must name each other.
+//!   state's numbers, and give each seat at most one owner on each leg, as the state's maps have it. An order and its replacement must name
+//!   each other.
 //!
 //! A snapshot may be ahead of the order log: an operator copied it from a peer, or the node crashed after installing it. The order log then
 //! records the entries in between as missing, as it does at a start.

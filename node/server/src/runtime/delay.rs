@@ -1,15 +1,15 @@
 //! Measures how long a new request would wait, and decides what the node sheds.
 //!
-//! The delay has two parts. One is the lateness of a timer, which is the wait for a processor. Only its minimum over the last samples counts,
-//! as in RFC 8289: a pause of the process is no overload. The other is the time for the full batches at the Desk. It counts at once, because
-//! confirms wait in the same queue, and a flash can fill it beyond their deadline between two samples.
+//! The delay has two parts. One is the lateness of a timer, which is the wait for a processor. Only its minimum over the last samples
+//! counts, as in RFC 8289: a pause of the process is no overload. The other is the time for the full batches at the Desk. It counts at
+//! once, because confirms wait in the same queue, and a flash can fill it beyond their deadline between two samples.
 //!
-//! * Costly reads of callers without a key go first.
-//! * New orders go at twice that delay, because no work is lost with them. They are shed only while a full batch waits. A refusal costs half
-//!   as much as an order, so a node that shed by lateness alone could spend all its time on refusals.
-//! * The other lists go at twice that again.
+//! * Costly reads of callers without a key are shed first.
+//! * New orders go at twice that delay, because no work is lost with them. They are shed only while a full batch waits. A refusal costs
+//!   half as much as an order, so a node that shed by lateness alone could spend all its time on refusals.
+//! * The other lists are shed at twice the delay for orders.
 //! * Confirms and the other steps are never shed by delay.
-//! * What queues up in an election is no delay: orders outlive it.
+//! * Requests that queue up during an election do not count as delay, because orders outlive an election.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};

@@ -9,14 +9,15 @@
 //!
 //! * Each of the two waits ends after [`GROUP_WAIT`](limits::GROUP_WAIT). If the nodes are [busy](limits::GROUP_BUSY_REQUESTS), the first
 //!   may last two syncs longer. Otherwise it would end before a slow sync does, and each batch would queue behind another node's sync.
-//! * The second may last one sync longer, which is what that queue would cost. So a far node does not set the pace of the near ones. No wait
-//!   follows the time of a commit: on a slow network, batches that overlap are faster than groups.
+//! * The second may last one sync longer, which is what that queue would cost. So a far node does not set the pace of the near ones. No
+//!   wait follows the time of a commit: on a slow network, batches that overlap are faster than groups.
 //! * After a wait without success, the next batches pass without waiting: 1 at first, then twice as many each time, up to
 //!   [`GROUP_PASSES`](limits::GROUP_PASSES). Two full groups in a row reset this. So slow nodes or irregular buyers cost little.
 //! * A batch of [`GROUP_BYTES`](limits::GROUP_BYTES) or more never waits.
 //!
 //! Consensus drops a queued batch if no quorum has answered the leader within its lease. Its node got the reply `Queued` and would wait
-//! `stock.resend_after_ms` before it proposes again. So the leader itself proposes dropped batches again: see `run_dropped` in `proposals.rs`.
+//! `stock.resend_after_ms` before it proposes again. So the leader itself proposes dropped batches again: see `run_dropped` in
+//! `proposals.rs`.
 
 use std::time::Duration;
 

@@ -9,7 +9,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `desk_side`, `views`, `waiter` | the Desk, its effects, its view of the state, its answers |
-//! | `errands` | background tasks of every node: sessions, freshness proofs, reports |
+//! | `errands` | background tasks of every node: sessions, read indexes, reports |
 //! | `proposals`, `group` | how batches reach the log: the proposer, and group commit on the leader |
 //! | `leader_side`, `peer_reports`, `hand_over` | the leader's policy, the reports that it receives, and when it lets another node lead |
 //! | `links`, `answers`, `message` | messages to the leader and from other nodes |

@@ -1,11 +1,11 @@
 //! Stops new orders before the disks of a majority are full.
 //!
-//! Replicas grow alike, so their disks fill together, and a full disk stops its node. A node also stores the orders that others accept, so it
-//! gains nothing by refusing its own. Therefore one node that is short of space only raises an alarm. New orders stop on all nodes when the
-//! cluster could not go on without the short ones. Everything else goes on, so that holds can be paid.
+//! Replicas grow alike, so their disks fill together, and a full disk stops its node. A node also stores the orders that others accept, so
+//! it gains nothing by refusing its own. Therefore one node that is short of space only raises an alarm. New orders stop on all nodes when
+//! the cluster could not go on without the short ones. Everything else goes on, so that holds can be paid.
 //!
-//! Each node tells the leader whether it is short, and copies what the leader knows. So the next leader begins with the same knowledge. Nothing of
-//! it is in the log: it needs no level, and ends by itself. A member of an older build counts as having room.
+//! Each node tells the leader whether it is short, and copies what the leader knows. So the next leader begins with the same knowledge.
+//! Nothing of it is in the log: it needs no level, and ends by itself. A member of an older build counts as having room.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -3,16 +3,16 @@
 //! The cluster clock is the leader's, and the wall clocks of a majority steer it. So one wrong clock can neither expire all holds nor keep
 //! them forever.
 //!
-//! A leader's clock advances with monotonic time and never goes back or stops. If a majority of the voters is ahead of it, it runs at double
-//! speed; if a majority is behind it, at half speed. A correction ends at the median and never overshoots. The price is that cluster time
-//! runs at the wrong speed during a correction.
+//! A leader's clock advances with monotonic time and never goes back or stops. If a majority of the voters is ahead of it, it runs at
+//! double speed; if a majority is behind it, at half speed. A correction ends at the median and never overshoots. The price is that cluster
+//! time runs at the wrong speed during a correction.
 //!
-//! **It steps only to a time that a majority of the clocks has reached**, so a wrong minority cannot put it ahead. The leader's own clock is
-//! one among the others. There are two kinds of steps:
+//! **It steps only to a time that a majority of the clocks has reached**, so a wrong minority cannot put it ahead. The leader's own clock
+//!   is one among the others. There are two kinds of steps:
 //!
 //! * A process starts without cluster time: it knows the last stamp of its log, or none in a new cluster. If it leads before a leader has
-//!   told it the time, it *settles*: it stamps nothing until it has measured a majority and stepped. A hold with an earlier stamp would expire
-//!   at the step.
+//!   told it the time, it *settles*: it stamps nothing until it has measured a majority and stepped. A hold with an earlier stamp would
+//!   expire at the step.
 //! * A leader that has the time never waits. It steps once, at the start of its term, if it is more than [`STEP_ABOVE`] behind.
 //!
 //! A majority means one of all *voters*, not of the measured clocks: with two of five voters down, two wrong clocks would be the median
