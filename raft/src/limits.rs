@@ -92,8 +92,8 @@ pub const WRITE_BUFFER_BYTES: usize = 256 << 10;
 /// Bytes that a connection with TLS reads at once.
 pub const READ_BUFFER_BYTES: usize = 64 << 10;
 
-/// A connection ends if a TLS record has begun, and neither its end nor [`RECORD_PROGRESS_BYTES`] arrive within this time. TCP repeats a lost
-/// packet twice in less.
+/// A connection ends if a TLS record has begun, and neither its end nor [`RECORD_PROGRESS_BYTES`] arrive within this time. TCP repeats a
+/// lost packet twice in less.
 pub const RECORD_STALL_MS: u64 = 1_000;
 
 /// Bytes that count as progress of an incomplete TLS record. This is more than a peer's retries add up to in [`RECORD_STALL_MS`], and less
@@ -254,14 +254,14 @@ pub const APPEND_RESPONSE_MS: u64 = 10_000;
 /// TCP keepalive probes a connection after this long without data.
 pub const TCP_IDLE_MS: u64 = 10_000;
 
-/// A connection ends when bytes that it sent are unacknowledged for this long, so that a node that was cut off is reached again soon after the
-/// cut. A peer that accepts no more bytes counts too: one that is paused, or whose log waits for its disk. Its connection is made again, and
-/// some mebibytes are sent twice. A receiver of a snapshot may wait for its disk for longer, and would have to begin again: see
+/// A connection ends when bytes that it sent are unacknowledged for this long, so that a node that was cut off is reached again soon after
+/// the cut. A peer that accepts no more bytes counts too: one that is paused, or whose log waits for its disk. Its connection is made
+/// again, and some mebibytes are sent twice. A receiver of a snapshot may wait for its disk for longer, and would have to begin again: see
 /// [`SNAPSHOT_STALL_MS`].
 pub const UNACKNOWLEDGED_MS: u64 = 3_000;
 
-/// The connection for calls ends when responses are due and none has come for this long. The operating system doesn't notice if something in
-/// between, such as a proxy, acknowledges the bytes of a peer that is gone.
+/// The connection for calls ends when responses are due and none has come for this long. The operating system doesn't notice if something
+/// in between, such as a proxy, acknowledges the bytes of a peer that is gone.
 pub const CALL_SILENCE_MS: u64 = 3_000;
 
 /// Most peer connections that a node serves at once.

@@ -46,8 +46,8 @@ pub struct MemberStatus {
     pub matched: Option<LogIndex>,
     /// Leader only: how many entries this member is behind the leader's log.
     pub lag: Option<u64>,
-    /// Leader only: the age of the oldest entry that this member lacks; 0 if it lacks none. For a member that has never answered this leader
-    /// it counts from the election.
+    /// Leader only: the age of the oldest entry that this member lacks; 0 if it lacks none. For a member that has never answered this
+    /// leader it counts from the election.
     pub lag_ms: Option<u64>,
     /// Leader only: milliseconds since the last response of this member.
     pub last_heard_ms: Option<u64>,

@@ -16,8 +16,8 @@ pub const MIN_SECRET_BYTES: usize = 16;
 /// File descriptors that a node reserves for its own files and its peers, but at most half of its limit. Client connections get the rest.
 pub const OWN_DESCRIPTORS: usize = 512;
 
-/// Free space that a node needs besides room for a snapshot: a segment of the Raft log, and the history of the holds that end after new orders
-/// have stopped.
+/// Free space that a node needs besides room for a snapshot: a segment of the Raft log, and the history of the holds that end after new
+/// orders have stopped.
 pub const SPACE_RESERVE_BYTES: u64 = 96 << 20;
 
 /// The next snapshot is expected to exceed the largest one by at most that size divided by this number.

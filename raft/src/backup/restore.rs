@@ -65,8 +65,8 @@ pub struct Restored {
 }
 
 impl Backup {
-    /// Fills the directories of `new`. `file` is the backup or the base again, from its first byte. Everything is durable when this returns; after an error
-    /// the directories must be discarded. Blocks.
+    /// Fills the directories of `new`. `file` is the backup or the base again, from its first byte. Everything is durable when this
+    /// returns; after an error the directories must be discarded. Blocks.
     pub fn restore(mut self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
         let index = self.index_after_leap(new)?;
         let roster = self.found(new)?;
@@ -119,7 +119,8 @@ impl Backup {
         Ok(roster)
     }
 
-    /// Fills each order log up to `through`. The entries of the leap have no events: if they counted as missing, nodes would search for them.
+    /// Fills each order log up to `through`. The entries of the leap have no events: if they counted as missing, nodes would search for
+    /// them.
     fn copy_history(&mut self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
         let install_all = |block: &PageBlock| histories.iter().try_for_each(|orders| install(orders, block));
         histories.iter().try_for_each(|orders| orders.erase_as_of(self.state.erased(), self.manifest.index))?;

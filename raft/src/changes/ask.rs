@@ -25,8 +25,8 @@ impl RaftNode {
         }
     }
 
-    /// Drains or resumes a member, gives it a vote or takes it, changes its weight or its addresses. Going below three voters needs `no_spare`.
-    /// History names the operator `by`, unless the leader refuses the change before it is logged.
+    /// Drains or resumes a member, gives it a vote or takes it, changes its weight or its addresses. Going below three voters needs
+    /// `no_spare`. History names the operator `by`, unless the leader refuses the change before it is logged.
     pub async fn set_member(&self, node: NodeId, change: RecordChange, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         self.change(MemberCommand::Set { node, change }, no_spare, by).await
     }

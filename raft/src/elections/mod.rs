@@ -107,8 +107,8 @@ async fn look(consensus: &Consensus, began: Instant) -> Option<Seen> {
 
 /// Whether this node refuses a pre-vote that openraft would grant.
 ///
-/// openraft's leases are too short for that in two cases. A follower's lease ends while it syncs a vote. A leader's lease counts from when a
-/// heartbeat was sent, so on a slow network it lapses between two answers.
+/// openraft's leases are too short for that in two cases. A follower's lease ends while it syncs a vote. A leader's lease counts from when
+/// a heartbeat was sent, so on a slow network it lapses between two answers.
 pub(crate) fn refuses_pre_votes(consensus: &Consensus, syncs: &SyncTimes, timing: Timing) -> bool {
     let is_electing = syncs.election().is_some_and(|election| election.at.elapsed() < timer::patience(timing, election));
     let acked = consensus.metrics().borrow_watched().last_quorum_acked;

@@ -161,8 +161,8 @@ mod tests {
     const ENTRY_BYTES: usize = limits::CATCH_UP_PIECE_BYTES / 4;
     const ENTRIES_PER_SECOND: u64 = limits::CATCH_UP_BYTES_PER_SECOND / ENTRY_BYTES as u64;
 
-    /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each request, and
-    /// the time on the paused clock.
+    /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each
+    /// request, and the time on the paused clock.
     async fn catch_up(length: u64, growth: u64, is_new: impl Fn() -> bool + Send + 'static) -> (Vec<usize>, Duration) {
         catch_up_by(Deadline::default(), length, growth, is_new).await
     }

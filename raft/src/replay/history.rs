@@ -55,8 +55,8 @@ pub(super) fn certainly_reached(data: &DataDir, purged: LogIndex, snapshot: Opti
     Ok(snapshot.filter(|_| is_alone).map_or(purged, |snapshot| snapshot.max(purged)))
 }
 
-/// Gives the order log the erased set of the newest snapshot, and records that the entries between its end and that snapshot are missing, as a
-/// start does.
+/// Gives the order log the erased set of the newest snapshot, and records that the entries between its end and that snapshot are missing,
+/// as a start does.
 pub(super) fn jump(orders: &OrderLog, snapshot: Option<&Inventory>) -> io::Result<Option<History>> {
     snapshot.map_or(Ok(()), |state| orders.erase_as_of(state.erased(), state.last_index()))?;
     let (reached, snapshot) = (orders.appended_index(), snapshot.map(Inventory::last_index));
@@ -116,8 +116,8 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
     Ok(())
 }
 
-/// Whether the order log has the events that an entry produces. They may be masked: a scrub or a peer may have known erasures that the replay
-/// has not reached.
+/// Whether the order log has the events that an entry produces. They may be masked: a scrub or a peer may have known erasures that the
+/// replay has not reached.
 pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
     let is_masked = |kept: &Event, produced: &Event| {
         let (own, previous) = match &produced.kind {

@@ -51,8 +51,8 @@ pub struct SkuLedger {
 }
 
 impl Ledger {
-    /// Reads the whole order log, and compares its seats with the state's maps. Blocks; uses memory for each SKU and each seat that is taken,
-    /// not for each order. The error is a sentence for the operator.
+    /// Reads the whole order log, and compares its seats with the state's maps. Blocks; uses memory for each SKU and each seat that is
+    /// taken, not for each order. The error is a sentence for the operator.
     pub(crate) fn read(orders: &OrderLog, inventory: &Inventory) -> Result<Self, String> {
         let text = |error: io::Error| error.to_string();
         let (mut ledger, mut from, mut changes) = (Self::default(), (LogIndex(0), 0_u16), orders.changes());

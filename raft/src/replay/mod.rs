@@ -153,7 +153,8 @@ pub(crate) fn replay_to_end(data: &DataDir) -> Result<(Inventory, OrderLog, Opti
     Ok((inventory, orders, last))
 }
 
-/// Replays the newest good snapshot and the entries after it that the log marks as committed, as a start does. Returns the state and its history.
+/// Replays the newest good snapshot and the entries after it that the log marks as committed, as a start does. Returns the state and its
+/// history.
 pub(crate) fn replay_committed(data: &DataDir, stores: Stores) -> Result<(Inventory, OrderLog), ReplayError> {
     let end = committed_in(&stores.log)?.map_or(0, |committed| committed + 1);
     replay_after_snapshot(data, stores, end)

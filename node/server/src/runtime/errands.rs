@@ -144,8 +144,8 @@ impl Runtime {
         self.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= READY_PROOF_AGE)
     }
 
-    /// Logs when the node loses its majority or falls behind it, and when that is over. Without a majority it logs each new cause, also if it
-    /// never had one.
+    /// Logs when the node loses its majority or falls behind it, and when that is over. Without a majority it logs each new cause, also if
+    /// it never had one.
     fn log_majority(&self, warned: &mut Warned) {
         let (is_proven, is_behind) = (self.is_proven(), self.is_behind.load(Ordering::Acquire));
         let had_majority = self.had_majority.swap(is_proven, Ordering::AcqRel);
