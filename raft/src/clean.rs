@@ -7,7 +7,7 @@
 //! 4. The log is purged up to that point, once no member is catching up from before it. That removes its old files.
 //! 5. When all removals are durable, the node notes which erasures they cover.
 //! 6. From level 12 on, the order log scrubs itself of the same erasures. Not earlier: now every start knows them, and so masks the pages
-//! that it fetches from a peer.
+//!    that it fetches from a peer.
 //!
 //! A restart begins again with the first step. Snapshots slow a busy node, so the next cleaning waits for
 //! [`clean_every_ms`](crate::SnapshotPolicy::clean_every_ms), or for a restart.

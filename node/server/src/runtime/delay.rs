@@ -5,7 +5,7 @@
 //! once, because confirms wait in the same queue, and a flash can fill it beyond their deadline between two samples.
 //!
 //! * Costly reads of callers without a key are shed first.
-//! * New orders go at twice that delay, because no work is lost with them. They are shed only while a full batch waits. A refusal costs
+//! * New orders are shed at twice that delay, since no work is lost. They are shed only while a full batch waits. A refusal costs
 //!   half as much as an order, so a node that shed by lateness alone could spend all its time on refusals.
 //! * The other lists are shed at twice the delay for orders.
 //! * Confirms and the other steps are never shed by delay.
