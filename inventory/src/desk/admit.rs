@@ -1,7 +1,8 @@
-//! Admits a new request: sheds it, refuses it early, or places it.
+//! Admission of a new request: the Desk sheds it, refuses it early, or queues it for a batch.
 //!
-//! An early refusal ("sold out", "closed", "over the limit", "unknown SKU") skips the log, so it needs a fresh proof: see `proofs.rs`.
-//! Without one, apply decides. The proof is renewed before it ends, so refusals of a sold-out sale never wait.
+//! An early refusal ("sold out", "closed", "over the limit", "unknown SKU") skips the log, so it needs a recent read index which shows
+//! that the local state is fresh: see `proofs.rs`. Without one, `apply` decides. The Desk renews the read index before it expires, so
+//! the refusals of a sold-out sale never wait.
 
 use crate::desk::changes::Change;
 use crate::desk::pending::Pending;
@@ -12,7 +13,7 @@ use crate::planted::{self, Planted};
 use crate::{BuyerHash, Line, Moment, Refusal, Request, SaleState, SkuView, Stamp};
 
 impl<W> Desk<W> {
-    /// A buyer's request. `waiter` is answered exactly once, now or later.
+    /// Admits a buyer's request. `waiter` gets exactly one response, now or later.
     pub fn admit(&mut self, now: Moment, time: ClusterTime, ask: Ask, waiter: W, records: &impl Records) {
         self.begin(records);
         if self.is_draining() {
@@ -27,7 +28,7 @@ impl<W> Desk<W> {
         let mut pending = Pending::new(now, time, self.config.request_ttl, ask, change, waiter);
         pending.in_sale = self.in_sale(time, &pending, records);
         if self.is_out_of_space && matches!(pending.ask.request.bare(), Request::Order(_) | Request::Join(_)) {
-            // Needs no proof: it says nothing about the state, and apply does not know of disks.
+            // This refusal needs no read index: it claims nothing about the state, and `apply` knows nothing about disk space.
             self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
             return;
         }
@@ -37,15 +38,15 @@ impl<W> Desk<W> {
         }
         match self.judge(now, &pending, records) {
             Placement::Refuse(refusal) => self.refuse_early(now, pending, refusal, records),
-            // `give_up` looks the key up first: a retry whose order exists must not be answered "no effect".
+            // `give_up` looks up the idempotency key first: a retry whose order exists must not get the response "no effect".
             _ if self.is_full() || pending.deadline <= now => self.give_up(now, pending, records),
             placement => self.put(now, pending, placement),
         }
         self.launch(now);
     }
 
-    /// While the disks of the cluster are nearly full, new orders and joins are refused with [`Refusal::Capacity`]. A retry still finds its
-    /// order, and all other requests go on.
+    /// Sets whether the cluster's disks are nearly full. While they are, new orders and joins are refused with [`Refusal::Capacity`]. A
+    /// retry still finds its order, and all other requests proceed.
     pub fn set_out_of_space(&mut self, is_out: bool) {
         self.is_out_of_space = is_out;
     }
@@ -54,7 +55,7 @@ impl<W> Desk<W> {
         self.queued() >= self.config.max_waiting && !planted::is(Planted::QueueWithoutBound)
     }
 
-    /// Answers a proven refusal at once, and renews the proof before it ends.
+    /// Responds with a refusal at once, without a log entry, and renews the read index if it will expire soon.
     fn refuse_early(&mut self, now: Moment, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
         if self.proofs.is_ageing(now, self.config.fresh_for) {
             self.probe(now);
@@ -62,7 +63,8 @@ impl<W> Desk<W> {
         self.refuse_by_mirror(pending, refusal, records);
     }
 
-    /// Refusals that do not depend on the units left. None without a fresh proof: settings and the buyer's units may have changed.
+    /// Looks for a refusal that does not depend on the remaining units. Returns `None` without a recent read index, because the
+    /// settings and the buyer's units may have changed.
     fn screen(&mut self, now: Moment, time: ClusterTime, pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         if !self.is_fresh(now) {
             return None;
@@ -71,8 +73,8 @@ impl<W> Desk<W> {
         if pending.in_sale.is_some() { certain_refusal(pending, records) } else { Some(refusal) }
     }
 
-    /// Why the local state would refuse an order even if it had the units. Judged by the state's own clock, which is behind: it can show
-    /// that a sale is over, but not that one has not opened yet.
+    /// Returns the reason why the local state would refuse an order even if it had the units. This uses the state's own clock, which
+    /// lags: that clock can show that a sale is over, but not that a sale has yet to open.
     pub(super) fn foreseen(&mut self, pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         if !pending.is_order() {
             return None;
@@ -81,7 +83,7 @@ impl<W> Desk<W> {
         records.has_room(pending.ask.buyer).err().or_else(|| self.line_refusal(between, pending, records))
     }
 
-    /// The refusal that apply would give for an order's lines, apart from units.
+    /// Returns the refusal that `apply` would give for an order's lines, ignoring a shortage of units.
     fn line_refusal(&mut self, between: (Stamp, Stamp), pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         let written = pending.order()?.lines.len();
         let refusals = pending.lines().enumerate().filter_map(|(at, line)| match self.shelves.load(line.sku, self.generation, records) {
@@ -89,12 +91,12 @@ impl<W> Desk<W> {
             Some(shelf) if shelf.view.is_sale && at < written => Some(Refusal::NotGoods { sku: line.sku }),
             Some(shelf) => sale_refusal(&shelf.view, between).or_else(|| limit_refusal(&shelf.view, *line, pending.ask.buyer, records)),
         });
-        // Of equal precedence, the first line's.
+        // Among refusals of equal precedence, that of the first order line wins.
         refusals.min_by_key(Refusal::precedence)
     }
 }
 
-/// A refusal only if the sale is not open, or closed, at both ends of the interval that holds the leader's clock.
+/// Refuses only if the SKU is not yet open, or is closed, at both ends of the interval that contains the leader's clock.
 fn sale_refusal(view: &SkuView, (earliest, latest): (Stamp, Stamp)) -> Option<Refusal> {
     match (view.sale_state(earliest), view.sale_state(latest)) {
         (SaleState::NotOpen { .. }, SaleState::NotOpen { opens_at }) => Some(Refusal::NotOpen { sku: view.sku, opens_at }),
@@ -108,7 +110,7 @@ fn limit_refusal(view: &SkuView, line: Line, buyer: Option<BuyerHash>, records: 
     if bought.saturating_add(line.units) <= limit {
         return None;
     }
-    // `bought` comes from the state, which may be ahead of the shelf: read the limit from there too.
+    // `bought` comes from the state, which may be newer than the cached view. Read the limit from the state too, so both match.
     let limit = records.view(line.sku)?.per_buyer_limit?;
     (bought.saturating_add(line.units) > limit).then_some(Refusal::BuyerLimit { sku: line.sku, limit, bought })
 }

@@ -1,4 +1,4 @@
-//! Input and output of a Desk: requests, answers, effects.
+//! The input and output types of a Desk: requests, responses, and effects for the caller to carry out.
 
 use bytes::Bytes;
 
@@ -7,12 +7,12 @@ use crate::{
     Stamp, Status, Transitioned,
 };
 
-/// A buyer's request, with the hashes that the Desk and the state know it by.
+/// A buyer's request, with the hashes by which the Desk and the state identify it.
 #[derive(Clone, Debug)]
 pub struct Ask {
-    /// The request. Never [`Request::Return`]: the Desk makes those itself.
+    /// The request. Never [`Request::Return`]: only the Desk itself creates returns.
     pub request: Request<'static>,
-    /// Hash of the idempotency key of an order or a partial return. The other steps have none.
+    /// Hash of the idempotency key of an order or a partial return. Other requests have no such key.
     pub key: Option<KeyHash>,
     /// Fingerprint of the request; present when `key` is.
     pub fingerprint: Option<Fingerprint>,
@@ -21,7 +21,7 @@ pub struct Ask {
 }
 
 impl Ask {
-    /// `request` with its hashes.
+    /// Wraps `request` and computes its hashes.
     pub fn new(request: Request<'static>, hashes: &Hashes) -> Self {
         let known = match request.bare() {
             Request::Order(OrderRequest { caller, key, buyer, lines, confirm, .. }) => Some((
@@ -41,89 +41,89 @@ impl Ask {
     }
 }
 
-/// The answer to a request. Each waiter gets exactly one.
+/// The response to a request. Each waiting caller gets exactly one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// A new order; durable, and applied here.
+    /// A new order was accepted. It is durable, and this node has applied it.
     Accepted {
-        /// Its identity.
+        /// The new order's position in the log, which identifies it.
         order: OrderRef,
         /// Held or confirmed.
         status: Status,
-        /// Entry that accepted it.
+        /// Index of the entry that accepted the order.
         index: LogIndex,
         /// Stamp of that entry.
         stamp: Stamp,
     },
-    /// The key owned this order already.
+    /// The request is a retry: an order with this idempotency key exists already.
     Replayed {
-        /// The order of the first acceptance; its index is the answer's.
+        /// The order that the first attempt created. Its log index is also the index of this response.
         order: OrderRef,
     },
     /// The order has the requested status.
     Transitioned {
-        /// Which order, and its status.
+        /// The order and its current status.
         step: Transitioned,
-        /// Entry that judged it.
+        /// Index of the entry that decided the request.
         index: LogIndex,
         /// Stamp of that entry.
         stamp: Stamp,
     },
-    /// The buyer has joined or left a line; durable, and applied here.
+    /// The buyer has joined or left a waiting line. The change is durable, and this node has applied it.
     Placed {
         /// The buyer's place. It may be served already.
         place: PlaceRef,
-        /// False if it was so before.
+        /// False if the request changed nothing, because the place was already as requested.
         changed: bool,
-        /// Entry that judged it.
+        /// Index of the entry that decided the request.
         index: LogIndex,
         /// Stamp of that entry.
         stamp: Stamp,
     },
-    /// Refused, as of `index`.
+    /// The request was refused, based on the state at `index`.
     Refused {
         /// The reason.
         refusal: Refusal,
-        /// Applied index at which it is true.
+        /// An applied log index at which the reason for the refusal holds.
         index: LogIndex,
         /// Stamp of that index.
         stamp: Stamp,
     },
-    /// Another request with this key is in progress at this node. Says nothing about that request's outcome.
+    /// Another request with this idempotency key is in progress at this node. This says nothing about that request's outcome.
     KeyInProgress,
-    /// Shed, or expired before it was proposed. Certainly without effect.
+    /// The request was shed, or expired before it was proposed. It certainly had no effect.
     Overloaded,
-    /// This node is shutting down, or an operator has drained it; ask another. Certainly without effect.
+    /// This node is shutting down, or an operator has drained it, so the client should try another node. The request had no effect.
     Draining,
-    /// This node sees nothing to sell, but could not prove that its state is fresh. Without effect.
+    /// This node sees nothing to sell, but got no read index to confirm that its state is fresh. The request had no effect.
     Stale,
-    /// No leader was known until the request expired. Certainly without effect.
+    /// No leader was known before the request expired. It certainly had no effect.
     NoLeader,
-    /// Proposed, but the outcome was not known in time. Repeat with the same key.
+    /// The request was proposed, but its outcome did not arrive in time. The client should retry with the same idempotency key.
     OutcomeUnknown,
 }
 
 /// An action that the Desk's caller carries out. Carry effects out in order.
 #[derive(Clone, Debug)]
 pub enum Effect<W> {
-    /// Answer this waiter.
+    /// Send this response to this waiting caller.
     Answer(W, Answer),
     /// Send this encoded [`Command::Batch`](crate::Command::Batch) to the leader. If it is refused or the connection is lost, call
     /// [`proposal_refused`](super::Desk::proposal_refused); otherwise there is nothing to report.
     Propose(Bytes),
     /// Send this command to the leader. The Desk repeats it until it is applied.
     OpenSession(OpenSession),
-    /// Ask the leader for units of one SKU. Replaces the previous request for it.
+    /// Ask the leader for units of one SKU. This replaces the node's previous refill request for that SKU.
     AskRefill {
         /// The SKU.
         sku: SkuId,
-        /// Units that would last this node for a while at its sale rate.
+        /// Units that the node would like: enough for a short time at its current rate of sales.
         units: u64,
         /// Units that waiting buyers need; at most `units`. Zero withdraws an earlier need: nobody waits any more.
         needed: u64,
     },
-    /// Ask the leader for its read index, confirmed by a quorum. Pass the answer to [`fresh`](super::Desk::fresh), with the moment of the
-    /// question. The Desk repeats a probe that is not answered.
+    /// Ask the leader for its read index, confirmed by a quorum. Pass the response to [`fresh`](super::Desk::fresh), with the time at
+    /// which the request was sent. The Desk repeats the request if no response arrives.
     Probe,
 }
 

@@ -1,10 +1,10 @@
 //! Decides when a batch is sent, and when it is proposed again.
 //!
-//! A node has one batch in flight; the next one forms meanwhile. Two or four in flight were measured slower: batches are smaller and
-//! syncs more frequent. With one, checking `seq` is simple: apply answers a repeated `seq` from the outcomes that the session keeps, in
-//! snapshots too, so a node may propose the same bytes again as often as it likes.
+//! A node has one batch in flight, and collects the next one meanwhile. Two or four in flight were measured to be slower, because
+//! batches get smaller and syncs more frequent. One batch also keeps deduplication simple: `apply` answers a repeated `seq` from the
+//! outcomes that the session stores, also in snapshots. So a node may propose the same bytes any number of times.
 //!
-//! `gather` says what the next batch waits for.
+//! `gather` decides how long the next batch waits for more requests.
 
 use crate::desk::flight::{self, Flight};
 use crate::desk::gather::LaunchRule;
@@ -15,7 +15,7 @@ use crate::planted::{self, Planted};
 use crate::{LogIndex, MAX_CHANGES, MAX_SCAN_WORDS, Moment, NodeId, OrderRef, Seq, Status};
 
 impl<W> Desk<W> {
-    /// The leader changed. A batch in flight is proposed to the new one at once: the old one may have lost it.
+    /// Handles a change of leader. The batch in flight is proposed to the new leader at once, because the old one may have lost it.
     pub fn leader_changed(&mut self, now: Moment, leader: Option<NodeId>) {
         self.leader = leader;
         if leader.is_none() {
@@ -25,7 +25,7 @@ impl<W> Desk<W> {
             flight.backoff = self.config.resend_after;
         }
         self.propose_again(now);
-        // Questions to the old leader may be lost.
+        // Requests to the old leader for a read index or a session may be lost.
         self.proofs.forget_asking();
         self.standing.forget_asking();
         if self.proofs.wanted {
@@ -35,7 +35,8 @@ impl<W> Desk<W> {
         self.launch(now);
     }
 
-    /// The last proposal was refused, or its connection was lost. The batch may still be in the log, so this only proposes it again soon.
+    /// Handles a proposal that was refused or whose connection was lost. The batch may be in the log anyway, so the Desk only schedules
+    /// an early resend.
     pub fn proposal_refused(&mut self, now: Moment) {
         let soon = now.after(self.config.resend_after_refusal);
         if let Some(flight) = &mut self.flight {
@@ -43,32 +44,32 @@ impl<W> Desk<W> {
         }
     }
 
-    /// The probe sent at `sent` was answered with this read index, after a quorum confirmed the leader.
+    /// Handles the response to the read index request that was sent at `sent`. A quorum must have confirmed the leader.
     pub fn fresh(&mut self, now: Moment, sent: Moment, read_index: LogIndex, records: &impl Records) {
         self.begin(records);
         let sent = if planted::is(Planted::ProofFromItsAnswer) { now } else { sent };
-        // Compare with the last entry passed to this Desk, not with the state: the Desk's mirror may be older than the state.
+        // Compare with the last entry passed to this Desk, not with the state: the Desk's cached views may be older than the state.
         if self.proofs.answered(sent, read_index, self.applied.0) {
             self.proven(now, records);
         }
         self.launch(now);
     }
 
-    /// Places waiting requests again after a newer proof of freshness.
+    /// Re-evaluates the waiting requests after a newer read index has confirmed that the state is fresh.
     pub(super) fn proven(&mut self, now: Moment, records: &impl Records) {
         self.open_session(now);
         self.pump_all(now, records);
         self.empty_lobby(now, records);
     }
 
-    /// Asks for a proof of freshness, if none is under way.
+    /// Requests a read index from the leader, unless a request is outstanding.
     pub(super) fn probe(&mut self, now: Moment) {
         if self.leader.is_some() && self.proofs.ask(now, self.config.probe_again) {
             self.effects.push(Effect::Probe);
         }
     }
 
-    /// Sends the forming batch if none is in flight and the launch rule allows it.
+    /// Sends the next batch if none is in flight and the batch has enough requests or has waited long enough.
     pub(super) fn launch(&mut self, now: Moment) {
         let Some((session, seq)) = self.standing.next_batch() else { return };
         if self.in_flight() > 0 || self.leader.is_none() || self.forming.is_empty() {
@@ -93,7 +94,7 @@ impl<W> Desk<W> {
         self.flight = Some(Flight { seq, bytes, items, is_cut, resend_at: now.after(backoff), backoff });
     }
 
-    /// A planted bug: assumes that the batch will be the next entry.
+    /// A bug planted by tests: acknowledges orders before the commit, assuming that the batch will be the next entry.
     fn acknowledge_early(&mut self, items: &mut [Pending<W>]) {
         let (index, stamp) = (LogIndex(self.applied.0.0 + 1), self.applied.1);
         for (position, item) in (0..).zip(items.iter_mut().filter(|item| item.is_order())) {
@@ -104,7 +105,8 @@ impl<W> Desk<W> {
         }
     }
 
-    /// How many of the forming requests fit one entry. One always fits: names, keys, lines and maps are bounded.
+    /// Returns how many of the requests queued for the next batch fit into one entry. One request always fits, because names, keys,
+    /// order lines and seat maps are bounded.
     pub(super) fn cut(&self) -> usize {
         let mut room = self.config.max_entry_bytes.saturating_sub(ENTRY_HEADER_BYTES);
         let (mut scanned, mut changes) = (0, 0);
@@ -127,30 +129,31 @@ impl<W> Desk<W> {
         self.effects.push(Effect::Propose(flight.bytes.clone()));
     }
 
-    /// Applies the replicated bounds of a batch; apply refuses what exceeds them. Smaller configured bounds stay.
+    /// Lowers the configured batch limits to the replicated ones, because `apply` refuses what exceeds those. Lower configured limits
+    /// stay.
     pub fn bound_batches(&mut self, requests: usize, entry_bytes: usize) {
         self.config.max_batch_requests = self.config.max_batch_requests.min(requests);
         self.config.max_entry_bytes = self.config.max_entry_bytes.min(entry_bytes);
     }
 
-    /// Takes over the waits of a [paced](DeskConfig::paced) configuration.
+    /// Copies the timeouts from a configuration that was [adapted to the commit latency](DeskConfig::paced).
     pub fn set_waits(&mut self, paced: &DeskConfig) {
         let DeskConfig { resend_after, refill_wait, outcome_grace, .. } = *paced;
         self.config = DeskConfig { resend_after, refill_wait, outcome_grace, ..self.config };
     }
 
-    /// Lets the next batch leave without waiting for anybody.
+    /// Lets the next batch be sent without waiting for more requests.
     pub(super) fn reset_launch_rule(&mut self) {
         self.launch_rule = LaunchRule::default();
     }
 
-    /// When the forming batch leaves, complete or not.
+    /// The time at which the next batch is sent even if fewer requests than expected have arrived.
     pub(super) fn launch_at(&self) -> Option<Moment> {
         let waits = self.in_flight() == 0 && !self.forming.is_empty() && self.leader.is_some() && self.session().is_some();
         waits.then_some(self.launch_rule.gather_until)
     }
 
-    /// When the batch in flight is proposed again.
+    /// The time at which the batch in flight is proposed again.
     pub(super) fn resend_at(&self) -> Option<Moment> {
         self.leader?;
         self.flight.as_ref().map(|flight| flight.resend_at)

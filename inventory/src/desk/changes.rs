@@ -1,23 +1,24 @@
-//! Replacements, orders for house seats, and cancels that keep units off sale.
+//! The Desk's handling of *changes*: replacements of orders, orders for blocked (house) seats, and cancels that keep units off sale.
 //!
-//! The mirror knows neither the old order nor the blocked seats, so the Desk never refuses these early. Like a late confirm, a change claims
-//! no units until `apply` has found them in other slices. Then it waits for a refill of what it adds.
+//! The Desk's cached views contain neither the old order nor the blocked seats, so the Desk never refuses these requests early. Like a
+//! confirm of an expired hold, a change reserves no units until `apply` reports that they are in other nodes' slices. The request then
+//! waits for a refill of the units that it adds.
 
 use crate::desk::Records;
 use crate::desk::sales::scan_words;
 use crate::{Line, Lines, Request};
 
-/// What a Desk notes of such a request when it arrives.
+/// What the Desk computes on arrival for a replacement, an order for house seats, or a cancel that keeps units off sale.
 #[derive(Default)]
 pub(super) struct Change {
-    /// The units beyond those of the old order.
+    /// The units that the new order needs in addition to those of the order that it replaces.
     pub(super) added: Lines,
-    /// The words of the maps that it searches.
+    /// The cost of the request's seat search, in 64-bit words of seat maps.
     pub(super) scan_words: usize,
 }
 
 impl Change {
-    /// None for other requests.
+    /// Returns `None` unless the request replaces an order, takes house seats or keeps units off sale.
     #[inline]
     pub(super) fn of(request: &Request<'_>, records: &impl Records) -> Option<Box<Self>> {
         let options = Some(request.options()).filter(|options| options.is_change())?;

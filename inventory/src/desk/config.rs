@@ -3,36 +3,38 @@
 use crate::desk::limits;
 use crate::{Incarnation, Millis, NodeId};
 
-/// Identity, bounds and times of one node's Desk. These settings are local to a node and never affect `apply`.
+/// The identity, limits and timeouts of one node's Desk. These settings are local and never affect `apply`.
 #[derive(Clone, Copy, Debug)]
 pub struct DeskConfig {
-    /// This node.
+    /// The id of the node that runs the Desk.
     pub node: NodeId,
-    /// This start of its process.
+    /// The start count of the node's disk, which tells this process from earlier ones.
     pub incarnation: Incarnation,
-    /// Most waiting requests: for units, a session, a proof or the next batch. More are shed.
+    /// Maximum number of requests that wait for units, a session, a read index or the next batch. Further requests are shed.
     pub max_waiting: usize,
     /// Most requests in one batch. [`bound_batches`](crate::desk::Desk::bound_batches) applies the replicated bound.
     pub max_batch_requests: usize,
     /// Longest encoded entry, in bytes. [`bound_batches`](crate::desk::Desk::bound_batches) applies the replicated bound.
     pub max_entry_bytes: usize,
-    /// Most requests of a judged batch that one call answers.
+    /// Maximum number of responses to an applied batch that one call of the Desk produces.
     pub settle_at_once: usize,
-    /// A batch waits for this percentage of the buyers just answered and those already waiting.
+    /// The next batch waits until it has this percentage of the requests that the last batch answered plus those already queued.
     pub gather_per_cent: usize,
-    /// Longest time that a batch gathers requests while none is in flight, unless it waits for all buyers of a closed loop.
+    /// Longest time that a batch waits for more requests while none is in flight. A batch may wait longer for a *closed loop*: a fixed
+    /// set of clients that each send a new request as soon as they get a response.
     pub gather: Millis,
-    /// Most buyers of a closed loop that a batch waits for.
+    /// A batch waits for all clients of a closed loop (see `gather`) only if there are at most this many.
     pub gather_all_up_to: usize,
-    /// First pause before an unanswered batch is proposed again; doubles each time. Not below the longest election timeout.
+    /// Initial backoff before an unanswered batch is proposed again. It doubles each time, and is at least the longest election
+    /// timeout.
     pub resend_after: Millis,
-    /// Longest pause before an unanswered batch is proposed again.
+    /// Maximum backoff before an unanswered batch is proposed again.
     pub resend_at_most: Millis,
     /// Pause before a refused proposal, or one whose connection was lost, is repeated.
     pub resend_after_refusal: Millis,
-    /// How long a proof of freshness counts.
+    /// How long a read index counts as evidence that the local state is fresh.
     pub fresh_for: Millis,
-    /// Pause before an unanswered probe is repeated.
+    /// Delay before an unanswered read index request is repeated.
     pub probe_again: Millis,
     /// How long a buyer waits for units that other nodes have.
     pub refill_wait: Millis,
@@ -45,8 +47,9 @@ pub struct DeskConfig {
 }
 
 impl DeskConfig {
-    /// The configuration for a cluster whose commits take this long. A refill is one commit, and may wait for another one. A request that
-    /// is proposed just before its deadline needs one more commit for its outcome.
+    /// Returns the configuration with timeouts long enough for a cluster whose commits take `commit`. A refill takes one commit, and
+    /// may have to wait for another one first. A request that is proposed just before its deadline needs one more commit for its
+    /// outcome.
     #[must_use]
     pub fn paced(self, commit: Millis) -> Self {
         let two_commits = Millis(2 * commit.0);

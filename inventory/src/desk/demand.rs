@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::SkuId;
 
-/// Sales of one SKU at one node. Sent between nodes: append no field without a new message.
+/// Sales of one SKU at one node. Nodes send this struct to each other, so a new field requires a new message type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SkuDemand {
     /// The SKU.

@@ -1,4 +1,4 @@
-//! The batch in flight: its bytes, which never change, and its waiters.
+//! The batch in flight: its encoded bytes, which never change, and the requests that wait for its outcome.
 
 use bytes::Bytes;
 
@@ -6,13 +6,13 @@ use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
 use crate::{Batch, Command, Line, Millis, Moment, OrderRequest, Request, Seq, SessionId, Transition, codec, plain_batch};
 
-/// The batch in flight.
+/// A batch that was proposed and that this node has not applied yet.
 pub(super) struct Flight<W> {
     pub(super) seq: Seq,
-    /// Proposed again byte for byte: apply recognises a repeated batch by `seq` alone.
+    /// The encoded batch. Resends must use identical bytes, because `apply` recognises a repeated batch by `seq` alone.
     pub(super) bytes: Bytes,
     pub(super) items: Vec<Pending<W>>,
-    /// Whether requests were left behind because the batch was full.
+    /// Whether the batch was full, so that some queued requests had to wait for the next one.
     pub(super) is_cut: bool,
     pub(super) resend_at: Moment,
     pub(super) backoff: Millis,
@@ -24,7 +24,7 @@ pub(super) fn encode<W>(session: SessionId, seq: Seq, items: &[Pending<W>]) -> B
     let most = items.iter().map(|item| most_bytes(&item.ask.request)).sum::<usize>();
     let mut bytes = Vec::with_capacity(ENTRY_HEADER_BYTES + most);
     codec::encode_onto(&nothing, &mut bytes);
-    // An empty batch ends with its number of requests: replace that.
+    // The last byte of an empty batch is its request count. Replace that byte with the real count.
     bytes.pop();
     codec::encode_onto(&(items.len() as u64), &mut bytes);
     for item in items {

@@ -1,16 +1,18 @@
 //! Decides how many requests the next batch waits for, and how long.
 //!
-//! A node's *buyers* are the requests that it has when a batch completes: those just answered, and those that wait for the next batch.
+//! In this file, *buyers* means the requests that a node has when a batch completes: those just answered, plus those queued for the
+//! next batch.
 //!
-//! **As a rule**, a batch waits for nine tenths of that number, for at most 2 ms. Launching at the first arrival would fall into lock-step:
-//! one buyer launches a batch of one, and all others wait a cycle. A lone buyer never waits.
+//! **By default**, a batch waits for nine tenths of that number, for at most 2 ms. Sending at the first arrival would fall into
+//! lock-step: one buyer triggers a batch of one, and all others wait a whole cycle. A lone buyer never waits.
 //!
-//! **In a closed loop**, such as a busy pool of connections, each buyer asks again when it has its answer. There the rule above always
-//! leaves some buyers out, and most of them if they need more than 2 ms. These then take two commits for each order. So a batch waits for
-//! all of them, and the slower commits are, the longer it may wait.
+//! **In a closed loop**, such as a busy connection pool, each buyer sends a new request as soon as it has its response. There the
+//! default always leaves some buyers out, and most of them if they need more than 2 ms. Each order of those buyers then takes two
+//! commits. So the batch waits for all buyers, and the slower commits are, the longer it may wait.
 //!
-//! Independent buyers would only lose by that wait. Their number varies from batch to batch, and that of a closed loop does not. So a batch
-//! waits for all only after a streak of equal numbers. A failed wait doubles the streak that is needed, and a successful one halves it.
+//! That wait would only slow independent buyers down. Their number varies from batch to batch, whereas that of a closed loop is
+//! constant. So a batch waits for all buyers only after a streak of equal numbers. A failed wait doubles the required streak, and a
+//! successful one halves it.
 
 use crate::desk::DeskConfig;
 use crate::desk::limits::{GATHER_ALL_AT_MOST, GATHER_ALL_STREAK};
@@ -21,11 +23,11 @@ use crate::{Millis, Moment};
 pub(super) struct LaunchRule {
     expected: usize,
     pub(super) gather_until: Moment,
-    /// When the last batch left, and whether it had the expected requests.
+    /// When the last batch was sent, and whether it had the expected number of requests.
     launched: (Moment, bool),
-    /// Number of buyers after the last batch.
+    /// Number of requests that the last batch answered, plus those that were queued at that time.
     buyers: usize,
-    /// How often in a row that number has repeated.
+    /// For how many consecutive batches `buyers` has stayed the same.
     streak: u32,
     streak_needed: u32,
     waits_for_all: bool,
@@ -50,12 +52,12 @@ impl LaunchRule {
         forming >= self.expected || now >= self.gather_until
     }
 
-    /// Records that a batch of `requests` requests has left.
+    /// Records that a batch of `requests` requests was sent.
     pub(super) fn batch_left(&mut self, now: Moment, requests: usize) {
         self.launched = (now, requests >= self.expected);
     }
 
-    /// Sets the rule for the next batch.
+    /// Computes how many requests the next batch waits for, and until when.
     pub(super) fn batch_completed(&mut self, now: Moment, buyers: usize, config: &DeskConfig) {
         let (launched_at, had_all) = self.launched;
         let repeats = buyers == self.buyers;
@@ -69,7 +71,8 @@ impl LaunchRule {
         }
         self.waits_for_all = self.streak >= self.streak_needed && (2..=config.gather_all_up_to).contains(&buyers);
         let (expected, wait) = if self.waits_for_all {
-            // A buyer who is left out needs two commits and two usual waits. One commit and a longer wait than this would be no faster.
+            // A buyer who misses the batch needs two commits and two default waits. Waiting longer than this would therefore gain
+            // nothing.
             (buyers, Millis(now.since(launched_at).0 + 2 * config.gather.0).min(GATHER_ALL_AT_MOST))
         } else {
             (buyers * config.gather_per_cent / 100, config.gather)
@@ -84,7 +87,7 @@ mod tests {
     use super::*;
     use crate::{Incarnation, NodeId};
 
-    /// A rule whose batches take `commit`.
+    /// A test fixture that simulates batches whose commits take `commit`.
     struct Rig {
         rule: LaunchRule,
         now: Moment,
@@ -96,7 +99,8 @@ mod tests {
             Self { rule: LaunchRule::default(), now: Moment(0), commit: Millis(commit) }
         }
 
-        /// Commits a batch of `sent` requests while `late` more arrive. Returns the number and the milliseconds that the next waits for.
+        /// Commits a batch of `sent` requests while `late` more arrive. Returns how many requests the next batch waits for, and how
+        /// many ms.
         fn cycle(&mut self, sent: usize, late: usize) -> (usize, u64) {
             self.rule.batch_left(self.now, sent);
             self.now = self.now.after(self.commit);

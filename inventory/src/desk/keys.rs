@@ -1,6 +1,6 @@
 //! Idempotency keys of requests in progress at this node.
 
-// Never iterated, so the order of the set reaches neither answers nor replicated state.
+// The set is never iterated, so its order affects neither responses nor replicated state.
 #![allow(clippy::disallowed_types)]
 
 use std::collections::HashSet;
@@ -8,12 +8,12 @@ use std::hash::{BuildHasherDefault, Hasher};
 
 use crate::KeyHash;
 
-/// Keys of all requests that wait, are in the forming batch or in flight.
+/// The idempotency keys of all requests that are waiting, queued for the next batch, or in flight.
 #[derive(Default)]
 pub(super) struct KeysInProgress(HashSet<KeyHash, BuildHasherDefault<PassThrough>>);
 
 impl KeysInProgress {
-    /// False if the key is in progress already.
+    /// Adds the key. Returns false if a request with this key is already in progress.
     pub(super) fn insert(&mut self, key: KeyHash) -> bool {
         self.0.insert(key)
     }
@@ -27,7 +27,7 @@ impl KeysInProgress {
     }
 }
 
-/// Uses the key's own bits: a [`KeyHash`] is a keyed hash already.
+/// A hasher that uses the key's own bits, because a [`KeyHash`] is already a keyed hash.
 #[derive(Default)]
 pub(super) struct PassThrough(u64);
 
@@ -42,7 +42,7 @@ impl Hasher for PassThrough {
         }
     }
 
-    // Both halves are equally random.
+    // Folding to 64 bits is safe: both halves of the hash are equally random.
     #[allow(clippy::cast_possible_truncation)]
     fn write_u128(&mut self, value: u128) {
         self.0 = (value >> 64) as u64 ^ value as u64;

@@ -2,39 +2,40 @@
 
 use crate::Millis;
 
-/// Requests that wait at one node.
+/// Maximum number of requests that wait at one node.
 pub const MAX_WAITING: usize = 65_536;
-/// Requests in one entry; more are sent in further batches. An entry of 8,192 orders occupies a worker thread for so long that leaders lose
-/// their majority. 1,024 would cost 7 % of the throughput of batches.
+/// Maximum number of requests in one entry. Further requests go into later batches. An entry of 8,192 orders blocks a worker thread for
+/// so long that leaders lose their quorum. A limit of 1,024 would cost 7 % of the batch throughput.
 pub const MAX_BATCH_REQUESTS: usize = 2_048;
-/// Bytes of one entry.
+/// Maximum size of one entry, in bytes.
 pub const MAX_ENTRY_BYTES: usize = 1 << 20;
 /// Upper bound of an entry's bytes without its requests: version, stamp, command, session, number, count.
 pub const ENTRY_HEADER_BYTES: usize = 64;
-/// A batch waits for this percentage of the buyers just answered and those already waiting. With 60 instead, 100 connections get a quarter
-/// fewer orders.
+/// The next batch waits until it has this percentage of the requests that the last batch answered plus those already queued. With 60
+/// instead, the throughput of 100 connections falls by a quarter.
 pub const GATHER_PER_CENT: usize = 90;
-/// Most buyers of a closed loop that a batch waits for. Larger batches take so long to apply that the next one should form meanwhile.
+/// A batch waits for all clients of a closed loop (see `gather.rs`) only up to this number. Larger batches take so long to apply that
+/// the next batch should be collected meanwhile.
 pub const GATHER_ALL_UP_TO: usize = 512;
-/// Longest time that a batch waits for all buyers of a closed loop.
+/// Longest time that a batch waits for all clients of a closed loop, in which each client sends again as soon as it has a response.
 pub const GATHER_ALL_AT_MOST: Millis = Millis(20);
-/// The number of buyers must repeat this often at most before a batch waits for all of them.
+/// A batch waits for all clients once their number has stayed the same for a streak of batches. This is the longest streak required.
 pub const GATHER_ALL_STREAK: u32 = 32;
-/// Proofs of freshness that wait until their index is applied.
+/// Maximum number of read indexes that a Desk keeps while it has not yet applied the log up to them.
 pub const MAX_UNREACHED_PROOFS: usize = 4;
-/// Journeys whose room a Desk remembers. With more it forgets them all.
+/// Maximum number of journeys for which a Desk caches the result of its search for free seats. A full cache is cleared.
 pub const MAX_KNOWN_ROOMS: usize = 32_768;
-/// A node draws one part in this many of a sliced SKU's pool without asking first.
+/// A node may sell the pool of a sliced SKU divided by this number without first asking the leader for a refill.
 pub const POOL_SHARE: u64 = 8;
 /// Length of the windows over which the sale rate is measured.
 pub const RATE_WINDOW: Millis = Millis(100);
-/// A node asks for a refill when its slice lasts no longer than this.
+/// A node asks for a refill when its slice would run out within this time at the current rate of sales.
 pub const LOW_WATER: Millis = Millis(100);
-/// How long a refill should last.
+/// A node asks for enough units to sell for this long at its current rate.
 pub const REFILL_LASTS: Millis = Millis(500);
 /// Shortest pause between two searches for expired requests.
 pub const EXPIRY_GRAIN: Millis = Millis(10);
-/// Requests of a judged batch that one call answers.
+/// Maximum number of responses to an applied batch that one call of the Desk produces.
 pub const SETTLE_AT_ONCE: usize = 128;
-/// The timer answers the next piece of a batch after this time, unless the caller has done so.
+/// After this delay the timer produces the next chunk of responses to a batch, unless the Desk's caller has already asked for it.
 pub const SETTLE_PAUSE: Millis = Millis(2);

@@ -29,7 +29,7 @@
 //! | `wake` | the timers |
 //! | `shelf`, `rate`, `proofs`, `keys`, `pending`, `flight` | its parts |
 
-// `shelf` is close to `self`, but it is the word for one SKU at one node.
+// Clippy finds `shelf` too similar to `self`, but it is the name of the Desk's data for one SKU.
 #![allow(clippy::similar_names)]
 
 mod admit;
@@ -76,14 +76,15 @@ use session::Standing;
 use settle::Settling;
 use shelf::Shelves;
 
-/// One node's Desk. `W` identifies a waiter.
+/// One node's Desk: it admits requests and sends them in batches. `W` identifies a caller that waits for a response.
 ///
-/// Call [`wake`](Self::wake) once it is made, and whenever [`wake_at`](Self::wake_at) has come. Call [`applied`](Self::applied) for
-/// every applied entry, in order, and then [`settle_more`](Self::settle_more) while it [`is_settling`](Self::is_settling). After each call
-/// carry out, in order, what [`take_effects`](Self::take_effects) returns.
+/// Call [`wake`](Self::wake) after construction, and whenever the time of [`wake_at`](Self::wake_at) is reached. Call
+/// [`applied`](Self::applied) for every applied entry, in order, and then [`settle_more`](Self::settle_more) as long as
+/// [`is_settling`](Self::is_settling) is true. After each call, carry out the effects that [`take_effects`](Self::take_effects)
+/// returns, in order.
 pub struct Desk<W> {
     config: DeskConfig,
-    /// The leader, if this node knows one. Nothing is proposed without.
+    /// The leader, if this node knows one. Without a leader the Desk proposes nothing.
     leader: Option<NodeId>,
     /// The last entry passed to [`applied`](Self::applied), and its stamp.
     applied: (LogIndex, Stamp),
@@ -91,7 +92,7 @@ pub struct Desk<W> {
     keys: KeysInProgress,
     shelves: Shelves<W>,
     rooms: KnownRooms,
-    /// Counts how often all shelves became outdated: with each session and snapshot.
+    /// Incremented at each change of session and each installed snapshot, which invalidates all cached SKU views.
     generation: u64,
     /// SKUs with waiting requests.
     hungry: BTreeSet<SkuId>,
@@ -99,17 +100,17 @@ pub struct Desk<W> {
     active: BTreeSet<SkuId>,
     /// Requests that wait for a session.
     lobby: VecDeque<Pending<W>>,
-    /// Requests that leave with the next batch.
+    /// Requests that will be sent in the next batch.
     forming: VecDeque<Pending<W>>,
     flight: Option<Flight<W>>,
     settling: Option<Settling<W>>,
     launch_rule: LaunchRule,
     proofs: Proofs,
-    /// Number of requests that wait for units, a proof or a session.
+    /// Number of requests that wait for units, a read index or a session.
     waiting: usize,
-    /// No request expires before this.
+    /// No request expires before this time.
     next_expiry: Moment,
-    /// When waiting requests are judged again even if no entry was applied.
+    /// When waiting requests are next re-evaluated, even if no entry is applied.
     next_pump: Moment,
     drain: Drain,
     /// Whether the node shuts down.
@@ -121,7 +122,7 @@ pub struct Desk<W> {
 }
 
 impl<W> Desk<W> {
-    /// A Desk without a session.
+    /// Creates a Desk that has no session yet.
     pub fn new(config: DeskConfig) -> Self {
         Self {
             config,
@@ -150,12 +151,12 @@ impl<W> Desk<W> {
         }
     }
 
-    /// What the calls since the last time want done, in order. Take them after each call, or after several under one lock.
+    /// Returns the effects that earlier calls have queued, in order. Call it after each call, or after several calls under one lock.
     pub fn take_effects(&mut self) -> Vec<Effect<W>> {
         std::mem::take(&mut self.effects)
     }
 
-    /// Reads the applied index once, before the first look-up: entries applied earlier are not passed to this Desk.
+    /// Initializes the applied index from the state on first use, because entries applied earlier are never passed to this Desk.
     fn begin(&mut self, records: &impl Records) {
         if self.applied.0 == LogIndex(0) {
             self.applied = records.applied();
@@ -167,17 +168,17 @@ impl<W> Desk<W> {
         self.standing.session()
     }
 
-    /// Number of its session within this process: of the open one, or of the next.
+    /// The sequence number, within this process, of the open session or else of the next one.
     pub fn attempt(&self) -> Attempt {
         self.standing.attempt()
     }
 
-    /// Requests that wait or are in the forming batch; without those in flight.
+    /// Number of requests that wait or are queued for the next batch. Requests in flight are not counted.
     pub fn queued(&self) -> usize {
         self.waiting + self.forming.len()
     }
 
-    /// Requests in flight.
+    /// Number of requests that were sent in a batch and whose outcomes the Desk has not processed yet.
     pub fn in_flight(&self) -> usize {
         self.flight.as_ref().map_or(0, |flight| flight.items.len()) + self.settling.as_ref().map_or(0, |batch| batch.items.len())
     }
@@ -187,12 +188,12 @@ impl<W> Desk<W> {
         self.shelves.get(sku).map_or(0, |shelf| shelf.provisional)
     }
 
-    /// Number of keys whose requests have no answer yet.
+    /// Number of idempotency keys whose requests have no response yet.
     pub fn keys_in_progress(&self) -> usize {
         self.keys.len()
     }
 
-    /// Whether the state is proven to be no older than [`fresh_for`](DeskConfig::fresh_for).
+    /// Whether a read index shows that the local state is at most [`fresh_for`](DeskConfig::fresh_for) old.
     pub fn is_fresh(&self, now: Moment) -> bool {
         self.proofs.is_fresh(now, self.config.fresh_for) || planted::is(Planted::SoldOutWhileCutOff)
     }

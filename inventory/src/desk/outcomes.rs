@@ -1,16 +1,16 @@
-//! What an applied entry does to this node's requests. Only an applied entry or a snapshot settles a request in flight.
+//! Processes applied entries for this node's requests. Only an applied entry or a snapshot decides a request in flight.
 
 use crate::desk::{Desk, Records};
 use crate::{Applied, BatchApplied, BatchResult, CommandOutcome, Moment, SkuId};
 
 impl<W> Desk<W> {
-    /// An entry was applied on this node. Call it for every entry, in order.
+    /// Tells the Desk that this node has applied an entry. Call it for every entry, in order.
     pub fn applied(&mut self, now: Moment, applied: &Applied, records: &impl Records) {
         self.settle_rest(now, records);
         if applied.index > self.applied.0 {
             self.applied = (applied.index, applied.stamp);
         }
-        // Refresh the numbers first: requests that apply refused for units are judged by them again.
+        // Refresh the cached views first: requests that `apply` refused for lack of units are re-evaluated against them.
         self.refresh(&applied.touched, records);
         match &applied.outcome {
             CommandOutcome::Batch(batch) => self.batch_applied(now, batch, records),
@@ -32,7 +32,7 @@ impl<W> Desk<W> {
         self.launch(now);
     }
 
-    /// Reads the numbers of changed SKUs that this Desk has a shelf for; others are read on demand.
+    /// Refreshes the cached views of the changed SKUs. SKUs that are not cached are read on demand.
     fn refresh(&mut self, touched: &[SkuId], records: &impl Records) {
         let read_at = records.applied();
         for &sku in touched {
@@ -55,7 +55,7 @@ impl<W> Desk<W> {
                 }
             }
             BatchResult::Closed => self.lose_session(now),
-            // A late duplicate of an earlier batch, which was answered when it was judged.
+            // This is a late duplicate of an earlier batch, whose requests got their responses when the original was applied.
             BatchResult::Outdated | BatchResult::Gap => {}
         }
     }

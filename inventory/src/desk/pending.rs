@@ -1,26 +1,27 @@
-//! A request between admission and answer.
+//! A request between its admission and its response.
 
 use crate::desk::changes::Change;
 use crate::desk::sales::InSale;
 use crate::desk::{Ask, ClusterTime};
 use crate::{Line, Millis, Moment, OrderRequest, Request, SkuId};
 
-/// A request that is not settled yet, or a return that the Desk makes itself.
+/// A request that has no final outcome yet, or a return of units that the Desk itself has created.
 pub(super) struct Pending<W> {
     pub(super) ask: Ask,
-    /// None for the Desk's own returns, and once the answer was "outcome unknown".
+    /// The caller that waits for the response. `None` for the Desk's own returns, and after the response "outcome unknown" was sent.
     pub(super) waiter: Option<W>,
     /// When the waiter must be answered, unless the request was proposed.
     pub(super) deadline: Moment,
-    /// When it first began to wait for units.
+    /// When the request first began to wait for units.
     pub(super) waits_since: Option<Moment>,
-    /// Whether it waits for a proof of freshness rather than for units.
+    /// Whether the request waits for a read index rather than for units.
     pub(super) waits_for_proof: bool,
-    /// Whether it takes units: an order does, a late confirm or a change once apply refused it for lack of units in the slice.
+    /// Whether the request reserves units. An ordinary order always does. A confirm of an expired hold, a replacement or an order for
+    /// house seats does so only after `apply` has refused it for lack of units in the slice.
     pub(super) draws: bool,
-    /// Of an order in a sale or a presale, or for seats.
+    /// Extra data if the request is an order in a sale or a presale, or an order for seats.
     pub(super) in_sale: Option<Box<InSale>>,
-    /// Of a replacement, an order for house seats, or a cancel that keeps units off sale.
+    /// Extra data if the request is a replacement, an order for house seats, or a cancel that keeps units off sale.
     pub(super) change: Option<Box<Change>>,
 }
 
@@ -40,14 +41,14 @@ impl<W> Pending<W> {
         }
     }
 
-    /// A return that the Desk makes itself.
+    /// Creates the Desk's own request to return `units` of its slice to the pool.
     pub(super) fn give_back(sku: SkuId, units: u64) -> Self {
         let ask = Ask { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
         let deadline = Moment(u64::MAX);
         Self { ask, waiter: None, deadline, waits_since: None, waits_for_proof: false, draws: false, in_sale: None, change: None }
     }
 
-    /// The lines whose units it takes from slice or pool, the implied ones last.
+    /// The order lines whose units the request takes from slice or pool. The implied lines, for the sales above its goods, come last.
     #[inline]
     pub(super) fn lines(&self) -> impl Iterator<Item = &Line> {
         let written: &[Line] = match self.ask.request.bare() {
@@ -59,7 +60,7 @@ impl<W> Pending<W> {
         written.iter().chain(self.in_sale.as_ref().map_or(&[][..], |in_sale| &in_sale.implied))
     }
 
-    /// The words of the maps from which it takes seats.
+    /// The cost of the request's seat search, in 64-bit words of seat maps. Zero if it takes no seats.
     #[inline]
     pub(super) fn scan_words(&self) -> usize {
         self.in_sale.as_ref().map(|in_sale| in_sale.scan_words).or_else(|| Some(self.change.as_ref()?.scan_words)).unwrap_or(0)
@@ -69,7 +70,7 @@ impl<W> Pending<W> {
         self.lines().filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum()
     }
 
-    /// The order that it asks for, unless that is a change.
+    /// The order in this request. `None` for other requests, and for orders that replace another or take house seats.
     pub(super) fn order(&self) -> Option<&OrderRequest<'static>> {
         order_of(&self.ask.request).filter(|_| self.change.is_none())
     }
@@ -78,7 +79,7 @@ impl<W> Pending<W> {
         self.order().is_some()
     }
 
-    /// Whether it can wait for units: an order, or a late confirm that carries its order's content.
+    /// Whether the request can wait for units: true for an order, and for a confirm that carries its order's content.
     pub(super) fn may_draw(&self) -> bool {
         order_of(&self.ask.request).is_some() || matches!(self.ask.request.bare(), Request::Confirm(step) if step.content.is_some())
     }

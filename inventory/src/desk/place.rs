@@ -1,27 +1,27 @@
-//! Places a request: into the forming batch, the queue of a SKU or the lobby, or refuses it.
+//! Routes a request: into the next batch, into the queue of a SKU, into the queue that waits for a session, or to a refusal.
 //!
-//! An order that would be refused anyway (sale closed, buyer's limit, no room) requests no refill. It waits for a proof of freshness, and
-//! is refused then.
+//! An order that would be refused anyway (sale closed, buyer's limit, too many orders) requests no refill. It waits for a read index
+//! that confirms the local state, and is then refused.
 
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records};
 use crate::{LogIndex, Moment, Refusal, SkuId, SkuView, Stamp};
 
-/// How the mirror judges a request.
+/// The Desk's decision on a request, based on its cached views of the SKUs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Placement {
     /// This node can sell the units now.
     Fits,
-    /// The units exist, but other nodes have them, or requests without an outcome claim them.
+    /// The units exist, but other nodes have them, or undecided requests have reserved them.
     WaitForUnits(SkuId),
-    /// There is a reason to refuse, but no proof that the state is fresh.
+    /// There is a reason to refuse, but no recent read index shows that the state is fresh.
     WaitForProof(SkuId),
-    /// There is a reason to refuse, and the state is proven fresh.
+    /// There is a reason to refuse, and a recent read index shows that the state is fresh.
     Refuse(Refusal),
 }
 
 impl<W> Desk<W> {
-    /// Decides where `pending` goes.
+    /// Decides whether `pending` joins the next batch, waits, or is refused.
     pub(super) fn judge(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
         let placement = self.judge_by_mirror(now, pending, records);
         if pending.in_sale.is_none() {
@@ -31,7 +31,8 @@ impl<W> Desk<W> {
         if pending.scan_words() > 0 { self.judge_seats(now, pending, placement, records) } else { placement }
     }
 
-    /// A refusal of any line outranks a wait for an earlier line. Of several refusals it gives the one that apply would give.
+    /// Decides from the cached SKU views. A refusal for any order line wins over a wait for an earlier line. Among several refusals,
+    /// this picks the one that `apply` would give.
     fn judge_by_mirror(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
         let is_fresh = self.is_fresh(now);
         let patient = pending.waits_since.is_some_and(|since| now.since(since).0 * 2 >= self.config.refill_wait.0);
@@ -40,13 +41,13 @@ impl<W> Desk<W> {
             let units = u64::from(line.units);
             let Some(shelf) = self.shelves.load(line.sku, self.generation, records) else {
                 if !pending.is_order() {
-                    // Only apply refuses a late confirm: the refusal may require a refund.
+                    // Only `apply` may refuse a confirm of an expired hold, because that refusal may require a refund.
                     return Placement::Fits;
                 }
                 if is_fresh {
                     return Placement::Refuse(Refusal::UnknownSku { sku: line.sku });
                 }
-                // A state that is behind may not know a new SKU: if the other lines fit, apply decides.
+                // A lagging state may not know a new SKU yet. If the other order lines fit, `apply` decides.
                 continue;
             };
             if shelf.sellable(patient) >= units && shelf.view.waiting == 0 {
@@ -74,7 +75,7 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Carries out a [`Placement`]. Without a session, every request that is not refused waits in the lobby.
+    /// Carries out a [`Placement`]. Without a session, every request that is not refused waits in `lobby` until a session opens.
     pub(super) fn put(&mut self, now: Moment, mut pending: Pending<W>, placement: Placement) {
         self.next_expiry = self.next_expiry.min(pending.deadline);
         pending.waits_for_proof = matches!(placement, Placement::WaitForProof(_));
@@ -101,7 +102,7 @@ impl<W> Desk<W> {
         self.session().is_some() && self.leader.is_some()
     }
 
-    /// Judges and places a request that was admitted before.
+    /// Re-evaluates and routes a request that was admitted earlier.
     pub(super) fn place_again(&mut self, now: Moment, mut pending: Pending<W>, records: &impl Records) {
         pending.follow_moves(records);
         match self.judge(now, &pending, records) {
@@ -112,7 +113,7 @@ impl<W> Desk<W> {
 
     fn queue(&mut self, now: Moment, sku: SkuId, pending: Pending<W>) {
         let Some(shelf) = self.shelves.get_mut(sku) else {
-            // Unreachable, as `judge` has just loaded this shelf. The lobby keeps the request all the same.
+            // Unreachable, because `judge` has just cached this SKU. Keep the request in `lobby` anyway, so that it is not lost.
             self.lobby.push_back(pending);
             self.waiting += 1;
             return;
@@ -127,7 +128,7 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Adds a request to the forming batch. Its units are provisional until its outcome.
+    /// Adds a request to the next batch. Its units are provisional until its outcome is known.
     fn take(&mut self, now: Moment, pending: Pending<W>) {
         for line in pending.lines() {
             let Some(shelf) = self.shelves.get_mut(line.sku) else { continue };
@@ -152,10 +153,11 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Judges the requests that wait for `sku` again, in order. With `changed`, only if the SKU's new numbers allow to serve or refuse any.
+    /// Re-evaluates the requests that wait for `sku`, in order. If `changed` is set, this is skipped unless the SKU's new numbers allow
+    /// a request to be served or refused.
     pub(super) fn pump(&mut self, now: Moment, sku: SkuId, changed: bool, records: &impl Records) {
         let is_fresh = self.is_fresh(now);
-        // A removed SKU has no numbers any more, but its waiting requests need an answer.
+        // A removed SKU has no view any more, but its waiting requests still need a response.
         let can_tell = self
             .shelves
             .load(sku, self.generation, records)
@@ -168,7 +170,7 @@ impl<W> Desk<W> {
         let waiting = shelf.waiting.len();
         self.hungry.remove(&sku);
         let can_refill = self.can_refill();
-        // Take them one by one, so that a refill requested meanwhile counts the requests that are still in the queue.
+        // Dequeue one request at a time, so that a refill requested meanwhile counts the requests that are still in the queue.
         for _ in 0..waiting {
             let Some(mut pending) = self.shelves.get_mut(sku).and_then(|shelf| shelf.waiting.pop_front()) else { break };
             self.waiting -= 1;
@@ -201,7 +203,7 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Places the requests of the lobby, in order, after a session was opened or a proof arrived.
+    /// Routes the requests that waited for a session, in order. Called after a session has opened or a read index has arrived.
     pub(super) fn empty_lobby(&mut self, now: Moment, records: &impl Records) {
         let lobby = std::mem::take(&mut self.lobby);
         self.waiting -= lobby.len();
@@ -214,8 +216,8 @@ impl<W> Desk<W> {
         pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait))
     }
 
-    /// Answers with a refusal that no entry gave, and an index at which it is true. The shelf may be newer than the last entry passed to
-    /// this Desk.
+    /// Responds with a refusal that the Desk decided without a log entry, and with an index at which that refusal holds. The cached
+    /// view may be newer than the last entry passed to this Desk.
     pub(super) fn refuse_by_mirror(&mut self, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
         let read_at = match refusal {
             _ if pending.in_sale.is_some() => Some(records.applied()),
@@ -225,7 +227,7 @@ impl<W> Desk<W> {
             | Refusal::SoldOut { sku, .. }
             | Refusal::InLine { sku, .. }
             | Refusal::Refilling { sku } => self.shelves.get(sku).map(|shelf| shelf.read_at),
-            // Read from the state itself, just now.
+            // These refusals were just read from the state itself, not from a cached view.
             Refusal::BuyerLimit { .. } | Refusal::Capacity { .. } | Refusal::UnknownSku { .. } | Refusal::NotGoods { .. } => {
                 Some(records.applied())
             }
@@ -234,16 +236,16 @@ impl<W> Desk<W> {
         self.refuse(pending, refusal, read_at.map_or(self.applied, |read_at| read_at.max(self.applied)), records);
     }
 
-    /// Answers with a refusal that is true at `at`, unless the key owns an order: a retry must not be answered "sold out" when its first
-    /// attempt was accepted.
+    /// Responds with a refusal that holds at `at`, unless an order with this idempotency key exists: a retry must not get "sold out"
+    /// when its first attempt was accepted.
     pub(super) fn refuse(&mut self, pending: Pending<W>, refusal: Refusal, at: (LogIndex, Stamp), records: &impl Records) {
         let answer = recorded(&pending, records).unwrap_or(Answer::Refused { refusal, index: at.0, stamp: at.1 });
         self.finish(pending, answer);
     }
 
-    /// Ends a request that was never proposed: it expired, or too many wait.
+    /// Ends a request that was never proposed, because it expired or too many requests are waiting.
     pub(super) fn give_up(&mut self, now: Moment, pending: Pending<W>, records: &impl Records) {
-        // A leader that proved nothing for as long as a request may last counts as none.
+        // A leader that has confirmed no read index for a whole request lifetime is treated as absent.
         let has_leader = self.leader.is_some() && self.proofs.is_fresh(now, self.config.request_ttl);
         let answer = match recorded(&pending, records) {
             Some(answer) => answer,
@@ -254,7 +256,7 @@ impl<W> Desk<W> {
         self.finish(pending, answer);
     }
 
-    /// Ends a request: frees its key and answers its waiter.
+    /// Ends a request: releases its idempotency key and sends the response to its caller.
     pub(super) fn finish(&mut self, pending: Pending<W>, answer: Answer) {
         if let Some(key) = pending.ask.key {
             self.keys.remove(key);
@@ -274,13 +276,13 @@ impl<W> Desk<W> {
     }
 }
 
-/// The answer that the state's record of the request's key calls for. Only orders and partial returns have one.
+/// Returns the response for a request whose idempotency key the state already knows. Only orders and partial returns have keys.
 pub(super) fn recorded<W>(pending: &Pending<W>, records: &impl Records) -> Option<Answer> {
     let record = records.find(pending.ask.key?)?;
     if Some(record.fingerprint) == pending.ask.fingerprint {
         return Some(Answer::Replayed { order: record.order });
     }
-    // The index at which the record was read; that entry may not have been passed to the Desk yet.
+    // Use the index at which the record was read. That entry may not have been passed to the Desk yet.
     let (index, stamp) = records.applied();
     Some(Answer::Refused { refusal: Refusal::KeyReused, index, stamp })
 }

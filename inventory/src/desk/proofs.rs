@@ -1,43 +1,44 @@
-//! Proofs that this node's state is fresh.
+//! Tracks the read indexes which show that this node's state is fresh.
 //!
-//! A proof is a leader's read index that a quorum confirmed after the probe was sent, and that this node has applied. It counts for 1 s
-//! from the sending of its probe. Refusals without the log need one. This costs one question to the leader per node and half second.
+//! A read index counts once a quorum has confirmed the leader after the request was sent, and this node has applied the log up to that
+//! index. It is valid for 1 s from the sending of the request. A refusal that skips the log needs a valid read index. This costs each
+//! node one request to the leader per half second.
 
 use std::collections::VecDeque;
 
 use crate::desk::limits::MAX_UNREACHED_PROOFS;
 use crate::{LogIndex, Millis, Moment};
 
-/// The best proof, and proofs under way.
+/// The newest read index that this node has applied, and the read index requests in progress.
 #[derive(Debug, Default)]
 pub(super) struct Proofs {
-    /// When the probe of the newest proof was sent; its index is applied.
+    /// When the request was sent for the newest read index that this node has applied.
     best: Option<Moment>,
-    /// Answered probes whose index is not applied yet, oldest first.
+    /// Read indexes that this node has not applied yet, each with the time of its request, oldest first.
     unreached: VecDeque<(Moment, LogIndex)>,
-    /// When the last unanswered probe was sent.
+    /// When the last unanswered read index request was sent.
     asked: Option<Moment>,
-    /// Whether a request waits for a proof.
+    /// Whether a buyer's request waits for a read index.
     pub(super) wanted: bool,
 }
 
 impl Proofs {
-    /// Whether the state is proven to be at most `fresh_for` old at `now`.
+    /// Whether a read index shows that the state is at most `fresh_for` old at `now`.
     pub(super) fn is_fresh(&self, now: Moment, fresh_for: Millis) -> bool {
         self.best.is_some_and(|sent| now <= sent.after(fresh_for))
     }
 
-    /// Whether the state was proven by a probe sent at `since` or later.
+    /// Whether this node has applied a read index that it requested at `since` or later.
     pub(super) fn is_proven_since(&self, since: Moment) -> bool {
         self.best.is_some_and(|sent| sent >= since)
     }
 
-    /// Whether the proof should be renewed before it ends.
+    /// Whether the read index has used up half of its lifetime, and should be renewed.
     pub(super) fn is_ageing(&self, now: Moment, fresh_for: Millis) -> bool {
         !self.is_fresh(now, Millis(fresh_for.0 / 2))
     }
 
-    /// The probe sent at `sent` was answered. True if this is a newer proof.
+    /// Records the response to the request sent at `sent`. Returns true if the state is now known to be fresher than before.
     pub(super) fn answered(&mut self, sent: Moment, read_index: LogIndex, applied: LogIndex) -> bool {
         if self.asked.is_some_and(|asked| asked <= sent) {
             self.asked = None;
@@ -51,7 +52,7 @@ impl Proofs {
         false
     }
 
-    /// The entry `applied` was applied. True if this completes a newer proof.
+    /// Records that the entry `applied` was applied. Returns true if the state has thereby reached a newer read index.
     pub(super) fn reached(&mut self, applied: LogIndex) -> bool {
         let mut better = false;
         while let Some((sent, _)) = self.unreached.front().copied().filter(|(_, index)| *index <= applied) {
@@ -61,7 +62,7 @@ impl Proofs {
         better
     }
 
-    /// Whether to send a probe now. If so, it counts as sent.
+    /// Whether to request a read index now. If so, the request is recorded as sent.
     pub(super) fn ask(&mut self, now: Moment, again_after: Millis) -> bool {
         if self.asked.is_some_and(|asked| now < asked.after(again_after)) {
             return false;
@@ -70,12 +71,12 @@ impl Proofs {
         true
     }
 
-    /// Allows a new probe at once: the one in flight may be lost.
+    /// Allows a new read index request at once, because the outstanding one may be lost.
     pub(super) fn forget_asking(&mut self) {
         self.asked = None;
     }
 
-    /// When to send the next probe.
+    /// When the next read index request may be sent.
     pub(super) fn ask_at(&self, again_after: Millis) -> Moment {
         self.asked.map_or(Moment(0), |asked| asked.after(again_after))
     }

@@ -7,18 +7,18 @@ use crate::{
     SkuView, Stamp, Stay,
 };
 
-/// The applied state of this node.
+/// Read access to the applied state of this node.
 ///
-/// It may be ahead of the last entry passed to the Desk, never behind: entries are applied first. It must not change during one call of
-/// the Desk, so that values read together belong together.
+/// The state may be ahead of the last entry passed to the Desk, but never lags it, because entries are applied first. The state must
+/// not change during one call of the Desk, so that all values read in that call are consistent.
 pub trait Records {
-    /// The order that a key owns, or of which it returned a part.
+    /// Looks up the order that was created, or partly returned, with this idempotency key.
     fn find(&self, key: KeyHash) -> Option<KeyRecord>;
     /// The numbers of a SKU. `slice` is that of this node's open session, or zero.
     fn view(&self, sku: SkuId) -> Option<SkuView>;
     /// Units held and confirmed by a buyer.
     fn buyer_units(&self, buyer: BuyerHash, sku: SkuId) -> u32;
-    /// Whether the state can remember one more order of a buyer. Fails with [`Refusal::Capacity`].
+    /// Checks that the state has capacity for one more order of a buyer. Fails with [`Refusal::Capacity`].
     fn has_room(&self, buyer: Option<BuyerHash>) -> Result<(), Refusal>;
     /// The last applied index and the cluster clock there.
     fn applied(&self) -> (LogIndex, Stamp);
@@ -28,24 +28,24 @@ pub trait Records {
     fn session(&self) -> Option<SessionNow>;
     /// Whether the operators want this node to sell nothing: it is drained or being removed.
     fn is_retired(&self) -> bool;
-    /// The whole state, for the orders that the mirror of one SKU cannot judge.
+    /// The whole state, for orders that cannot be decided from the view of a single SKU.
     fn state(&self) -> &Inventory;
 }
 
 /// A node's latest session in the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SessionNow {
-    /// Its id.
+    /// The session's id: the index of the entry that opened it.
     pub session: SessionId,
     /// Incarnation of the process that asked for it.
     pub incarnation: Incarnation,
     /// Number of the session within that process.
     pub attempt: Attempt,
-    /// Whether it is still open.
+    /// Whether the session is still open.
     pub open: bool,
-    /// Number of its last batch; zero before the first.
+    /// Sequence number of the session's last batch; zero before the first.
     pub last_seq: Seq,
-    /// Outcomes of that batch.
+    /// Outcomes of the session's last batch.
     pub last: Option<Arc<BatchOutcomes>>,
 }
 
@@ -57,7 +57,7 @@ pub struct NodeRecords<'a> {
 }
 
 impl<'a> NodeRecords<'a> {
-    /// `inventory` as `node` sees it.
+    /// Wraps `inventory` for the Desk of `node`.
     pub fn new(inventory: &'a Inventory, node: NodeId) -> Self {
         Self { inventory, node }
     }

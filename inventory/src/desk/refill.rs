@@ -10,7 +10,7 @@ use crate::{Moment, SkuId};
 /// Progress of a drain: the node shuts down, or an operator has drained it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Drain {
-    /// The Desk serves.
+    /// The Desk is not draining, and admits requests.
     No,
     /// The Desk admits nothing, finishes what it has admitted, then returns its slices.
     Going,
@@ -37,7 +37,7 @@ impl<W> Desk<W> {
         self.effects.push(Effect::AskRefill { sku, units, needed });
     }
 
-    /// Withdraws the need of `sku` when nobody waits any more, so that the units go to buyers at other nodes.
+    /// Tells the leader that no buyer waits for `sku` here any more, so that the units go to buyers at other nodes.
     pub(super) fn ask_no_longer(&mut self, sku: SkuId) {
         let can_refill = self.can_refill();
         let Some(shelf) = self.shelves.get_mut(sku) else { return };
@@ -50,8 +50,8 @@ impl<W> Desk<W> {
         }
     }
 
-    /// The leader asks for up to `units` of a SKU back. The node keeps what it will sell in the next moments, unless the leader asks for
-    /// all. It stops selling the returned units at once; the pool receives them when the return is applied.
+    /// Handles the leader's request to return up to `units` of a SKU. The node keeps what it expects to sell shortly, unless the leader
+    /// asks for everything. The node stops selling the returned units at once, and the pool receives them when the return is applied.
     pub fn give_back(&mut self, now: Moment, sku: SkuId, units: u64, records: &impl Records) {
         if self.session().is_none() {
             return;
@@ -59,9 +59,9 @@ impl<W> Desk<W> {
         let Some(shelf) = self.shelves.load(sku, self.generation, records) else { return };
         shelf.rate.per_second(now);
         let unpromised = shelf.unpromised();
-        // The leader asks for all when a buyer elsewhere waits, or an adjustment takes stock off sale. Keeping half each time would deliver
-        // the last units too late. If the leader only meant to even out, this node pays with one refill. Otherwise keep at most half, so
-        // that repeated requests get everything in the end.
+        // The leader asks for everything when a buyer waits elsewhere, or an adjustment removes stock. Keeping half each time would
+        // then deliver the last units too late. If the leader only wanted to rebalance, this node merely needs one more refill. For a
+        // smaller request, keep at most half, so that repeated requests eventually get everything.
         let kept = if units >= unpromised { 0 } else { (shelf.appetite() / 4).min(unpromised / 2) };
         let units = units.min(unpromised - kept);
         self.push_return(sku, units);
@@ -72,7 +72,7 @@ impl<W> Desk<W> {
         let Some(shelf) = self.shelves.get_mut(sku) else { return };
         if units > 0 {
             shelf.provisional = shelf.provisional.saturating_add(units);
-            // Puts the units into the next report, so that the leader does not ask for them again.
+            // Include the units in the next report, so that the leader does not ask for them again.
             shelf.active = true;
             self.active.insert(sku);
             self.forming.push_back(Pending::give_back(sku, units));
@@ -107,12 +107,13 @@ impl<W> Desk<W> {
         self.drain != Drain::No
     }
 
-    /// Whether draining needs no session any more.
+    /// Whether the Desk is draining and has no queued request, so that it need not open another session.
     pub(super) fn is_done_draining(&self) -> bool {
         self.is_draining() && self.queued() == 0
     }
 
-    /// Returns the slices once no request waits. Done when none is left, or when the session was closed and took them along.
+    /// Returns the slices once no request waits. The drain is complete when no slice is left, or when the session was closed, which
+    /// also returns the slices.
     pub(super) fn advance_drain(&mut self, records: &impl Records) {
         if self.drain != Drain::Going || self.queued() > 0 || self.in_flight() > 0 {
             return;

@@ -1,7 +1,8 @@
-//! Orders in a sale or a presale, or for seats.
+//! The Desk's handling of orders in a sale or a presale, and of orders for seats.
 //!
-//! The mirror admits them like a basket of their written and implied lines. But it never refuses one: its shelves may be of different ages,
-//! so that they show a path which never existed. When the mirror does not admit one, the state gives the refusal, or none.
+//! The Desk admits such an order from its cached views, treating each sale above the goods as an additional (*implied*) order line. But
+//! it never refuses one from those views: they may have different ages, and so show a combination that never existed. If the views do
+//! not admit an order, the Desk asks the state itself whether to refuse.
 
 use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
@@ -9,18 +10,19 @@ use crate::desk::{ClusterTime, Desk, Records};
 use crate::planted::{self, Planted};
 use crate::{APART_SEATS, Line, Lines, Moment, Refusal, Request, SkuId, Stamp, sale};
 
-/// What a Desk notes of such an order when it arrives.
+/// What the Desk computes on arrival for an order in a sale or a presale, or for seats.
 pub(super) struct InSale {
-    /// The implied lines. They change only while the order claims nothing, so that it frees exactly the units that it claimed.
+    /// One order line for each sale above the ordered goods. These lines change only while the order has no units reserved, so that it
+    /// releases exactly the units that it reserved.
     pub(super) implied: Lines,
-    /// The words of the maps on their paths.
+    /// The cost of the order's seat search, in 64-bit words of the seat maps of its goods and their sales.
     pub(super) scan_words: usize,
-    /// The interval that held the leader's clock.
+    /// The interval that contained the leader's clock when the order arrived.
     between: (Stamp, Stamp),
 }
 
 impl<W> Desk<W> {
-    /// None for other requests.
+    /// Returns `None` unless the request is an order in a sale or a presale, or an order for seats.
     #[inline]
     pub(super) fn in_sale(&mut self, time: ClusterTime, pending: &Pending<W>, records: &impl Records) -> Option<Box<InSale>> {
         let written = &pending.order().filter(|_| !planted::is(Planted::DeskForgetsSale))?.lines;
@@ -40,14 +42,14 @@ impl<W> Desk<W> {
         })
     }
 
-    /// Corrects the mirror's judgement of such an order.
+    /// Checks the decision from the cached views against the state, for an order in a sale or a presale.
     pub(super) fn judge_in_sale(&self, now: Moment, pending: &Pending<W>, by_mirror: Placement, records: &impl Records) -> Placement {
         match by_mirror {
             Placement::Fits => match self.ordered_sale(pending) {
                 Some(sale) => self.refusal(now, pending, sale, records).unwrap_or(by_mirror),
                 None => self.judge_ceilings(now, pending, records).unwrap_or(by_mirror),
             },
-            // The bound on orders is read from the state.
+            // The limit on remembered orders was read from the state, so that refusal needs no second check.
             Placement::WaitForProof(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
             Placement::WaitForUnits(sku) => self.refusal(now, pending, sku, records).unwrap_or(by_mirror),
             Placement::Refuse(_) => {
@@ -58,12 +60,14 @@ impl<W> Desk<W> {
         }
     }
 
-    /// A sale that the order names itself. Such an order must claim no units, also while no proof lets the Desk refuse it.
+    /// Finds a sale that the order names directly instead of goods. Such an order is invalid and must reserve no units, even while the
+    /// Desk lacks the read index to refuse it.
     fn ordered_sale(&self, pending: &Pending<W>) -> Option<SkuId> {
         pending.order()?.lines.iter().map(|line| line.sku).find(|sku| self.shelves.get(*sku).is_some_and(|shelf| shelf.view.is_sale))
     }
 
-    /// The state's refusal, if it has one. Without a proof the order waits for one at `sku`.
+    /// Returns the state's refusal of the order, if any. Without a recent read index, the order instead waits for one in the queue of
+    /// `sku`.
     fn refusal(&self, now: Moment, pending: &Pending<W>, sku: SkuId, records: &impl Records) -> Option<Placement> {
         let refusal = certain_refusal(pending, records)?;
         Some(if self.is_fresh(now) { Placement::Refuse(refusal) } else { Placement::WaitForProof(sku) })
@@ -84,7 +88,8 @@ impl<W> Desk<W> {
 }
 
 impl<W> Pending<W> {
-    /// Reads the paths of an order again, before it is judged again: its goods may have entered or left a sale while it waited.
+    /// Recomputes the sales above an order's goods before the order is re-evaluated: the goods may have entered or left a sale
+    /// meanwhile.
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
         let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
         let all = records.state().with_implied(&order.lines);
@@ -92,26 +97,27 @@ impl<W> Pending<W> {
         match &mut self.in_sale {
             Some(in_sale) => (in_sale.implied, in_sale.scan_words) = (implied, scan_words),
             None if implied.is_empty() && scan_words == 0 => {}
-            // Plain orders do not keep the time of their arrival.
+            // An order that arrived outside any sale did not record its arrival time, so assume the widest interval.
             None => self.in_sale = Some(Box::new(InSale { implied, scan_words, between: (Stamp(0), Stamp(u64::MAX)) })),
         }
     }
 }
 
-/// The refusal that apply would give such an order for its lines. It is true at [`Records::applied`].
+/// The refusal that `apply` would give for the lines of an order in a sale or a presale. It holds at [`Records::applied`].
 pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
     let presale = pending.ask.request.options().presale();
     records.state().certain_refusal(&pending.order()?.lines, presale, pending.ask.buyer, between(pending, records)?)
 }
 
-/// At least the words that `apply` counts for the search of a request with these written and implied lines.
+/// An upper bound of the seat map words that `apply` counts for the request's seat search. `all` includes the lines for the sales
+/// above.
 pub(super) fn scan_words(all: &[Line], request: &Request<'_>, records: &impl Records) -> usize {
     let words: usize = all.iter().map(|line| records.state().words_of_map(line.sku)).sum();
     let apart = request.options().wishes().iter().filter(|wish| wish.apart && words > 0).count();
     words + apart * APART_SEATS
 }
 
-/// The state's clock may have passed the interval while the order waited.
+/// The interval that contains the leader's clock, raised to the state's clock, which may have advanced while the order waited.
 fn between<W>(pending: &Pending<W>, records: &impl Records) -> Option<(Stamp, Stamp)> {
     let ((earliest, latest), clock) = (pending.in_sale.as_ref()?.between, records.applied().1);
     Some((earliest.max(clock), latest.max(clock)))

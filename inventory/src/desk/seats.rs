@@ -1,7 +1,8 @@
-//! Orders for seats.
+//! The Desk's handling of orders for seats.
 //!
-//! The Desk claims their units, but no seats: `apply` picks those. It asks the state whether anything fits, and refuses with a fresh proof
-//! if not. So an order that loses is logged only if it came before this node applied the winner.
+//! The Desk reserves the units of such an order, but no seats: `apply` picks those. The Desk asks the state whether any seats fit. If
+//! none do, and a recent read index confirms the state, it refuses the order. So an order that loses a race for seats reaches the log
+//! only if it arrived before this node applied the winner.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ use crate::planted::{self, Planted};
 use crate::state::{Room, SeatParty};
 use crate::{Inventory, Journey, LogIndex, Moment, Refusal, SkuId};
 
-/// The room of journeys, each with the entry that had last changed its map. So a sold-out train is not scanned for every buyer.
+/// Caches the free seats found for each journey, with the index of the entry that last changed the seat map. This avoids scanning a
+/// sold-out train for every buyer.
 #[derive(Default)]
 pub(super) struct KnownRooms(BTreeMap<(SkuId, Journey), (LogIndex, Room)>);
 
@@ -36,10 +38,10 @@ impl KnownRooms {
 }
 
 impl<W> Desk<W> {
-    /// Corrects the judgement of an order by its maps. A refusal is true at [`Records::applied`].
+    /// Checks the decision `by_lines` against the order's seat maps. A refusal holds at [`Records::applied`].
     pub(super) fn judge_seats(&mut self, now: Moment, pending: &Pending<W>, by_lines: Placement, records: &impl Records) -> Placement {
         let Some((order, first)) = pending.order().and_then(|order| Some((order, order.lines.first()?))) else { return by_lines };
-        // Only `apply` judges the shape of lines.
+        // Leave malformed order lines to `apply`, which alone validates them.
         if order.lines.iter().any(|line| line.units == 0) || planted::is(Planted::DeskSkipsMap) {
             return by_lines;
         }

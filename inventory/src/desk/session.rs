@@ -1,7 +1,8 @@
-//! The node's session, its right to propose: asking for it, opening it, losing it, also within entries that a snapshot skipped.
+//! The node's session, which is its right to propose: requesting it, opening it, and losing it, also in entries that a snapshot
+//! skipped.
 //!
-//! A node asks for a session only with a proof that it has caught up: a session opens when the proof is newer than the loss of the last
-//! one.
+//! A node requests a session only when it has caught up with the log. It must have applied a read index that it requested after it lost
+//! the previous session.
 
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records, SessionNow};
@@ -11,11 +12,11 @@ use crate::{Attempt, Moment, OpenSession, Seq, SessionId, SessionOpened};
 /// The session, or the attempt to get one.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Standing {
-    /// The session and the number of its next batch.
+    /// The open session and the sequence number of its next batch.
     open: Option<(SessionId, Seq)>,
     /// Number of this session, or of the next one, within this process.
     attempt: Attempt,
-    /// When the last session was lost. Only a probe sent later proves that the node has caught up.
+    /// When the last session was lost. Only a read index requested after this time shows that the node has caught up.
     lost_at: Moment,
     /// When the session was last asked for.
     asked: Option<Moment>,
@@ -44,12 +45,12 @@ impl Standing {
         }
     }
 
-    /// Allows to ask again at once: a new leader may not know of the attempt.
+    /// Allows the session to be requested again at once, because a new leader may not have received the request.
     pub(super) fn forget_asking(&mut self) {
         self.asked = None;
     }
 
-    /// This attempt's session is closed: go on with the next attempt.
+    /// Moves on to the next attempt, after the session of the current attempt was closed.
     fn next_attempt(&mut self, now: Moment) {
         self.open = None;
         self.attempt.0 += 1;
@@ -59,7 +60,8 @@ impl Standing {
 }
 
 impl<W> Desk<W> {
-    /// A snapshot was installed: this Desk never sees the entries that it skipped, only the state after them.
+    /// Tells the Desk that a snapshot was installed. The Desk never sees the entries that the snapshot skipped, only the resulting
+    /// state.
     pub fn snapshot_installed(&mut self, now: Moment, records: &impl Records) {
         self.applied = records.applied();
         self.generation += 1;
@@ -87,13 +89,14 @@ impl<W> Desk<W> {
         if let Some(outcomes) = &latest.last {
             self.settle(now, flight, outcomes, records);
         } else {
-            // The state keeps the outcomes of an open session's last batch. Without them nobody knows the outcome.
+            // The state normally keeps the outcomes of an open session's last batch. If they are missing, the outcomes are unknown.
             self.abandon(flight.items, records);
             self.standing.batch_done();
         }
     }
 
-    /// The session was closed in a skipped entry, before or after the batch in flight was judged.
+    /// Handles a session that was closed in an entry that a snapshot skipped. The batch in flight may or may not have been applied
+    /// first.
     fn jumped_over_session(&mut self, now: Moment, records: &impl Records) {
         if let Some(flight) = self.flight.take() {
             self.abandon(flight.items, records);
@@ -101,7 +104,8 @@ impl<W> Desk<W> {
         self.lose_session(now);
     }
 
-    /// Settles requests whose outcomes are lost. The record of the key shows an accepted order; everything else stays unknown.
+    /// Responds to requests whose outcomes are lost. An accepted order is found by its idempotency key; all others get "outcome
+    /// unknown".
     fn abandon(&mut self, items: Vec<Pending<W>>, records: &impl Records) {
         for pending in items {
             self.release_claims(&pending);
@@ -128,7 +132,7 @@ impl<W> Desk<W> {
             return;
         }
         if fresh && self.session().is_some() {
-            // A node has one open session, so this one closed ours, whichever process asked for it.
+            // A node has only one open session, so the new session has closed ours, whichever process requested it.
             self.lose_session(now);
         }
         let is_awaited = self.session().is_none() && incarnation == self.config.incarnation && attempt == self.standing.attempt;
@@ -153,9 +157,9 @@ impl<W> Desk<W> {
         self.pump_all(now, records);
     }
 
-    /// This node applied an entry that closed the session. The batch in flight can take effect no more: had it been judged, it would have
-    /// been answered before. So all its requests are admitted again under the next session, in order and with their original deadlines.
-    /// Returns are dropped, as the whole slice went back to the pool.
+    /// Handles an applied entry that closed the session. The batch in flight can no longer take effect: had it been applied earlier,
+    /// its requests would already have their responses. So all its requests are admitted again under the next session, in order and
+    /// with their original deadlines. Returns are dropped, because the whole slice has gone back to the pool.
     pub(super) fn lose_session(&mut self, now: Moment) {
         self.standing.next_attempt(now);
         self.generation += 1;
@@ -198,7 +202,7 @@ impl<W> Desk<W> {
         }
     }
 
-    /// When to ask again for the session, or for the proof that it needs.
+    /// When to repeat the request for a session, or for the read index that must precede it.
     pub(super) fn open_at(&self) -> Option<Moment> {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return None;

@@ -1,12 +1,14 @@
-//! Answers a judged batch, in pieces.
+//! Responds to the requests of an applied batch, in chunks.
 //!
-//! No request is admitted during a call of the Desk, and 1,024 answers take a quarter of a millisecond. So one call gives at most
-//! [`settle_at_once`](crate::desk::DeskConfig::settle_at_once) answers, and the caller may admit requests between the pieces. Until the
-//! last piece the batch counts as in flight: no other one leaves, and a drain does not end.
+//! No request can be admitted during a call of the Desk, and 1,024 responses take a quarter of a millisecond. So one call produces at
+//! most [`settle_at_once`](crate::desk::DeskConfig::settle_at_once) responses, and the caller may admit requests between the chunks.
+//! The batch counts as in flight until its last chunk: no other batch is sent, and a drain does not end.
 //!
-//! The next entry, a snapshot and a deadline settle all the rest first. So nothing else has to know of a half-answered batch.
+//! The next entry, a snapshot or an expired deadline first completes all remaining chunks. So no other code has to handle a
+//! half-answered batch.
 //!
-//! The price: a request that apply refused for units in a later piece is placed again behind those that were admitted meanwhile.
+//! The drawback: if `apply` refused a request in a later chunk for lack of units, that request is queued again after those that were
+//! admitted meanwhile.
 
 use std::sync::Arc;
 use std::vec;
@@ -18,25 +20,26 @@ use crate::desk::{Answer, Desk, Effect, Records};
 use crate::planted::{self, Planted};
 use crate::{BatchOutcomes, Line, LogIndex, Moment, Outcome, Refusal, SkuId, Stamp};
 
-/// A judged batch that has unanswered requests. Their units are no longer provisional.
+/// An applied batch with requests that still need their responses. Their units are no longer provisional.
 pub(super) struct Settling<W> {
     pub(super) items: vec::IntoIter<Pending<W>>,
-    /// When [`Desk::wake`] goes on with it.
+    /// When [`Desk::wake`] processes the next chunk.
     pub(super) due: Moment,
     outcomes: Arc<BatchOutcomes>,
     is_cut: bool,
     answered: usize,
-    /// Requests in the forming batch, without those admitted between the pieces: they may come from buyers who count as answered.
+    /// Number of requests queued for the next batch. Those admitted between chunks are left out, because they may come from clients
+    /// that `answered` already counts.
     forming: usize,
 }
 
 impl<W> Desk<W> {
-    /// Whether a judged batch has unanswered requests, which [`settle_more`](Self::settle_more) would answer.
+    /// Whether an applied batch has requests that still need responses from [`settle_more`](Self::settle_more).
     pub fn is_settling(&self) -> bool {
         self.settling.is_some()
     }
 
-    /// Answers the next piece of a judged batch.
+    /// Produces the next chunk of responses to an applied batch.
     pub fn settle_more(&mut self, now: Moment, records: &impl Records) {
         self.settle_piece(now, records);
         self.advance_drain(records);
@@ -48,7 +51,7 @@ impl<W> Desk<W> {
         let Flight { items, is_cut, .. } = flight;
         assert_eq!(items.len(), outcomes.outcomes.len(), "a batch has an outcome for each request");
         self.standing.batch_done();
-        // Free the provisional units of all requests before judging any of them again.
+        // Release the provisional units of all requests before re-evaluating any of them.
         for (pending, outcome) in items.iter().zip(&outcomes.outcomes) {
             if !(planted::is(Planted::KeepProvisional) && matches!(outcome, Outcome::Refused(_))) {
                 self.release_claims(pending);
@@ -79,7 +82,8 @@ impl<W> Desk<W> {
         if batch.items.len() > 0 {
             self.settling = Some(Settling { due: now.after(SETTLE_PAUSE), ..batch });
         } else if batch.is_cut {
-            // Requests were left behind, perhaps the rest of one call: send them without waiting for others.
+            // Some requests did not fit into the full batch, perhaps the rest of one HTTP request. Send them without waiting for
+            // others.
             self.reset_launch_rule();
         } else {
             self.launch_rule.batch_completed(now, batch.answered + batch.forming, &self.config);
@@ -93,7 +97,7 @@ impl<W> Desk<W> {
             Outcome::Replayed { order } => Answer::Replayed { order },
             Outcome::Transitioned(step) => Answer::Transitioned { step, index, stamp },
             Outcome::Placed { place, changed } => Answer::Placed { place, changed, index, stamp },
-            // The Desk's own request has no waiter.
+            // A return is the Desk's own request and has no caller, so this response is never sent.
             Outcome::Returned { .. } => Answer::Overloaded,
             Outcome::Refused(Refusal::Refilling { sku }) if pending.waiter.is_some() && pending.may_draw() => {
                 pending.draws = true;
@@ -106,13 +110,14 @@ impl<W> Desk<W> {
         self.finish(pending, answer);
     }
 
-    /// The index to answer with: that of the entry that judged the batch.
+    /// The log index for the responses: that of the entry that decided the batch.
     fn answered_index(&self, batch: &BatchOutcomes) -> LogIndex {
         let session = self.session().filter(|_| planted::is(Planted::AnswerIndexOfSession));
         session.map_or(batch.index, |session| LogIndex(session.0))
     }
 
-    /// Apply found the units in other slices: the request waits for a refill like a new one, unless its key owns an order by now.
+    /// Handles a request whose units `apply` found in other nodes' slices. The request waits for a refill like a new one, unless an
+    /// order with its idempotency key exists by now.
     fn refused_for_units(&mut self, now: Moment, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
         let is_over = pending.deadline <= now || pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait));
         let has_key_now = super::place::recorded(&pending, records).is_some();

@@ -1,7 +1,8 @@
-//! One SKU at this node: a mirror of its numbers, its provisional units and its waiting requests.
+//! The Desk's data for one SKU: a cached view of the SKU's numbers, its provisional units and its waiting requests.
 //!
-//! A node draws one eighth of a sliced SKU's pool without asking, and all of it for a request that waited in vain for a refill. So the last
-//! units sell without a round trip to the leader, and nodes do not race for them. Apply judges each draw; the loser's request waits again.
+//! A node may sell one eighth of a sliced SKU's pool without asking the leader, and the whole pool to a request that waited in vain for
+//! a refill. So the last units sell without a round trip to the leader, and nodes do not race for them. `apply` checks each order that
+//! takes from the pool, and a request that loses waits again.
 
 use std::collections::VecDeque;
 
@@ -12,10 +13,10 @@ use crate::desk::rate::Rate;
 use crate::planted::{self, Planted};
 use crate::{LogIndex, Mode, Moment, SkuId, SkuView, Stamp};
 
-/// A generation that no Desk ever has.
+/// A generation that no Desk ever reaches. It marks a cached view as invalid.
 const OUTDATED: u64 = u64::MAX;
 
-/// One SKU at this node.
+/// The Desk's cached view, provisional units and waiting requests for one SKU.
 pub(super) struct Shelf<W> {
     /// The SKU's numbers after the last applied entry that changed them.
     pub(super) view: SkuView,
@@ -28,11 +29,11 @@ pub(super) struct Shelf<W> {
     pub(super) rate: Rate,
     /// When the last refill was requested, until its units arrive.
     pub(super) refill_asked: Option<Moment>,
-    /// Units that the leader knows to be needed here and that have not arrived.
+    /// Units that this node has told the leader it needs, and that have not arrived yet.
     pub(super) reported_need: u64,
-    /// Requests that wait for units of this SKU, or for a proof that there are none, in order of arrival.
+    /// Requests that wait for units of this SKU, or for a read index to confirm that there are none, in order of arrival.
     pub(super) waiting: VecDeque<Pending<W>>,
-    /// Whether the Desk's set of active SKUs has it.
+    /// Whether the SKU is in the Desk's set of active SKUs.
     pub(super) active: bool,
 }
 
@@ -61,7 +62,7 @@ impl<W> Shelf<W> {
         self.generation = generation;
     }
 
-    /// The SKU was removed: nothing is left, and the next look at the state finds no such SKU.
+    /// Marks the SKU as removed: the view shows no units and is invalid, so the next access reads the state and finds no such SKU.
     pub(super) fn sku_is_gone(&mut self) {
         self.view = SkuView { stock: 0, pool: 0, slice: 0, slices: 0, ..self.view };
         self.generation = OUTDATED;
@@ -93,7 +94,7 @@ impl<W> Shelf<W> {
         self.may_refill() && self.unpromised() < low
     }
 
-    /// Units that would last this node for [`REFILL_LASTS`].
+    /// The units that this node would sell in [`REFILL_LASTS`] at its current rate.
     pub(super) fn appetite(&self) -> u64 {
         self.rate.last().saturating_mul(REFILL_LASTS.0) / 1000
     }
@@ -103,7 +104,7 @@ impl<W> Shelf<W> {
     }
 }
 
-/// The shelves, indexed by SKU number. Numbers have no gaps.
+/// The Desk's data for all SKUs, indexed by SKU id. A vector suffices, because ids have no gaps.
 pub(super) struct Shelves<W>(Vec<Option<Box<Shelf<W>>>>);
 
 impl<W> Shelves<W> {
@@ -119,12 +120,12 @@ impl<W> Shelves<W> {
         self.0.get_mut(sku.0 as usize)?.as_deref_mut()
     }
 
-    /// The shelf of `sku`, read from `records` if it is missing or outdated. None if there is no such SKU.
+    /// Returns the data of `sku`, after reading its view from `records` if that is missing or outdated. `None` if there is no such SKU.
     pub(super) fn load(&mut self, sku: SkuId, generation: u64, records: &impl Records) -> Option<&mut Shelf<W>> {
         let at = sku.0 as usize;
         let is_current = self.get(sku).is_some_and(|shelf| shelf.generation == generation);
         if !is_current {
-            // The vector grows only for SKUs that exist, never for a number from outside.
+            // Grow the vector only for a SKU that exists, so that an arbitrary id in a request cannot allocate memory.
             let view = records.view(sku)?;
             let read_at = records.applied();
             if self.0.len() <= at {
@@ -138,7 +139,7 @@ impl<W> Shelves<W> {
         self.get_mut(sku)
     }
 
-    /// All shelves, by SKU.
+    /// Iterates over the data of all cached SKUs, in order of id.
     pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Shelf<W>> {
         self.0.iter_mut().filter_map(Option::as_deref_mut)
     }

@@ -23,7 +23,7 @@ impl<W> Desk<W> {
         if !self.hungry.is_empty() && now >= self.next_pump {
             self.next_pump = now.after(EXPIRY_GRAIN);
             self.pump_all(now, records);
-            // Requests that wait for a proof need no units.
+            // Requests that wait for a read index need no units.
             let needs_units = |sku: &SkuId| self.shelves.get(*sku).is_some_and(|shelf| shelf.waiting_units(*sku) > 0);
             for sku in self.hungry.iter().copied().filter(needs_units).collect::<Vec<_>>() {
                 self.ask_refill(now, sku);
@@ -42,7 +42,8 @@ impl<W> Desk<W> {
         [expiry, settle, pump, probe, self.launch_at(), self.resend_at(), self.open_at()].into_iter().flatten().min()
     }
 
-    /// Answers expired requests in the lobby, the forming batch and in flight. [`pump`](Self::pump) handles those in the queues of SKUs.
+    /// Responds to expired requests that wait for a session, are queued for the next batch, or are in flight. [`pump`](Self::pump)
+    /// handles those in the queues of SKUs.
     fn expire(&mut self, now: Moment, records: &impl Records) {
         let mut next = Moment(u64::MAX);
         let lobby = std::mem::take(&mut self.lobby);
