@@ -1,18 +1,19 @@
-//! The name of an order's buyer. A usual one needs no allocation: a held order is in the state and in its event, on every node.
+//! The name of an order's buyer, stored inline if it is short. This saves allocations: every node keeps a held order both in the state
+//! and in its event.
 
 use std::fmt;
 use std::ops::Deref;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Longest name without an allocation. Holds a UUID with a prefix, and leaves a name 48 bytes in all.
+/// Longest name that is stored inline. This fits a UUID with a prefix, and makes the whole type 48 bytes large.
 const SHORT_BYTES: usize = 46;
 
-/// A buyer's name. Written as text.
+/// A buyer's name. It is serialized as a plain string.
 #[derive(Clone, PartialEq, Eq)]
 pub struct BuyerName(Stored);
 
-/// The length decides the variant, and unused bytes are zero. So equal names are equal here.
+/// The length determines the variant, and unused bytes are zero. So the derived comparison treats equal names as equal.
 #[derive(Clone, PartialEq, Eq)]
 enum Stored {
     Short { bytes: [u8; SHORT_BYTES], len: u8 },
@@ -20,7 +21,7 @@ enum Stored {
 }
 
 impl BuyerName {
-    /// Its bytes. Faster than the text, which is checked each time.
+    /// The name's bytes. Faster than dereferencing to `str`, which validates UTF-8 each time.
     #[inline]
     pub fn as_bytes(&self) -> &[u8] {
         match &self.0 {

@@ -6,8 +6,8 @@ use std::marker::PhantomData;
 use serde::de::{Deserialize, Deserializer, SeqAccess, Visitor};
 use smallvec::{Array, SmallVec};
 
-/// Reads a list and allocates as its items arrive. The list's own reader allocates for the announced length first, and a few bad bytes can
-/// announce more than fits into memory.
+/// Deserializes a list, allocating only as items arrive. The list type's own deserializer allocates for the announced length first, and
+/// a few corrupted bytes can announce more than fits into memory.
 pub(crate) fn list<'de, A, D>(deserializer: D) -> Result<SmallVec<A>, D::Error>
 where
     A: Array,
@@ -45,7 +45,7 @@ mod tests {
 
     use super::*;
 
-    /// Announces more items than memory can hold, and has three.
+    /// An iterator that announces more items than memory can hold, but yields only three.
     struct Boaster(u8);
 
     impl Iterator for Boaster {

@@ -1,9 +1,9 @@
-//! Encodes and decodes everything that is written or sent. The only file that names `bincode`.
+//! Encodes and decodes everything that is stored or sent. This is the only file that uses `bincode`.
 //!
-//! The format is fixed: little-endian, variable-length integers, no type names, enum variants by number. So a written enum only grows
-//! at its end, and a written struct never changes. Types that the code changes freely are written as a versioned struct of their own,
-//! which `written_as!` connects: a new field then changes no written byte. Types whose documentation says "written as it is" are their
-//! own serialized form. `tests/inventory/written` pins all bytes.
+//! The format is fixed: little-endian, variable-length integers, no type names, enum variants by number. So a serialized enum may only
+//! grow at its end, and a serialized struct never changes. A type that the code changes freely is serialized through a separate
+//! versioned struct, which `written_as!` connects to it: a new field then changes no stored byte. A type whose documentation says that
+//! its serialized layout is frozen is serialized directly. `tests/inventory/written` pins all bytes.
 
 use bincode::enc::write::{SizeWriter, Writer};
 use bincode::error::EncodeError;
@@ -17,7 +17,7 @@ use crate::{Command, Event, Level, Stamp, plain_batch, plain_event};
 /// Version of an encoded entry.
 pub const ENTRY_VERSION: u8 = 1;
 
-/// Longest value that [`decode`] reads, in bytes. Above every bound of a frame or entry.
+/// Longest value that [`decode`] reads, in bytes. It exceeds the size limit of every frame and entry.
 pub const MAX_DECODED_BYTES: usize = 16 << 20;
 
 const CONFIG: bincode::config::Configuration<
@@ -32,10 +32,10 @@ pub enum CodecError {
     /// Not an encoding of the requested type, or longer than the limit.
     #[error("bytes do not decode: {0}")]
     Malformed(String),
-    /// Something follows the value.
+    /// This many bytes are left over after the decoded value.
     #[error("{0} bytes follow the value")]
     Trailing(usize),
-    /// The cluster uses more than this build knows.
+    /// The cluster uses a newer level than this build knows.
     #[error("the cluster uses level {0}, and this build knows levels up to {newest}: start a newer build", newest = Level::NEWEST)]
     Level(Level),
     /// A version that this build does not know.
@@ -43,8 +43,9 @@ pub enum CodecError {
     Version(u8),
 }
 
-/// Serializes `$live` as `$written`, a private struct with `#[serde(remote = "…")]` that lists what is written. A new field of the live
-/// type does not compile until the written struct names it: with `#[serde(skip)]` it is not written, and has its default when read.
+/// Serializes `$live` through `$written`, a private struct with `#[serde(remote = "…")]` that lists the serialized fields. A new field
+/// of the live type does not compile until that struct lists it too. With `#[serde(skip)]` the field is not stored, and is read as its
+/// default.
 macro_rules! written_as {
     ($live:ty, $written:ident) => {
         impl serde::Serialize for $live {
@@ -141,7 +142,7 @@ fn all_used<T>(bytes: &[u8], used: usize, value: T) -> Result<T, CodecError> {
     }
 }
 
-/// Bytes of version and stamp.
+/// Size of an entry's header, which holds the format version and the stamp.
 const ENTRY_HEAD_BYTES: usize = 9;
 
 /// Makes a log entry: version, leader's stamp, encoded command.
@@ -153,14 +154,14 @@ pub fn stamp_entry(stamp: Stamp, command: &[u8]) -> Bytes {
     entry.freeze()
 }
 
-/// The encoded command of an entry that [`stamp_entry`] made. Shares its bytes.
+/// Returns the encoded command of an entry that [`stamp_entry`] made, without copying.
 pub fn command_of(entry: &Bytes) -> Bytes {
     entry.slice(ENTRY_HEAD_BYTES..)
 }
 
 /// Whether an entry that [`stamp_entry`] made holds a [`Command::Batch`]. Looks at one byte.
 pub fn is_batch(entry: &[u8]) -> bool {
-    // The position of the variant, which is part of the log's format.
+    // The variant number of a batch command, which is part of the log's format.
     const BATCH: u8 = 7;
     entry.get(ENTRY_HEAD_BYTES) == Some(&BATCH)
 }

@@ -1,7 +1,7 @@
 //! The commands of the replicated log.
 //!
-//! A command is only ever the serialized form of itself: append variants, never add a field to a command or its parts. [`Params`] and
-//! [`Settings`] also live in the state, and have a serialized form of their own.
+//! Commands are serialized directly, so their layout is frozen: append variants, but never add a field to a command or its parts.
+//! [`Params`] and [`Settings`] also live in the state, and have separate serialized forms.
 
 use std::borrow::Cow;
 
@@ -27,7 +27,7 @@ pub enum Command<'a> {
     AdjustStock(AdjustStock),
     /// Stop or resume the sale of a SKU at once.
     SetSale {
-        /// The SKU.
+        /// The SKU whose sale is stopped or resumed.
         sku: SkuId,
         /// `true` resumes, `false` stops.
         open: bool,
@@ -36,74 +36,74 @@ pub enum Command<'a> {
     OpenSession(OpenSession),
     /// Reclaim: fence a node by closing its session. Its slices return to the pool.
     CloseSession {
-        /// The session. No effect if it is not open.
+        /// The session to close. The command has no effect if it is not open.
         session: SessionId,
     },
-    /// A node's requests.
+    /// A batch of requests that one node has admitted.
     #[serde(borrow)]
     Batch(Batch<'a>),
     /// Move units from the pool into slices.
     Grant(Vec<Grant>),
     /// Switch SKUs between sliced and pooled.
     SetMode {
-        /// The SKUs.
+        /// The SKUs to switch.
         skus: Vec<SkuId>,
-        /// Their new mode.
+        /// The new mode of all these SKUs.
         mode: Mode,
     },
-    /// Advance the cluster clock, which sweeps expired records, at most `sweep_per_entry` of each kind.
+    /// Advance the cluster clock. This removes expired records, at most `sweep_per_entry` of each kind.
     Tick,
-    /// Let the cluster use what the builds of all its members know. A lower level than the current one changes nothing.
+    /// Raise the cluster's level, once the builds of all members support it. A lower level than the current one changes nothing.
     RaiseLevel {
-        /// To which level.
+        /// The level to raise the cluster to.
         to: Level,
     },
     /// Put a SKU on sale, with settings that [`CreateSku`] does not have.
     CreateSkuWith {
-        /// The SKU.
+        /// The new SKU's name, stock and basic settings.
         create: CreateSku,
-        /// The further settings.
+        /// The settings that [`CreateSku`] has no field for.
         more: MoreSettings,
     },
-    /// Change a SKU's settings, with those that [`PatchSku`] does not have.
+    /// Change a SKU's settings, including those that [`PatchSku`] has no field for.
     PatchSkuWith {
-        /// The changes.
+        /// The SKU, its expected version and the changes of its basic settings.
         patch: PatchSku,
-        /// The further changes.
+        /// Changes of the settings that [`PatchSku`] has no field for.
         more: MoreSettings,
     },
-    /// Remove a SKU of which no order has units. Its remaining stock goes, and its name is free again.
+    /// Remove a SKU that has no held or confirmed units. Its remaining stock is discarded, and its name becomes free again.
     RemoveSku {
-        /// The SKU.
+        /// The SKU to remove.
         sku: SkuId,
-        /// The version that the caller has seen, if it matters. Refused if the SKU has another by now.
+        /// If set, the command is refused unless the SKU's settings still have this version.
         if_version: Option<Version>,
     },
-    /// [`RaiseLevel`](Self::RaiseLevel) up to [`Level::MEMBERS`] or further, with the first member records. They count only if there are
-    /// none yet.
+    /// Like [`RaiseLevel`](Self::RaiseLevel), to [`Level::MEMBERS`] or higher, but with the initial member records. The records are
+    /// ignored if the state already has some.
     RaiseWithMembers {
-        /// To which level.
+        /// The level to raise the cluster to.
         to: Level,
-        /// All members.
+        /// One initial record for each current member.
         records: Vec<FirstMember>,
     },
     /// Admit, change or remove a member.
     Member(MemberCommand),
     /// Carry out an operator's command, and record in history who gave it. See [`Command::by`].
     By {
-        /// The operator.
+        /// The operator who issued the command.
         who: Who,
-        /// The command. It has the outcome that it has without an author.
+        /// The command to carry out. Its outcome is the same as without an author.
         command: Box<OperatorCommand>,
     },
-    /// Set, draw or end the line of a SKU.
+    /// Create, change, draw or end the waiting line of a SKU.
     Line(LineCommand),
     /// Carry out an operator's command without an author. Every command from [`Level::SAFEGUARDS`] on has only this form and [`By`](Self::By).
     Operate(Box<OperatorCommand>),
 }
 
 impl Command<'_> {
-    /// Puts a SKU on sale, with the oldest command that can.
+    /// Builds the command that creates a SKU. Uses the oldest variant that can carry `options`, so that it needs the lowest level.
     pub fn create_sku(create: CreateSku, options: impl Into<SkuOptions>) -> Self {
         match options.into() {
             options if options.is_empty() => Self::CreateSku(create),
@@ -112,7 +112,8 @@ impl Command<'_> {
         }
     }
 
-    /// Changes a SKU's settings, with the oldest command that can.
+    /// Builds the command that changes a SKU's settings. Uses the oldest variant that can carry `options`, so that it needs the lowest
+    /// level.
     pub fn patch_sku(patch: PatchSku, options: impl Into<SkuOptions>) -> Self {
         match options.into() {
             options if options.is_empty() => Self::PatchSku(patch),
@@ -121,7 +122,7 @@ impl Command<'_> {
         }
     }
 
-    /// The level to which it raises the cluster.
+    /// The level to which this command raises the cluster; `None` for other commands.
     pub(crate) fn raises_to(&self) -> Option<Level> {
         match self {
             Self::RaiseLevel { to } | Self::RaiseWithMembers { to, .. } => Some(*to),
@@ -133,8 +134,8 @@ impl Command<'_> {
         }
     }
 
-    /// The level that the cluster needs before a node may propose this command. Below it older builds could not read the command, or it
-    /// would be refused.
+    /// The level that the cluster needs before a node may propose this command. At a lower level, older builds could not decode the
+    /// command, or `apply` would refuse it.
     pub fn level(&self) -> Level {
         let needs_shops = match self {
             Self::CreateSku(create) => !create.name.is_plain() || create.settings.has_long_title(),
@@ -169,7 +170,7 @@ pub struct Bootstrap {
     pub secret: Secret,
 }
 
-/// The key of all hashes and order ids. Prints as `Secret(…)`.
+/// The secret key of all keyed hashes and order ids. `Debug` prints only `Secret(…)`.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Secret(pub [u8; 16]);
 
@@ -186,7 +187,7 @@ pub struct Settings {
     pub title: Option<Box<str>>,
     /// First stamp at which the SKU sells.
     pub opens_at: Option<Stamp>,
-    /// First stamp at which it sells no more.
+    /// First stamp at which the SKU no longer sells.
     pub closes_at: Option<Stamp>,
     /// Most units that one buyer may have, held and confirmed.
     pub per_buyer_limit: Option<u32>,
@@ -194,7 +195,7 @@ pub struct Settings {
     pub hold_ttl: Millis,
     /// What a confirm does after the hold has expired.
     pub late_confirm: LateConfirm,
-    /// All further settings.
+    /// The settings that have no field of their own.
     pub options: SkuOptions,
 }
 
@@ -211,7 +212,8 @@ pub const MAX_TITLE_CHARS: usize = 500;
 /// Longest title below [`Level::SHOPS`], in characters.
 pub(crate) const RELEASED_TITLE_CHARS: usize = 200;
 
-/// The serialized form of [`Settings`], in snapshots and in the digest. From [`Level::SHOPS`] on both have the skipped field behind it.
+/// The serialized form of [`Settings`], in snapshots and in the digest. From [`Level::SHOPS`] on, both append the skipped `options`
+/// after it.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Settings")]
 struct SettingsV1 {
@@ -230,10 +232,10 @@ written_as!(Settings, SettingsV1);
 /// What a confirm does after the hold has expired. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LateConfirm {
-    /// It is refused.
+    /// The confirm is refused.
     #[default]
     Refuse,
-    /// It takes the units again, if there are enough.
+    /// The confirm takes the units again, if enough are available.
     Reacquire,
 }
 
@@ -249,22 +251,22 @@ pub enum Mode {
 /// Put a SKU on sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateSku {
-    /// Its name; must be new.
+    /// The SKU's name, which must not be in use.
     pub name: SkuName,
-    /// Units at the start.
+    /// The initial stock, in units.
     pub stock: u64,
-    /// Its settings. Without `hold_ttl` it gets the default of [`Params`].
+    /// The initial settings. Without `hold_ttl`, the SKU gets the default from [`Params`].
     pub settings: SettingsPatch,
 }
 
 /// Change a SKU's settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PatchSku {
-    /// The SKU.
+    /// The SKU to change.
     pub sku: SkuId,
-    /// The version that the caller has seen. Refused if the SKU has another by now.
+    /// The settings version that the caller has read. The command is refused if the settings have changed since.
     pub if_version: Version,
-    /// The changes.
+    /// The settings to set or remove.
     pub settings: SettingsPatch,
 }
 
@@ -294,9 +296,9 @@ impl SettingsPatch {
 /// Add or remove stock, all or nothing. Units are removed from the pool only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdjustStock {
-    /// The SKU.
+    /// The SKU whose stock changes.
     pub sku: SkuId,
-    /// Units; negative to remove.
+    /// Units to add; negative to remove.
     pub delta: i64,
     /// The reason; 1–200 characters.
     pub reason: Box<str>,
@@ -306,22 +308,22 @@ pub struct AdjustStock {
     pub key: Box<str>,
 }
 
-/// Set a stock to a number. Units are removed from the pool and from all slices.
+/// Set a SKU's stock to an absolute number. Excess units are removed from the pool and from all slices.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetStock {
-    /// The SKU.
+    /// The SKU whose stock is set.
     pub sku: SkuId,
     /// The new stock.
     pub stock: u64,
-    /// The stock that the caller has seen, if it matters.
+    /// If set, the command is refused unless the current stock equals this number.
     pub if_stock: Option<u64>,
-    /// If orders have more units than `stock`: remove all free units and stop the sale, instead of refusing.
+    /// If orders have more units than `stock`, remove all free units and stop the sale instead of refusing the command.
     pub close_if_short: bool,
     /// The reason; 1–200 characters.
     pub reason: Box<str>,
     /// The operator's own reference; at most 200 characters.
     pub reference: Option<Box<str>>,
-    /// Idempotency key, among those of adjustments.
+    /// Idempotency key. It shares one namespace with the keys of stock adjustments.
     pub key: Box<str>,
 }
 
@@ -330,7 +332,7 @@ pub struct SetStock {
 pub struct OpenSession {
     /// The node; must be a member.
     pub node: NodeId,
-    /// Incarnation of its process.
+    /// Incarnation of the node's process.
     pub incarnation: Incarnation,
     /// Number of the session within that process.
     pub attempt: Attempt,
@@ -340,7 +342,7 @@ pub struct OpenSession {
 /// few units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
-    /// The SKU.
+    /// The SKU whose units move.
     pub sku: SkuId,
     /// The session that receives the units.
     pub session: SessionId,
@@ -353,10 +355,10 @@ pub struct Grant {
 pub enum Entry<'a> {
     /// A leader's empty entry.
     Blank,
-    /// The members from here on, all of them voters.
+    /// A membership change to these members, all of which vote.
     Members(Cow<'a, [NodeId]>),
-    /// The members and the voters from here on.
+    /// A membership change that lists members and voters separately.
     Membership(Membership),
-    /// A stamped command.
+    /// A command with the cluster time that the leader gave it.
     Command(Stamp, Command<'a>),
 }

@@ -1,6 +1,6 @@
 //! Events: the history that the order log keeps and the change feed sends.
 //!
-//! The serialized layout is frozen: append variants, but never add a field. An [`Order`] has a serialized form of its own.
+//! Their serialized layout is frozen: append variants, but never add a field. An [`Order`] has a separate serialized form.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::{Act, Level, Lines, Optional, Order, OrderOption, OrderOptions, Order
 pub struct Event {
     /// Position among the entry's events, from 0 without gaps. Part of an accepted order's identity.
     pub position: u16,
-    /// The event.
+    /// What happened.
     pub kind: EventKind,
 }
 
@@ -24,41 +24,41 @@ pub struct Event {
 pub enum EventKind {
     /// An order was accepted.
     Accepted {
-        /// Its content; `order.at` is this entry and position.
+        /// The order's content. `order.at` is this event's entry and position.
         order: Order,
         /// Held or confirmed.
         status: Status,
     },
     /// An order's status changed.
     Changed {
-        /// The order.
+        /// The order whose status changed.
         order: OrderRef,
         /// The new status.
         status: Status,
-        /// Its content, if the state still had it.
+        /// The order's content, if the state still had it.
         content: Option<Arc<Order>>,
     },
     /// Stock was adjusted.
     Adjusted {
-        /// The SKU.
+        /// The SKU whose stock changed.
         sku: SkuId,
-        /// Units; negative if removed.
+        /// Units added; negative if removed.
         delta: i64,
         /// Stock after the adjustment.
         stock: u64,
-        /// The reason.
+        /// The reason that the operator gave.
         reason: Box<str>,
         /// The operator's own reference.
         reference: Option<Box<str>>,
     },
     /// Pool and slices of a SKU became empty.
     SoldOut {
-        /// The SKU.
+        /// The SKU that sold out.
         sku: SkuId,
     },
-    /// What [`Restocked`](Self::Restocked) is below [`Level::SAFEGUARDS`].
+    /// The older form of [`Restocked`](Self::Restocked), written below [`Level::SAFEGUARDS`].
     BackInStock {
-        /// The SKU.
+        /// The SKU that has units again.
         sku: SkuId,
     },
     /// The state forgot a buyer. The order log keeps the buyer's latest order, so that the buyer's orders can still be listed.
@@ -70,78 +70,82 @@ pub enum EventKind {
     },
     /// The older serialized form of [`Annotated`](Self::Annotated), for the options of [`Level::SHOPS`].
     Noted {
-        /// The order.
+        /// The order that the texts belong to.
         order: OrderRef,
         /// See [`OrderOption::Reference`].
         reference: Option<Arc<str>>,
         /// See [`OrderOption::Metadata`].
         metadata: Option<Arc<str>>,
     },
-    /// A part of an order was returned, and the rest goes on.
+    /// Part of an order was returned. The rest of the order stays valid.
     Reduced {
-        /// The order.
+        /// The order that was reduced.
         order: OrderRef,
         /// The units that went back to the pool.
         #[serde(deserialize_with = "crate::cautious::list")]
         returned: Lines,
-        /// The lines of the order from here on.
+        /// The order lines that remain.
         #[serde(deserialize_with = "crate::cautious::list")]
         left: Lines,
-        /// Its status, which stays: held or confirmed.
+        /// The order's unchanged status: held or confirmed.
         status: Status,
-        /// Its content from here on, if the state has it.
+        /// The order's content after the return, if the state has it.
         content: Option<Arc<Order>>,
     },
-    /// An operator's command was applied, or an operator returned units of an order. Behind the events that it caused itself.
+    /// An audit entry: an operator's command was applied, or an operator returned units of an order. It comes after the events that the
+    /// command caused.
     Acted(Box<Act>),
-    /// A place in a line got its order. Directly behind the event of that order's acceptance, or of its seats.
+    /// A place in a waiting line got its order. This comes directly after that order's acceptance event, or after the event with its
+    /// seats.
     Served {
-        /// The place.
+        /// The place that was served.
         place: PlaceRef,
-        /// Its order.
+        /// The order that the place got.
         order: OrderRef,
         /// The buyer's name.
         buyer: Box<str>,
     },
-    /// The order of a line was drawn.
+    /// A raffle has determined the order in which a waiting line is served.
     Drawn {
-        /// The SKU.
+        /// The SKU that has the waiting line.
         sku: SkuId,
         /// Number of tickets in the draw.
         count: u32,
-        /// The seed of their [`Shuffle`](crate::Shuffle).
+        /// The seed of the [`Shuffle`](crate::Shuffle) that orders the tickets.
         seed: [u8; 32],
     },
-    /// The options that an order keeps of a request, and its seats. Directly behind the event of that request, or of an expiry.
+    /// The options of a request that are stored with the order, and the order's seats. This comes directly after the event of that
+    /// request, or of an expiry.
     Annotated {
-        /// The order.
+        /// The order that the options belong to.
         order: OrderRef,
-        /// They add to those that it has.
+        /// Options that are added to the order's existing ones.
         options: OrderOptions,
     },
     /// An order got options by a request that changed nothing else.
     Amended {
-        /// The order.
+        /// The order that got the options.
         order: OrderRef,
-        /// Its status, which stays.
+        /// The order's unchanged status.
         status: Status,
-        /// They add to those that it has.
+        /// Options that are added to the order's existing ones.
         options: OrderOptions,
     },
     /// Pool or slices of a sold-out SKU have units again.
     Restocked {
-        /// The SKU.
+        /// The SKU that has units again.
         sku: SkuId,
-        /// Whether they are on sale.
+        /// Whether the SKU is open, not yet open, or closed.
         state: SaleState,
     },
-    /// Seats were blocked or unblocked. Directly behind an [`Adjusted`](Self::Adjusted) with the reason, whose `delta` is zero for a train.
+    /// Seats were blocked or unblocked. This comes directly after an [`Adjusted`](Self::Adjusted) event that has the reason. For a
+    /// train, that event's `delta` is zero.
     Blocked {
         /// The SKU that has the plan.
         sku: SkuId,
         /// The seats, ascending.
         seats: Vec<Seat>,
-        /// `false` if they were unblocked.
+        /// `true` if the seats were blocked, `false` if they were unblocked.
         blocked: bool,
     },
 }
@@ -170,12 +174,12 @@ impl EventKind {
         Self::Noted { order, reference, metadata }
     }
 
-    /// The options that belong to the event before this one.
+    /// The options that this event attaches to the preceding event. Empty if this event is not an annotation.
     pub fn annotation(&self) -> OrderOptions {
         self.options().filter(|_| !matches!(self, Self::Amended { .. })).map(|(_, options)| options).unwrap_or_default()
     }
 
-    /// The order to which it adds options, and these.
+    /// If this event adds options to an order, returns that order and the options.
     pub fn options(&self) -> Option<(OrderRef, OrderOptions)> {
         match self {
             Self::Noted { order, reference, metadata } => {
@@ -192,6 +196,6 @@ impl EventKind {
 pub struct StatusAt {
     /// The status.
     pub status: Status,
-    /// Stamp from which on it holds.
+    /// The cluster time at which the order got this status.
     pub since: Stamp,
 }

@@ -1,4 +1,4 @@
-//! Promises of this crate about bytes from outside. The fuzzer of `fuzz/` and the tests below check them.
+//! Properties that must hold for any untrusted input bytes. The fuzzer in `fuzz/` and the tests below check them.
 
 #[path = "../../fuzz/target.rs"]
 mod target;
@@ -26,7 +26,7 @@ pub const TARGETS: &[Target] = &[
 const SECRET: Secret = Secret([5; 16]);
 const ORDER: OrderRef = OrderRef { index: LogIndex(5), position: 0 };
 
-/// An entry is refused, or it reads back as it is written, and the state applies it and stays consistent.
+/// Checks that an entry either fails to decode, or survives a round trip and leaves the state consistent when applied.
 fn log_entry(bytes: &[u8]) {
     let Ok((stamp, command)) = codec::read_entry(bytes) else { return };
     let again = codec::stamp_entry(stamp, &codec::encode(&command));
@@ -38,7 +38,7 @@ fn log_entry(bytes: &[u8]) {
     }
 }
 
-/// A snapshot is refused, or its state is consistent, gives the same snapshot again, and applies the next entry.
+/// Checks that a snapshot is either rejected, or yields a consistent state that writes the same snapshot and can apply the next entry.
 fn state_snapshot(bytes: &[u8]) {
     let Ok(mut state) = read(bytes) else { return };
     assert!(state.skus().all(Sku::is_conserved));
@@ -59,7 +59,7 @@ fn read(bytes: &[u8]) -> Result<Inventory, SnapshotError> {
     reader.finish()
 }
 
-/// A text is refused, or it is the only id of its order.
+/// Checks that a text is either rejected, or is the only valid spelling of its order's id.
 fn order_id(text: &[u8]) {
     let Ok(text) = std::str::from_utf8(text) else { return };
     if let Some((epoch, order)) = unseal(&SECRET, text) {
@@ -137,7 +137,7 @@ pub(crate) fn sold() -> Inventory {
     state
 }
 
-/// The same at [`Level::SHOPS`], with a part of the order returned.
+/// The state of `sold`, raised to [`Level::SHOPS`], with a part of the order returned.
 fn sold_in_shops() -> Inventory {
     let mut state = sold();
     let batch = Command::Batch(Batch { session: SessionId(3), seq: Seq(2), requests: requests_of_shops() });
@@ -163,7 +163,7 @@ fn member_commands() -> [Command<'static>; 5] {
     ]
 }
 
-/// The same at [`Level::MEMBERS`], with a member that joins.
+/// The state of `sold_in_shops`, raised to [`Level::MEMBERS`], with a joining member.
 fn with_members() -> Inventory {
     let mut state = sold_in_shops();
     for command in member_commands().into_iter().take(3) {
@@ -188,7 +188,7 @@ fn acts() -> [Command<'static>; 6] {
     ]
 }
 
-/// The same at [`Level::ACCESS`], with a policy.
+/// The state of `with_members`, raised to [`Level::ACCESS`], with a policy.
 fn governed() -> Inventory {
     let mut state = with_members();
     for command in [Command::RaiseLevel { to: Level::ACCESS }].into_iter().chain(acts()) {

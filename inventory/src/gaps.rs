@@ -1,13 +1,13 @@
-//! Gaps in the history of orders that an operator has accepted, from [`Level::REPAIRS`](crate::Level::REPAIRS) on.
+//! Gaps in the history of orders that an operator has accepted as lost, from [`Level::REPAIRS`](crate::Level::REPAIRS) on.
 //!
-//! They decide nothing in `apply`. They are replicated so that every node, also one that joins later or is restored from a backup, passes
-//! and names the same gaps instead of waiting for pages that will never come.
+//! Gaps do not affect the decisions of `apply`. They are replicated so that every node skips and reports the same gaps, instead of
+//! waiting for history that will never arrive. That includes nodes that join later or are restored from a backup.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{LogIndex, Stamp};
 
-/// Most accepted gaps. A node records at most 64 missing ranges.
+/// Maximum number of accepted gaps. One node records at most 64 missing ranges.
 pub const MAX_GAPS: usize = 1_024;
 
 /// Log entries whose events are lost. The serialized layout is frozen: never add a field.
@@ -19,13 +19,13 @@ pub struct Gap {
     pub through: LogIndex,
 }
 
-/// The accepted gaps, oldest first, each with the time of its acceptance. No two touch. The serialized layout is frozen: never add a
-/// field.
+/// The accepted gaps, oldest first, each with the time of its acceptance. No two gaps overlap or are adjacent. The serialized layout is
+/// frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AcceptedGaps(Vec<(Gap, Stamp)>);
 
 impl Gap {
-    /// The same entries as `gaps`, oldest first and in as few gaps as possible.
+    /// Sorts `gaps`, oldest first, and merges those that overlap or are adjacent.
     pub fn merged(gaps: impl IntoIterator<Item = Self>) -> Vec<Self> {
         let mut gaps: Vec<Self> = gaps.into_iter().filter(|gap| gap.from <= gap.through).collect();
         gaps.sort_unstable();
@@ -39,7 +39,7 @@ impl Gap {
         gaps
     }
 
-    /// The entries that are in both.
+    /// The intersection of two gaps, or `None` if they do not overlap.
     pub fn common(self, other: Self) -> Option<Self> {
         Some(Self { from: self.from.max(other.from), through: self.through.min(other.through) }).filter(|gap| gap.from <= gap.through)
     }
@@ -62,12 +62,13 @@ impl AcceptedGaps {
         self.0.iter().copied()
     }
 
-    /// When the loss of these entries was accepted. None unless that of all of them was.
+    /// When the loss of the entries in `gap` was accepted. `None` unless an accepted gap covers all of them.
     pub fn since(&self, gap: Gap) -> Option<Stamp> {
         self.iter().find(|(accepted, _)| accepted.from <= gap.from && gap.through <= accepted.through).map(|(_, since)| since)
     }
 
-    /// The accepted gaps after the entry `at` has named `lost` as all that is lost. The future cannot be accepted.
+    /// Returns the accepted gaps after the entry `at` has declared `lost` to be the complete list. Entries from `at` on are ignored,
+    /// because the future cannot be lost.
     pub(crate) fn replaced(&self, lost: &[Gap], at: LogIndex, now: Stamp) -> Self {
         let past = Gap { from: LogIndex(0), through: LogIndex(at.0.saturating_sub(1)) };
         let lost = Gap::merged(lost.iter().filter_map(|gap| gap.common(past)));

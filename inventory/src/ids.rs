@@ -1,6 +1,6 @@
-//! Ids and numbers, each a type of its own, so that the compiler tells an index from a session.
+//! Newtypes for ids and numbers, so that the compiler catches a mix-up such as a log index passed as a session.
 //!
-//! The serialized layout is frozen: never add a field.
+//! Their serialized layout is frozen: never add a field.
 
 use std::fmt;
 
@@ -62,7 +62,7 @@ number! {
     Ticket(u32)
 }
 number! {
-    /// The turn of a place in its line, from 0 without gaps.
+    /// The position at which a place in a waiting line is served, from 0 without gaps.
     Rank(u32)
 }
 

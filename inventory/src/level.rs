@@ -1,17 +1,19 @@
-//! The replicated level: what a cluster may write and by which rules it judges.
+//! The replicated level: a version number that fixes which formats a cluster may write and which rules `apply` follows.
 //!
-//! A restart replays old entries with new code, replicas of two builds judge the same entries, and an entry that an old build cannot decode
-//! stops it. So every new command, request, event, outcome, part of a snapshot and every changed rule belongs to a level. Each level
-//! includes those before it. Below a level, `apply`, the digest and all written bytes are those of the builds that do not know it.
+//! Three things make it necessary: a restart replays old entries with new code, replicas of two builds apply the same entries, and an
+//! old build stops at an entry that it cannot decode. So every new command, request, event, outcome, snapshot section and changed rule
+//! belongs to a level. Each level includes the earlier ones. Below a level, `apply`, the digest and all stored bytes are the same as in
+//! the builds that do not know that level.
 //!
-//! The level starts at 0 and never falls. [`Command::RaiseLevel`](crate::Command::RaiseLevel) raises it, which the leader proposes only
-//! when every member runs a build that knows the new level. From then on peers and the data directory refuse older builds.
+//! The level starts at 0 and never falls. [`Command::RaiseLevel`](crate::Command::RaiseLevel) raises it. The leader proposes that
+//! command only when every member runs a build that knows the new level. From then on, peers and the data directory refuse older
+//! builds.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A level. [`Level::NEWEST`] lists what each one adds.
+/// A version of the cluster's formats and rules. The constants up to [`Level::NEWEST`] describe what each level adds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Level(pub u16);
 
@@ -19,9 +21,10 @@ impl Level {
     /// What version 0.1.0 writes.
     pub const RELEASED: Self = Self(0);
 
-    /// Forgets a buyer's units `buyer_retention` after the buyer's last key, unless a SKU with a buyer limit needs them. Remembered
-    /// adjustments have a bound of their own instead of `max_skus`. Orders may have a hold time and a note of their own and can be returned
-    /// in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and keys may be longer.
+    /// The state forgets a buyer's unit counts `buyer_retention` after the buyer's last idempotency key, unless a SKU with a buyer
+    /// limit needs them. Remembered adjustments get their own limit instead of `max_skus`. Orders may have their own hold time and
+    /// note, and can be returned in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and
+    /// keys may be longer.
     pub const SHOPS: Self = Self(1);
 
     /// Members join, are drained, get or lose their vote, and are removed. The state has a [member record](crate::MemberRecords) for each,
@@ -29,7 +32,7 @@ impl Level {
     /// does not know the disks of the first members.
     pub const MEMBERS: Self = Self(2);
 
-    /// Operators decide [who may ask what](crate::Policy), and history records their acts.
+    /// Operators set an [access policy](crate::Policy), and the audit log records their commands.
     pub const ACCESS: Self = Self(3);
 
     /// A SKU may have a [line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
@@ -38,8 +41,8 @@ impl Level {
     /// Every unfinished change of members can be taken back, and an operator can accept a gap in history that no node can fill.
     pub const REPAIRS: Self = Self(5);
 
-    /// An order keeps the id of its payment, and history records who ends an order. Nobody can pass a line or steer a draw unseen. One buyer
-    /// has only a share of the tables that all buyers use.
+    /// An order keeps the id of its payment, and history records who ends an order. Nobody can bypass a waiting line or manipulate a
+    /// draw without leaving a trace. One buyer may fill only a share of the tables that all buyers use.
     pub const SAFEGUARDS: Self = Self(6);
 
     /// A SKU may be a sale, whose capacity, limit, hours and line cover the SKUs under it. A SKU may have [presales](crate::Presale).

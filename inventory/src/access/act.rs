@@ -1,4 +1,4 @@
-//! An act as history keeps it. Its texts are replicated: all builds of a level write the same.
+//! An entry of the audit log. Its texts are replicated state, so all builds must write the same texts at a given level.
 
 use std::fmt;
 
@@ -11,25 +11,25 @@ use crate::{CommandOutcome, MemberRefusal, SkuRefusal, UpkeepRefusal};
 /// Longest name of an author, in bytes.
 pub const MAX_WHO_BYTES: usize = 64;
 
-/// Longest text of a [`Deed`], in bytes. An act fits a page of the order log.
+/// Maximum length of each text in a [`Deed`], in bytes, so that an audit entry fits into one page of the order log.
 pub const MAX_DEED_BYTES: usize = 1_000;
 
-/// The author of a command. The serialized layout is frozen: never add a field.
+/// The name of the caller who issued a command. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Who(Box<str>);
 
 impl Who {
-    /// Keeps the first [`MAX_WHO_BYTES`] of a name.
+    /// Creates an author from a name, truncated to [`MAX_WHO_BYTES`].
     pub fn new(name: &str) -> Self {
         Self(cut(name, MAX_WHO_BYTES))
     }
 
-    /// A caller whom nobody asked for a name.
+    /// The author that is recorded for an unauthenticated caller.
     pub fn anyone() -> Self {
         Self::new("anyone")
     }
 
-    /// The name.
+    /// The author's name, as the audit log shows it.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -41,26 +41,27 @@ impl fmt::Display for Who {
     }
 }
 
-/// What an operator did, in the words of the command line. The serialized layout is frozen: never add a field.
+/// The description of an operator's command in the audit log, in the words of the command line. The serialized layout is frozen: never
+/// add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Deed {
     /// The command, such as `sku adjust`.
     pub what: Box<str>,
-    /// The SKU, member or key that it is about; empty if there is none.
+    /// The SKU, member or key that the command affects; empty if there is none.
     pub on: Box<str>,
-    /// What else it says.
+    /// The command's remaining arguments as text, such as `-5, broken`.
     pub detail: Box<str>,
 }
 
 impl Deed {
-    /// Keeps the first [`MAX_DEED_BYTES`] of each text.
+    /// Creates a description, with each text truncated to [`MAX_DEED_BYTES`].
     pub fn new(what: &str, on: &str, detail: &str) -> Self {
         let [what, on, detail] = [what, on, detail].map(|text| cut(text, MAX_DEED_BYTES));
         Self { what, on, detail }
     }
 }
 
-/// The deed in one line, such as `sku adjust tee: -5, broken`.
+/// Formats the description as one line, such as `sku adjust tee: -5, broken`.
 impl fmt::Display for Deed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.what)?;
@@ -75,47 +76,48 @@ fn cut(text: &str, most: usize) -> Box<str> {
     text[..text.floor_char_boundary(most)].into()
 }
 
-/// A command of an operator that was applied. The serialized layout is frozen: never add a field.
+/// An audit entry: an operator's command that was applied, with its author and result. The serialized layout is frozen: never add a
+/// field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Act {
-    /// Who gave it.
+    /// The operator who issued the command.
     pub who: Who,
-    /// What it was.
+    /// The description of the command.
     pub deed: Deed,
-    /// What came of it.
+    /// Whether the command was carried out, changed nothing, or was refused.
     pub result: ActResult,
 }
 
-/// What came of an act. The serialized layout is frozen: append variants, but never add a field.
+/// The result of a command, as the audit log records it. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ActResult {
-    /// It was carried out.
+    /// The command was carried out.
     Done,
-    /// All was so already, or the command repeats an earlier one.
+    /// The command changed nothing: the state was already as requested, or the command repeats an earlier one.
     Unchanged,
-    /// It was refused.
+    /// The command was refused for this reason.
     Refused(ActRefusal),
 }
 
-/// Why an act was refused. The serialized layout is frozen: append variants, but never add a field.
+/// Why an audited command was refused. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum ActRefusal {
-    /// A command on a SKU.
+    /// A command on a SKU was refused.
     #[error(transparent)]
     Sku(SkuRefusal),
-    /// A command on a member record.
+    /// A command on a member record was refused.
     #[error(transparent)]
     Member(MemberRefusal),
-    /// A change of the policy.
+    /// A change of the access policy was refused.
     #[error(transparent)]
     Policy(PolicyRefusal),
-    /// A change of the parameters, an erasure, the note of a backup, or a new plan.
+    /// A maintenance command was refused, such as a change of parameters, an erasure, the record of a backup, or a new seat plan.
     #[error(transparent)]
     Upkeep(UpkeepRefusal),
 }
 
 impl ActResult {
-    /// The result of an act with this outcome. `is_so` says that the state was as wanted before.
+    /// Converts a command's outcome into the result for the audit log. `is_so` means that the state was already as requested.
     pub(crate) fn of(outcome: &CommandOutcome, is_so: bool) -> Self {
         match outcome {
             CommandOutcome::Sku(Err(refusal)) => Self::Refused(ActRefusal::Sku(*refusal)),
@@ -130,7 +132,7 @@ impl ActResult {
         }
     }
 
-    /// Why it was refused, if it was.
+    /// The reason for the refusal, or `None` if the command was not refused.
     pub fn refusal(self) -> Option<ActRefusal> {
         match self {
             Self::Refused(refusal) => Some(refusal),

@@ -1,6 +1,7 @@
-//! The commands that operators give, each with its level and its words in history.
+//! The commands that operators issue, each with its required level and its description in the audit log.
 //!
-//! A new one is a variant of [`OperatorCommand`] only. The variants of [`Command`] that operators give are older, and convert to these.
+//! Add a new command only as a variant of [`OperatorCommand`]. The operator commands among the variants of [`Command`] are older, and
+//! are converted to this type.
 
 use std::sync::Arc;
 
@@ -13,44 +14,46 @@ use crate::{
     MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Version,
 };
 
-/// A command that operators give, as [`Command::By`] has it. The serialized layout is frozen: append variants, but never add a field.
+/// A command that an operator issues, as carried by [`Command::By`]. The serialized layout is frozen: append variants, but never add a
+/// field.
 ///
-/// It is a type of its own, so that no act can be within another one: a few bad bytes could nest a million.
+/// This is a separate type so that one audited command cannot contain another. Otherwise a small corrupted entry could nest a million
+/// deep.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OperatorCommand {
     /// See [`Command::CreateSkuWith`].
     CreateSku {
-        /// The SKU.
+        /// The new SKU's name, stock and basic settings.
         create: CreateSku,
-        /// The further settings.
+        /// The settings that [`CreateSku`] has no field for.
         more: MoreSettings,
     },
     /// See [`Command::PatchSkuWith`].
     PatchSku {
-        /// The changes.
+        /// The SKU, its expected version and the changes of its basic settings.
         patch: PatchSku,
-        /// The further changes.
+        /// Changes of the settings that [`PatchSku`] has no field for.
         more: MoreSettings,
     },
     /// See [`Command::AdjustStock`].
     AdjustStock(AdjustStock),
     /// See [`Command::SetSale`].
     SetSale {
-        /// The SKU.
+        /// The SKU whose sale is stopped or resumed.
         sku: SkuId,
         /// `true` resumes, `false` stops.
         open: bool,
     },
     /// See [`Command::RemoveSku`].
     RemoveSku {
-        /// The SKU.
+        /// The SKU to remove.
         sku: SkuId,
-        /// The version that the caller has seen, if it matters.
+        /// If set, the command is refused unless the SKU's settings still have this version.
         if_version: Option<Version>,
     },
     /// See [`Command::RaiseLevel`].
     RaiseLevel {
-        /// To which level.
+        /// The level to raise the cluster to.
         to: Level,
     },
     /// See [`Command::Member`].
@@ -59,80 +62,83 @@ pub enum OperatorCommand {
     SetPolicy(SetPolicy),
     /// See [`Command::Line`].
     Line(LineCommand),
-    /// Accept that this history is lost. It is all that no member has, so it replaces the gaps that were accepted before.
+    /// Accept that these ranges of history are lost. The list contains everything that no member has, so it replaces the gaps that were
+    /// accepted before.
     AcceptGaps(Vec<Gap>),
     /// Put a SKU on sale, with any options.
     CreateSkuWith {
-        /// The SKU.
+        /// The new SKU's name, stock and basic settings.
         create: CreateSku,
-        /// Its further settings.
+        /// The settings that [`CreateSku`] has no field for.
         options: SkuOptions,
     },
     /// Change a SKU's settings, with any options.
     PatchSkuWith {
-        /// The changes.
+        /// The SKU, its expected version and the changes of its basic settings.
         patch: PatchSku,
-        /// The further changes.
+        /// Changes of the settings that [`PatchSku`] has no field for.
         options: SkuOptions,
     },
-    /// Change parameters.
+    /// Change the cluster's replicated parameters.
     SetParams(ParamsPatch),
-    /// End a closed SKU without holds for good. Its name is free again, and its orders can still be cancelled.
+    /// Permanently end a SKU that is closed and has no holds. Its name becomes free again, and its orders can still be cancelled.
     RetireSku {
-        /// The SKU.
+        /// The SKU to retire.
         sku: SkuId,
-        /// The version that the caller has seen, if it matters.
+        /// If set, the command is refused unless the SKU's settings still have this version.
         if_version: Option<Version>,
     },
-    /// Erase the buyer of orders and places, and forget the orders. Nodes propose it only below [`Level::CHANGES`].
+    /// Erase the buyer from the listed orders and places in lines, and forget the orders. Nodes propose this only below
+    /// [`Level::CHANGES`].
     Erase(Erasure),
-    /// Record that a whole backup was sent.
+    /// Record that a complete backup was sent.
     NoteBackup {
         /// The last entry that the backup has.
         index: LogIndex,
     },
-    /// Make a [plan](crate::Plan) of seats known.
+    /// Register a seat [plan](crate::Plan), so that SKUs can use it.
     AddPlan(Arc<[Row]>),
     /// Block or unblock seats.
     Block(Block),
-    /// Erase the buyer of orders and places.
+    /// Erase the buyer from the listed orders and places in lines. The orders otherwise follow the same rules as before.
     EraseBuyer(BuyerErasure),
-    /// Change parameters, also further ones.
+    /// Change replicated parameters, including those that [`ParamsPatch`] has no field for.
     SetParamsWith {
-        /// The changes.
+        /// Changes of the basic parameters.
         patch: ParamsPatch,
-        /// The further changes.
+        /// Changes of the capacities for seat plans, seat maps and erased orders.
         more: MoreParamsPatch,
     },
-    /// Set a stock to a number.
+    /// Set a SKU's stock to an absolute number.
     SetStock(SetStock),
-    /// Remove a plan that no live SKU has.
+    /// Remove a seat plan that no live SKU uses.
     RemovePlan {
-        /// The plan.
+        /// The seat plan to remove.
         plan: PlanId,
-        /// Also if a removed or retired SKU had it. History then lacks the names of these seats.
+        /// Remove the plan even if a removed or retired SKU used it. History then lacks the names of those seats.
         forget_names: bool,
     },
-    /// Make a plan with labels known.
+    /// Register a seat plan that has labels.
     AddLabelledPlan {
-        /// Its rows.
+        /// The plan's rows of seats, best first.
         rows: Arc<[Row]>,
-        /// Its labels.
+        /// The texts that pages show with the plan.
         labels: Arc<[Label]>,
     },
-    /// Drop the oldest history for good.
+    /// Permanently drop the oldest part of the history.
     DropHistory {
         /// The first entry to keep.
         index: LogIndex,
-        /// No event to drop is from this cluster time or later.
+        /// A cluster time that is later than every dropped event.
         at: Stamp,
     },
 }
 
 impl OperatorCommand {
-    /// The level that the command needs with its author. Nodes ask for it before they propose the command, and `apply` refuses it below.
+    /// The level that this command needs when it carries an author. Nodes check the level before they propose the command, and `apply`
+    /// refuses the command at a lower level.
     ///
-    /// The match has no catch-all: an older member cannot decode a new variant, so each one must name its level here.
+    /// The match has no catch-all: an older member cannot decode a new variant, so each variant must state its level here.
     pub fn level(&self) -> Level {
         match self {
             Self::CreateSku { .. }
@@ -157,8 +163,8 @@ impl OperatorCommand {
         }
     }
 
-    /// How history calls the command, with the names that SKUs have in the state. All replicas must write the same words: changing one
-    /// needs a new level.
+    /// Describes the command for the audit log. `name` looks up a SKU's name in the state. All replicas must write the same text, so
+    /// changing any word requires a new level.
     pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
         let created = |create: &CreateSku, options: &SkuOptions| {
             let stock = (options.plan().is_none() || create.stock > 0).then(|| format!("stock={}", create.stock));
@@ -218,9 +224,9 @@ impl OperatorCommand {
 }
 
 impl Command<'_> {
-    /// The same command with its author. It stays as it is without one, and if operators do not give it.
+    /// Attaches an author to the command. Returns the command unchanged if `who` is `None` or if it is not an operator's command.
     ///
-    /// Below [`Level::ACCESS`] the state refuses commands with an author.
+    /// Below [`Level::ACCESS`] the state refuses commands that have an author.
     #[must_use]
     pub fn by(self, who: Option<Who>) -> Self {
         match who.zip(self.to_operator_command()) {
@@ -229,7 +235,8 @@ impl Command<'_> {
         }
     }
 
-    /// What an operator's command without an author stands for, and the level that brought this form of it. None for other commands.
+    /// Converts an operator's command without an author to an [`OperatorCommand`], and returns the level that introduced the original
+    /// form. `None` for all other commands.
     pub(crate) fn to_operator_command(&self) -> Option<(OperatorCommand, Level)> {
         let none = MoreSettings::default();
         Some(match self {
@@ -256,7 +263,7 @@ impl Command<'_> {
         })
     }
 
-    /// The adjustment of stock that it makes, if it makes one.
+    /// The stock adjustment in this command, with or without an author. `None` for other commands.
     pub fn adjustment(&self) -> Option<&AdjustStock> {
         match self {
             Self::AdjustStock(adjust) => Some(adjust),

@@ -1,22 +1,22 @@
-//! Who may ask: the policy that the nodes enforce, and the acts of operators.
+//! Access control: the policy that the nodes enforce, and the audit log of operators' commands.
 //!
-//! The state keeps the policy as bytes that only the nodes read. So their rules may grow without a new level. The one exception is
-//! the list of refused buyers, whom lines pass over.
+//! The state stores the policy as opaque bytes that only the nodes interpret, so the policy's rules can grow without a new level. The
+//! one exception is the list of refused buyers, which the state reads because waiting lines skip those buyers.
 //!
-//! Promises:
+//! Guarantees:
 //!
-//! * A policy replaces the one that its author has seen, or it is refused.
-//! * Every change of the policy has an author, and every command in [`Command::By`](crate::Command::By) leaves one event in history, done
-//!   or refused.
+//! * A new policy replaces exactly the version that its author has read, or it is refused.
+//! * Every change of the policy has an author. Every command in [`Command::By`](crate::Command::By) leaves one audit entry in history,
+//!   whether it was carried out or refused.
 //!
 //! All of this exists from [`Level::ACCESS`](crate::Level::ACCESS) on.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `policy` | the policy, and what changes it |
-//! | `command` | the commands that operators give, with their levels and their words in history |
-//! | `act` | an act as history keeps it |
-//! | `words` | the details of an act in history |
+//! | `policy` | the policy, and the command that replaces it |
+//! | `command` | the operators' commands, with their levels and their descriptions in the audit log |
+//! | `act` | an audit entry |
+//! | `words` | the text of a command's arguments in an audit entry |
 
 mod act;
 mod command;

@@ -1,4 +1,4 @@
-//! The policy, and what changes it.
+//! The access policy, and the command that replaces it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,20 +10,21 @@ use super::{Deed, OperatorCommand, Who};
 use crate::Command;
 use crate::codec::written_as;
 
-/// Longest policy, in bytes. `apply` reads it, so a changed one needs a new level.
+/// Maximum size of a policy, in bytes. `apply` checks this limit, so changing it requires a new level.
 pub const MAX_POLICY_BYTES: usize = 60 << 10;
 
-/// Who may ask what. Cheap to clone.
+/// The access policy, which says which caller may make which request. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Policy {
-    /// Counts the changes. Zero: there was none yet.
+    /// Incremented at each change. Zero if no policy was ever set.
     pub version: u64,
-    /// A document that the nodes read.
+    /// The policy as a JSON document, which the nodes interpret.
     pub bytes: Arc<[u8]>,
 }
 
 impl Policy {
-    /// The buyers whom the document refuses. `apply` decides by them, so the name and the form of this field change only with a level.
+    /// Parses the refused buyers from the policy. `apply` depends on them, so changing this JSON field's name or form requires a new
+    /// level.
     pub(crate) fn refused_buyers(&self) -> BTreeSet<Box<str>> {
         #[derive(Deserialize)]
         struct Document {
@@ -46,16 +47,16 @@ written_as!(Policy, PolicyV1);
 /// Replace the policy. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetPolicy {
-    /// The version that the author has seen. Refused if there is another by now.
+    /// The policy version that the author has read. The command is refused if the policy has changed since.
     pub if_version: u64,
     /// The new policy, 1 to [`MAX_POLICY_BYTES`].
     pub bytes: Vec<u8>,
-    /// What it changes, for history: the state cannot read the bytes.
+    /// A description of the change for the audit log. The command must carry it, because the state does not interpret the bytes.
     pub deed: Deed,
 }
 
 impl SetPolicy {
-    /// The command, given by `who`.
+    /// Wraps this change in a log command with `who` as its author.
     pub fn by(self, who: Who) -> Command<'static> {
         Command::By { who, command: Box::new(OperatorCommand::SetPolicy(self)) }
     }
@@ -71,10 +72,10 @@ pub struct PolicySet {
 /// Why a policy was refused. It had no effect. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum PolicyRefusal {
-    /// The cluster's level has no policy.
+    /// The cluster's level is too low to have a policy.
     #[error("this cluster has no policy until its level is raised")]
     Level,
-    /// It is empty or too long.
+    /// The new policy is empty or too long.
     #[error("the policy would be empty, or longer than {MAX_POLICY_BYTES} bytes")]
     OutOfBounds,
     /// The policy changed since the author saw it.

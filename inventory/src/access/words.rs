@@ -1,4 +1,4 @@
-//! The details of an act in history. All replicas must write the same words: changing one needs a new level.
+//! Formats the arguments of commands for the audit log. All replicas must write the same text, so changing a word requires a new level.
 
 use crate::{
     LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange, SettingsPatch, SkuId,
@@ -22,7 +22,7 @@ pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
     }
 }
 
-/// The parameters that a command names, as the API calls them.
+/// Formats the parameters that a command sets, with their names in the HTTP API.
 pub(super) fn of_params(patch: &ParamsPatch, more: &MoreParamsPatch) -> String {
     let ParamsPatch { max_orders, max_orders_per_buyer, max_skus, cancel_window, default_hold_ttl, max_hold_ttl } = *patch;
     let MoreParamsPatch { max_plans_bytes, max_maps_bytes, max_erased_orders } = *more;
@@ -40,7 +40,7 @@ pub(super) fn of_params(patch: &ParamsPatch, more: &MoreParamsPatch) -> String {
     named.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value?))).collect::<Vec<_>>().join(", ")
 }
 
-/// The terms of a line, as the API calls them.
+/// Formats the terms of a waiting line, with their names in the HTTP API.
 pub(super) fn of_terms(terms: &LineTerms) -> String {
     let named = [
         Some(terms.order.draw_at().map_or_else(|| "order=arrival".to_owned(), |at| format!("order=draw, draw_at={}", utc(at)))),
@@ -53,7 +53,7 @@ pub(super) fn of_terms(terms: &LineTerms) -> String {
     named.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// The settings that a command names, as the API calls them. The title comes last, because it may be long.
+/// Formats the settings that a command sets, with their names in the HTTP API. The title comes last, because it may be long.
 pub(super) fn settings(patch: &SettingsPatch, options: &SkuOptions, name: impl Fn(SkuId) -> String) -> Vec<String> {
     let late_confirm = patch.late_confirm.map(|late| match late {
         LateConfirm::Refuse => "refuse",
@@ -74,7 +74,7 @@ pub(super) fn settings(patch: &SettingsPatch, options: &SkuOptions, name: impl F
     set.map(|(name, value)| format!("{name}={}", value.as_deref().unwrap_or("null"))).collect()
 }
 
-/// The name of an option, and its value; none if it removes the setting.
+/// Returns an option's name and value. The value is `None` if the option removes the setting.
 fn of_option(option: &SkuOption, name: impl Fn(SkuId) -> String) -> (&'static str, Option<String>) {
     match option {
         SkuOption::MaxHoldTtl(ttl) => ("max_hold_ttl_ms", ttl.map(|ttl| ttl.0.to_string())),

@@ -1,4 +1,4 @@
-//! What everybody may know of a line.
+//! The public state of a waiting line.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,35 +7,35 @@ use crate::{LineTerms, LogIndex, Millis, Rank, SkuId, Stamp};
 /// A line at one applied index. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Board {
-    /// Its terms.
+    /// The rules by which the line serves its buyers.
     pub terms: LineTerms,
-    /// Number of tickets given.
+    /// Number of tickets issued so far, one for each join.
     pub joined: u32,
     /// Places that wait, also those set aside.
     pub waiting: u32,
-    /// Places that are set aside. They wait ahead of the front.
+    /// Number of places whose turn has come but that still wait for units. They are served before `front`.
     pub aside: u32,
     /// Places that got an order.
     pub served: u32,
     /// Places that were removed.
     pub removed: u32,
-    /// The first rank that has not had its turn.
+    /// The next position in the serving order: the first one whose turn has not come.
     pub front: Rank,
-    /// The [`draw_commitment`](crate::draw_commitment); none in a line of arrival.
+    /// The [`draw_commitment`](crate::draw_commitment); `None` in a first-come, first-served line.
     pub commitment: Option<[u8; 32]>,
-    /// The chain of all receipts so far; once `frozen`, of those in the draw.
+    /// The hash chain over all receipts so far. Once `frozen` is set, it covers only the receipts in the draw.
     pub roll: [u8; 32],
     /// Number of tickets in the draw, once it has closed.
     pub frozen: Option<u32>,
     /// The draw, once it is made.
     pub drawn: Option<Drawn>,
-    /// Whether an operator has ended it.
+    /// Whether an operator has ended the line.
     pub ended: bool,
-    /// The shortest time for which an offer was held, of those since [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
+    /// The shortest hold time of any offer that the line has made since [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
     pub shortest_offer: Option<Millis>,
-    /// Free units of the SKU; of a sale, as far as its goods have them.
+    /// Free units of the SKU. For a sale, this is capped by the free units of its goods.
     pub available: u64,
-    /// Held units of the SKU. They may come back.
+    /// Held units of the SKU, which become available again if their holds end.
     pub held: u64,
     /// Whether only cancellations or new stock can help: nothing is held, and the free units are none or too few for each waiting place.
     pub is_final: bool,
@@ -43,33 +43,34 @@ pub struct Board {
     pub choices: Vec<ChoiceBoard>,
 }
 
-/// Goods of a sale, in that sale's line.
+/// The public state of one SKU that buyers can choose in a sale's waiting line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChoiceBoard {
-    /// The goods.
+    /// The SKU that buyers can choose.
     pub sku: SkuId,
-    /// Waiting places that name them among their choices.
+    /// Number of waiting places that have this SKU among their choices.
     pub waiting: u32,
-    /// The least free units on their path.
+    /// The minimum of the free units of this SKU and of the sales above it.
     pub available: u64,
-    /// Units that could come back to them.
+    /// Held units that could become available for this SKU again.
     pub held: u64,
-    /// Whether they can serve nobody who waits for them, even if all holds come back. While nobody does: whether nothing can be left.
+    /// Whether this SKU can serve none of the places that wait for it, even if all holds come back. If no place waits for it: whether
+    /// no unit can become available.
     pub is_final: bool,
-    /// The highest rank that has got them.
+    /// The latest position in the serving order that has got this SKU.
     pub served_to: Option<Rank>,
 }
 
 /// A draw that was made. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drawn {
-    /// The bytes behind the commitment, public from now on.
+    /// The secret whose hash was published as the commitment. It is public after the draw.
     pub secret: [u8; 32],
-    /// The beacon's number; none if the line drew itself.
+    /// The beacon's number; `None` if the draw used no beacon.
     pub number: Option<Box<str>>,
     /// The [`draw_seed`](crate::draw_seed).
     pub seed: [u8; 32],
-    /// The entry that made it.
+    /// Index of the entry that made the draw.
     pub index: LogIndex,
     /// Stamp of that entry.
     pub stamp: Stamp,

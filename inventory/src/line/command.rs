@@ -13,25 +13,26 @@ use crate::{Level, Millis, Params, PlaceRef, Settings, SkuId, Stamp};
 /// An operator's command on a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LineCommand {
-    /// Give a SKU its line, or replace the terms. The SKU is pooled from then on.
+    /// Give a SKU a waiting line, or replace the line's terms. The SKU is pooled from then on.
     Set {
-        /// The SKU.
+        /// The SKU that gets the line.
         sku: SkuId,
-        /// All terms.
+        /// The complete terms, which replace any earlier ones.
         terms: LineTerms,
-        /// Fresh random bytes. A line keeps the ones it has while its [`LineOrder`] stays.
+        /// Fresh random bytes for the draw. An existing line keeps its old secret unless its [`LineOrder`] changes.
         secret: DrawSecret,
     },
-    /// Enter the beacon's number, which draws the order.
+    /// Enter the beacon's number, which triggers the draw of the serving order.
     Draw {
-        /// The SKU.
+        /// The SKU that has the line.
         sku: SkuId,
         /// The number, spelled as the beacon's description says.
         number: Box<str>,
     },
-    /// Forget all places. Orders and the board stay. If anybody has joined, the SKU gets no other line: its tickets are used.
+    /// End the line and forget all its places. Orders and the board stay. If anybody has joined, the SKU can never get another line,
+    /// because the ticket numbers are already used.
     End {
-        /// The SKU.
+        /// The SKU that has the line.
         sku: SkuId,
     },
 }
@@ -39,15 +40,15 @@ pub enum LineCommand {
 /// The terms of a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LineTerms {
-    /// Who comes first. Fixed by the first join.
+    /// The order in which places are served. It cannot change after the first join.
     pub order: LineOrder,
     /// How long the order of a served place is held; not zero. None: the SKU's `hold_ttl`.
     pub offer_ttl: Option<Millis>,
     /// Most places that are served in a second, up to [`MAX_PER_SECOND`].
     pub per_second: Option<u32>,
-    /// Most units of one place, up to [`MAX_PLACE_UNITS`]. After the first join it can only rise: pages reckon with it.
+    /// Maximum units of one place, up to [`MAX_PLACE_UNITS`]. After the first join it can only rise, because buyers' pages rely on it.
     pub max_quantity: u32,
-    /// Most tickets, up to [`MAX_PLACES`].
+    /// Maximum number of tickets that the line issues, up to [`MAX_PLACES`].
     pub max_places: u32,
 }
 
@@ -60,14 +61,14 @@ pub enum LineOrder {
     Draw {
         /// First stamp at which a join is too late for the draw.
         at: Stamp,
-        /// Describes a public number that comes out after `at`. Without one the line draws itself at `at`.
+        /// Describes a public number that is published after `at`. Without a beacon, the draw happens automatically at `at`.
         beacon: Option<Box<str>>,
     },
-    /// A [`Draw`](Self::Draw) with a beacon that takes its number in one spelling only.
+    /// A [`Draw`](Self::Draw) whose beacon number must be entered in one fixed format.
     DrawWithFormat {
         /// First stamp at which a join is too late for the draw.
         at: Stamp,
-        /// Describes a public number that comes out after `at`.
+        /// Describes a public number that is published after `at`.
         beacon: Box<str>,
         /// How that number is spelled.
         format: BeaconFormat,
@@ -78,10 +79,10 @@ pub enum LineOrder {
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrawSecret(pub [u8; 32]);
 
-/// A buyer asks for a place. It needs no key: a buyer has one live place, and a repetition finds it.
+/// A buyer's request to join a waiting line. It needs no idempotency key: a buyer has at most one live place, which a retry finds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Join<'a> {
-    /// The SKU.
+    /// The SKU that has the line.
     pub sku: SkuId,
     /// The buyer's name.
     #[serde(borrow)]
@@ -94,12 +95,12 @@ pub struct Join<'a> {
     pub apply_before: Stamp,
 }
 
-/// A change of a place that waits. It needs no key: repeating it has no further effect.
+/// A request to change a waiting place. It needs no idempotency key, because repeating it has no further effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangePlace {
-    /// The place.
+    /// The place to change.
     pub place: PlaceRef,
-    /// The change.
+    /// Whether to remove the place or lower its quantity.
     pub change: PlaceChange,
     /// The deadline: an entry with this stamp or a later one refuses the request without effect.
     pub apply_before: Stamp,
@@ -108,14 +109,14 @@ pub struct ChangePlace {
 /// The changes of a place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PlaceChange {
-    /// End it for good. Unlike after [`Request::Leave`](crate::Request::Leave), the buyer cannot return to it.
+    /// Remove the place permanently. Unlike after [`Request::Leave`](crate::Request::Leave), the buyer cannot return to it.
     Remove,
-    /// Ask for so many units, which must not be more than before. It keeps its turn.
+    /// Lower the place's quantity to this number, which must not exceed the current one. The place keeps its turn.
     Lower(u32),
 }
 
 impl LineCommand {
-    /// The level that it needs.
+    /// The cluster level that this command needs.
     pub fn level(&self) -> Level {
         match self {
             Self::Set { terms, .. } => terms.level(),

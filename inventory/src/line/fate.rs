@@ -1,10 +1,12 @@
-//! The public record of a ticket: what became of it, and who caused that. Kept from [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS) on.
+//! The public record of a ticket: what happened to it, and who caused that. Kept from [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS)
+//! on.
 //!
-//! The order of turns alone does not prove a fair sale: whoever ends the offers or places ahead of a friend gets the friend a unit.
+//! The serving order alone does not prove that a sale was fair: an insider could get a friend a unit by ending the offers or places
+//! ahead of that friend.
 
 use crate::Author;
 
-/// Who changed a place or ended its offer. Snapshots have these numbers.
+/// Who changed a place or ended its offer. Snapshots store the discriminants, so they must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Party {
     /// The buyer, with a token.
@@ -15,34 +17,35 @@ pub enum Party {
     Operator = 3,
 }
 
-/// What became of a ticket. Snapshots have these numbers.
+/// What happened to a ticket. Snapshots store the discriminants, so they must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// Its offer is held.
+    /// The ticket's offer is held.
     Held = 1,
-    /// Its order is confirmed.
+    /// The ticket's order is confirmed.
     Paid = 2,
-    /// Its offer expired.
+    /// The ticket's offer expired.
     Expired = 3,
-    /// Its order was released or cancelled.
+    /// The ticket's order was released or cancelled.
     Returned = 4,
-    /// It left before it was served.
+    /// The place left the line before it was served.
     Left = 5,
-    /// It was removed before it was served, and its buyer cannot return to it.
+    /// The place was removed before it was served, and its buyer cannot return to it.
     Removed = 6,
-    /// It was passed over, because the policy refused its buyer at its turn.
+    /// The place was skipped, because the policy refused its buyer when its turn came.
     Refused = 7,
 }
 
-/// The record of one ticket. The default says nothing.
+/// The public record of one ticket. The default records nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mark {
-    /// None while it waits, if it was over a limit, and if its fate is older than the level.
+    /// What happened to the ticket. `None` while its place waits, if the place exceeded a buyer's limit, or if it ended before the
+    /// cluster's level kept such records.
     pub fate: Option<Fate>,
-    /// Who returned, left or removed it.
+    /// Who returned the order, or left or removed the place.
     pub by: Option<Party>,
-    /// The shop or operator that changed what it asks for, returned a part of its order, or freed a unit for a later rank by an
-    /// exchange. Of both, the operator.
+    /// The shop or operator that changed what the place asks for, returned a part of its order, or exchanged its order and so freed a
+    /// unit for a later place. If both did, this names the operator.
     pub changed_by: Option<Party>,
 }
 
@@ -57,13 +60,13 @@ impl From<&Author> for Party {
 }
 
 impl Mark {
-    /// The same with another fate.
+    /// Returns this record with `fate` and `by` replaced.
     #[must_use]
     pub(crate) fn with(self, fate: Option<Fate>, by: Option<Party>) -> Self {
         Self { fate, by, ..self }
     }
 
-    /// The same after a change. A buyer's own change leaves no trace.
+    /// Returns this record after a change made by `by`. A buyer's own change is not recorded.
     #[must_use]
     pub(crate) fn changed(self, by: Option<Party>) -> Self {
         Self { changed_by: self.changed_by.max(by.filter(|by| *by != Party::Buyer)), ..self }

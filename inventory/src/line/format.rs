@@ -1,4 +1,4 @@
-//! The format of a beacon's number. Each spelling of a number gives another seed, so a format leaves only one.
+//! The format of a beacon's number. Each spelling of a number gives a different seed, so a format allows exactly one spelling.
 
 use std::fmt;
 
@@ -9,13 +9,13 @@ use super::{MAX_BEACON_BYTES, MAX_FORMAT_NUMBERS};
 /// How a beacon's number is spelled. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BeaconFormat {
-    /// So many whole numbers in ascending order, without leading zeros and with single spaces between them.
+    /// This many whole numbers in ascending order, without leading zeros and with single spaces between them.
     Ascending(u16),
-    /// One number without sign or leading zeros, with so many digits behind its point. Without any it has no point.
+    /// One number without sign or leading zeros, with this many digits after the decimal point. With zero such digits it has no point.
     Decimal(u16),
-    /// So many digits.
+    /// Exactly this many decimal digits.
     Digits(u16),
-    /// So many lower-case hex digits.
+    /// Exactly this many lower-case hex digits.
     Hex(u16),
 }
 
@@ -49,7 +49,7 @@ fn is_whole(text: &str) -> bool {
     matches!(text.as_bytes(), [b'0'] | [b'1'..=b'9', ..]) && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// As the API calls it. History has these words: changing one needs a new level.
+/// Formats the value as the HTTP API spells it. The audit log stores this text, so changing it requires a new level.
 impl fmt::Display for BeaconFormat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

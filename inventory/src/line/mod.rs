@@ -1,4 +1,4 @@
-//! The line of a SKU: buyers join once, and are served in the order of arrival or of a draw.
+//! The waiting line of a SKU: buyers join once, and are served in the order of arrival or of a draw.
 //!
 //! A *ticket* is the number of joining. The *rank* is the turn, computed from the ticket, so a draw stores nothing for each place. The *front*
 //! is the first rank that has not had its turn. A served place gets an ordinary order.

@@ -12,62 +12,63 @@ pub const BY_THE_LINE: NodeId = NodeId(0);
 pub struct PlaceRef {
     /// The SKU of the line.
     pub sku: SkuId,
-    /// Its ticket.
+    /// The place's number in the order of joining.
     pub ticket: Ticket,
 }
 
-/// Keyed hash of a place and its buyer. It stands for the buyer in the public roll.
+/// Keyed hash of a place and its buyer. The public roll lists it instead of the buyer's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Receipt(pub [u8; 16]);
 
 /// A place at one applied index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// Its identity.
+    /// The line and the ticket that identify the place.
     pub at: PlaceRef,
     /// The buyer's name; empty if the buyer was erased.
     pub buyer: Box<str>,
-    /// Units that it asks for.
+    /// Number of units that the buyer asks for.
     pub quantity: u32,
-    /// The goods that it asks for in the line of a sale, best first.
+    /// In the line of a sale: the goods that the buyer asks for, most preferred first.
     pub choices: Choices,
-    /// The choice that it got, or the goods for which that was exchanged.
+    /// The choice that the buyer got, or the goods for which it was later exchanged.
     pub goods: Option<SkuId>,
-    /// Whether its order is confirmed at once.
+    /// Whether the place's order is confirmed at once instead of held.
     pub confirm: bool,
-    /// Its status.
+    /// Whether the place waits, was served, or has ended.
     pub status: PlaceStatus,
-    /// Whether it waits, and nothing could serve it even if all holds came back. Only cancellations or new stock can.
+    /// Whether the place waits but could not be served even if all holds came back. Only cancellations or new stock can help it.
     pub is_final: bool,
-    /// Its public record.
+    /// The public record of what happened to the place's ticket.
     pub mark: Mark,
-    /// Who has exchanged its order. Of a shop and an operator, the operator.
+    /// Who has exchanged the place's order. If both a shop and an operator did, this names the operator.
     pub exchanged_by: Option<Party>,
-    /// Its receipt.
+    /// The hash by which the buyer finds this place in the public roll.
     pub receipt: Receipt,
-    /// The order of a served place, or the one for which that was exchanged, as long as the state remembers that order's key.
+    /// The order that the place got, or the order for which that was exchanged. Known only while the state remembers the order's
+    /// idempotency key.
     pub order: Option<OrderRef>,
 }
 
-/// The status of a place. Snapshots have these numbers.
+/// The status of a place. Snapshots store the discriminants, so they must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PlaceStatus {
-    /// It waits for its turn.
+    /// The place waits for its turn.
     Waiting = 0,
-    /// Too few units were free at its turn. It waits ahead of all later ranks.
+    /// Too few units were free at the place's turn. It waits ahead of all later places.
     Aside = 1,
-    /// It got an order.
+    /// The place got an order.
     Served = 2,
-    /// The buyer left, and may return to it until its turn.
+    /// The buyer left, but may return to the place until its turn comes.
     Left = 3,
-    /// It ended without an order: the buyer left and its turn is over, it was removed, or its buyer was refused.
+    /// The place ended without an order: the buyer left and missed the turn, the place was removed, or its buyer was refused.
     Gone = 4,
-    /// It was passed over, because its order would have exceeded a limit of the buyer.
+    /// The place was skipped, because its order would have exceeded a limit of the buyer.
     OverLimit = 5,
 }
 
 impl PlaceStatus {
-    /// Whether it waits for units.
+    /// Whether the place still waits for units, before or after its turn.
     pub fn is_waiting(self) -> bool {
         matches!(self, Self::Waiting | Self::Aside)
     }

@@ -1,7 +1,7 @@
-//! From public data to the seed of a draw. Other people's programs recompute these bytes, so they never change.
+//! Derives the seed of a draw from public data. Third-party programs recompute these bytes, so they must never change.
 //!
-//! The secret is committed before the first join, so the shop cannot choose it to suit the roll. The roll is frozen before the beacon's
-//! number comes out, so nobody who knows the secret can join to suit the seed.
+//! The hash of the secret is published before the first join, so the shop cannot choose a secret that suits the roll. The roll is
+//! frozen before the beacon's number is published, so even someone who knows the secret cannot influence the seed by joining.
 
 use sha2::{Digest, Sha256};
 

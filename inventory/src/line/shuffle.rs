@@ -17,12 +17,12 @@ const ROUNDS: u8 = 90;
 pub struct Shuffle {
     seed: [u8; 32],
     count: u32,
-    /// One for each round; computing them once halves the cost of a look.
+    /// One pivot for each round. Precomputing them halves the cost of a lookup.
     pivots: Arc<[u32]>,
 }
 
 impl Shuffle {
-    /// Shuffles the first `count` tickets. Each later one is its own rank.
+    /// Shuffles the first `count` tickets. Later tickets are served in the order of joining.
     #[allow(clippy::cast_possible_truncation)] // A pivot is below `count`.
     pub fn new(seed: [u8; 32], count: u32) -> Self {
         let pivot = |round: u8| {
@@ -32,12 +32,12 @@ impl Shuffle {
         Self { seed, count, pivots: (0..ROUNDS).map(pivot).collect() }
     }
 
-    /// The ticket that has this turn.
+    /// The ticket that is served at position `rank`.
     pub fn ticket(&self, rank: Rank) -> Ticket {
         Ticket(self.follow(rank.0, 0..ROUNDS))
     }
 
-    /// The turn of this ticket.
+    /// The position at which `ticket` is served.
     pub fn rank(&self, ticket: Ticket) -> Rank {
         Rank(self.follow(ticket.0, (0..ROUNDS).rev()))
     }

@@ -1,20 +1,20 @@
-//! The commands on member records. They are only ever the serialized form of themselves: append variants, never add a field.
+//! The commands on member records. Their serialized layout is frozen: append variants, but never add a field.
 
 use serde::{Deserialize, Serialize};
 
 use super::Addresses;
 use crate::{DiskId, LogIndex, NodeId};
 
-/// A member when the level rises.
+/// The initial record of an existing member, supplied when the cluster is raised to the level that has member records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FirstMember {
-    /// Its id.
+    /// The member's node id.
     pub node: NodeId,
-    /// Its disk.
+    /// The id of the member's data directory.
     pub disk: DiskId,
-    /// Its share of the stock, relative to the other members.
+    /// The member's share of the stock, relative to the other members.
     pub weight: u32,
-    /// Whether it votes.
+    /// Whether the member is a voter.
     pub votes: bool,
 }
 
@@ -23,19 +23,19 @@ pub struct FirstMember {
 pub enum MemberCommand {
     /// Give a new member its record.
     Admit(Admission),
-    /// Change what is wanted of a member.
+    /// Change the desired state of a member.
     Set {
-        /// The member.
+        /// The member to change.
         node: NodeId,
-        /// The change.
+        /// The field to set, with its new value.
         change: RecordChange,
     },
-    /// Remove a member for ever.
+    /// Remove a member permanently.
     Remove {
-        /// The member.
+        /// The member to remove.
         node: NodeId,
     },
-    /// The steward's: a new member without a vote has the log. The one whose place it takes leaves.
+    /// Proposed by the steward when a new learner has caught up with the log. The member that it replaces then leaves.
     Arrived {
         /// The new member.
         node: NodeId,
@@ -55,21 +55,21 @@ impl MemberCommand {
 /// A new member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Admission {
-    /// Its id, which no member ever had.
+    /// The new member's id, which must never have been used.
     pub node: NodeId,
-    /// Its disk.
+    /// The id of the new member's data directory.
     pub disk: DiskId,
-    /// Its addresses.
+    /// Where peers, shops and operators reach the new member.
     pub addresses: Addresses,
-    /// Its share of the stock, relative to the other members.
+    /// The new member's share of the stock, relative to the other members.
     pub weight: u32,
-    /// Whether it shall vote once it has caught up.
+    /// Whether the new member should become a voter once it has caught up.
     pub vote: bool,
-    /// The member whose place it takes, with its vote. That one is removed when this one has arrived.
+    /// The member that the new one replaces, including its vote. The old member is removed once the new one has caught up.
     pub replaces: Option<NodeId>,
 }
 
-/// A change of what is wanted of a member.
+/// A change of a member's desired state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RecordChange {
     /// `true`: sell nothing more, and return all units. `false`: sell again.
@@ -78,17 +78,17 @@ pub enum RecordChange {
     Vote(bool),
     /// Have this share of the stock, relative to the other members.
     Weight(u32),
-    /// Be reached there.
+    /// Use these new addresses.
     Addresses(Addresses),
 }
 
 /// Outcome of a command on a record that was not refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberDone {
-    /// The member.
+    /// The member that the command was about.
     pub node: NodeId,
     /// False if the record was already as wanted.
     pub changed: bool,
-    /// The entry.
+    /// Index of the entry that carried the command.
     pub index: LogIndex,
 }

@@ -1,4 +1,4 @@
-//! What a command changes. The decision is made on a copy of the few member records, so a refused command leaves no trace.
+//! Applies a command to the member records. This works on a copy of the few records, so a refused command leaves no trace.
 
 use super::limits::{MAX_EVER, MAX_PRESENT, MAX_VOTERS};
 use super::{Addresses, Admission, MAX_MEMBER_WEIGHT, MemberCommand, MemberRecord, MemberRecords, MemberRefusal, RecordChange, Stay};
@@ -24,8 +24,9 @@ impl MemberRecords {
         Ok(next)
     }
 
-    /// Whether a command ends a change that has not reached the voters: it takes the wish for a vote from a member that has none, gives it
-    /// back to a member that still votes, or removes one of several members that all wait to replace each other.
+    /// Whether `command` reverts a change that Raft's set of voters does not reflect yet. That is so if it cancels the promotion of a
+    /// member that does not vote yet, cancels the demotion of a member that still votes, or removes one of several members that all
+    /// wait to replace each other.
     pub fn is_taken_back_by(&self, command: &MemberCommand) -> bool {
         let node = command.node();
         let votes = self.membership.voters.iter().filter(|voters| voters.contains(&node)).count();
@@ -37,8 +38,9 @@ impl MemberRecords {
         }
     }
 
-    /// The voters stay as they are, so no rule about them applies. The steward decides on records that a command may change before its step
-    /// is logged. Then two votes are not as wanted, and without this each change would wait for the other.
+    /// Reverts an unfinished change. The voters stay as they are, so the rules that protect them do not apply. This is needed because a
+    /// command may change the records after the steward has chosen a step but before that step is logged. Two members' votes then
+    /// differ from their records, and without this exception each change would wait for the other.
     fn take_back(&mut self, command: &MemberCommand) -> Result<(), MemberRefusal> {
         let node = command.node();
         let replaces = self.present(node)?.replaces;
@@ -59,7 +61,7 @@ impl MemberRecords {
         Ok(())
     }
 
-    /// Whether a member is among its own successors. Repeated requests to join can close such a ring.
+    /// Whether a member is part of a cycle of members that replace each other. Repeated join requests can create such a cycle.
     fn is_in_ring(&self, node: NodeId) -> bool {
         std::iter::successors(self.successor(node), |by| self.successor(*by)).take(self.records.len()).any(|by| by == node)
     }
@@ -98,8 +100,9 @@ impl MemberRecords {
         Ok(())
     }
 
-    /// A node that joins repeats its request until it has an answer, perhaps with another configuration. What it wants in addition is carried
-    /// out. What it wants no more is refused: an earlier request may arrive late.
+    /// Handles a repeated join request. A joining node retries until it gets a response, perhaps with a changed configuration. Anything
+    /// that the retry adds is carried out. A retry that drops a vote or a replacement is refused, because it may be an earlier request
+    /// that arrived late.
     fn admit_again(&mut self, admission: &Admission) -> Result<(), MemberRefusal> {
         let Admission { node, addresses, weight, replaces, .. } = admission;
         let record = self.present(*node)?;
@@ -140,7 +143,7 @@ impl MemberRecords {
         if voters < MAX_VOTERS as usize { Ok(()) } else { Err(MemberRefusal::TooManyVoters { most: MAX_VOTERS }) }
     }
 
-    /// The record of a member whose place another one may take.
+    /// Returns the record of `node` if another member may replace it.
     fn replaceable(&self, node: NodeId) -> Result<&MemberRecord, MemberRefusal> {
         let record = self.present(node).map_err(|refusal| match refusal {
             MemberRefusal::Gone { node, .. } => MemberRefusal::PlaceGone { node },
@@ -152,7 +155,7 @@ impl MemberRecords {
         }
     }
 
-    /// The record of a member that stays.
+    /// Returns the record of `node`, unless the member is unknown, leaving or removed.
     fn present(&self, node: NodeId) -> Result<&MemberRecord, MemberRefusal> {
         let record = self.get(node).ok_or(MemberRefusal::Unknown { node })?;
         match record.stay {
@@ -208,7 +211,7 @@ impl MemberRecords {
     }
 
     fn arrive(&mut self, node: NodeId) -> Result<(), MemberRefusal> {
-        // With a vote to take over, the change of votes ends the replacement.
+        // Only a learner leaves here. The replacement of a voter is completed by the change of voters.
         let is_learner = |old: &NodeId| !self.wants_vote(*old);
         if let Some(old) = self.present(node)?.replaces.filter(is_learner) {
             self.leave(old);
@@ -226,12 +229,12 @@ impl MemberRecords {
         });
     }
 
-    /// Refuses what would leave no voter, or break off a replacement halfway.
+    /// Refuses to remove or demote `node` if that would leave no voter, or interrupt a replacement halfway.
     fn refuse_to_lose(&self, node: NodeId) -> Result<(), MemberRefusal> {
         if let Some(by) = self.successor(node) {
             return Err(MemberRefusal::Replaced { node, by });
         }
-        // Members that are not voters yet do not count: they may never arrive.
+        // Members that are not voters yet do not count, because they may never catch up.
         let stays = |voter: &&NodeId| **voter != node && self.wants_vote(**voter);
         if self.wants_vote(node) && self.membership.voters().iter().find(stays).is_none() {
             return Err(MemberRefusal::LastVoter { node });
@@ -239,8 +242,9 @@ impl MemberRecords {
         Ok(())
     }
 
-    /// The change of `node` itself may be taken back. A removal can't be, and may wait for a dead member that another change takes out. So it
-    /// stands in the way of none.
+    /// Refuses a change of the vote of `node` while another member's vote is changing. A pending change of `node` itself does not
+    /// count, because it may be reverted. Nor does a removal: it cannot be reverted, and may be waiting for a dead member that only
+    /// another change can take out.
     fn refuse_second_vote_change(&self, node: NodeId) -> Result<(), MemberRefusal> {
         let is_other = |other: &&MemberRecord| other.node != node && other.stay != Stay::Leaving && !self.has_its_vote(other.node);
         let changing = self.records.iter().find(is_other).filter(|_| !planted::is(Planted::ChangeTwoVotes));

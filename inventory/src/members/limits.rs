@@ -1,4 +1,4 @@
-//! Bounds of the member records. `apply` reads them, so a changed one needs a new level.
+//! Limits of the member records. `apply` checks them, so changing one requires a new level.
 
 /// Highest weight of a member.
 pub const MAX_MEMBER_WEIGHT: u32 = 1_000;
@@ -12,5 +12,5 @@ pub(super) const MAX_VOTERS: u32 = 7;
 /// Most members at a time, learners included.
 pub(super) const MAX_PRESENT: u32 = 64;
 
-/// Most records, with those of removed members. They fit the small files of a data directory.
+/// Maximum number of records, including those of removed members. That many still fit into the small files of a data directory.
 pub(crate) const MAX_EVER: u32 = 4_096;

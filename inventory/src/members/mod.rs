@@ -45,12 +45,12 @@ use crate::NodeId;
 pub struct Membership {
     /// All members, ascending. Those without a vote are learners.
     pub members: Vec<NodeId>,
-    /// The voters, ascending. While votes change there are two sets, the newer one last, and a decision needs a majority of each.
+    /// The voters, ascending. During joint consensus there are two sets, the newer one last, and a decision needs a majority of each.
     pub voters: Vec<Vec<NodeId>>,
 }
 
 impl Membership {
-    /// All of `nodes` vote.
+    /// Creates a membership in which all of `nodes` vote.
     pub fn of_voters(nodes: &[NodeId]) -> Self {
         let mut members = nodes.to_vec();
         members.sort_unstable();
@@ -82,7 +82,7 @@ impl Membership {
 /// All records, with the membership that should follow them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemberRecords {
-    /// Ascending by node.
+    /// Sorted by node id.
     records: Vec<MemberRecord>,
     membership: Membership,
 }
@@ -119,22 +119,22 @@ impl MemberRecords {
         Self { records: first.iter().map(MemberRecord::founded).collect(), membership }
     }
 
-    /// Whether there are none, as below the level.
+    /// Whether there are no records, as in a cluster whose level does not have them yet.
     pub fn is_empty(&self) -> bool {
         self.records.is_empty()
     }
 
-    /// All records by node, with those of removed members.
+    /// All records in order of node id, including those of removed members.
     pub fn iter(&self) -> impl Iterator<Item = &MemberRecord> {
         self.records.iter()
     }
 
-    /// The record of a member id, unless it was never given.
+    /// The record of a member id; `None` if the id was never assigned.
     pub fn get(&self, node: NodeId) -> Option<&MemberRecord> {
         self.records.binary_search_by_key(&node, |record| record.node).ok().map(|at| &self.records[at])
     }
 
-    /// The membership, as far as the log is applied.
+    /// The Raft membership as of the last applied entry.
     pub fn membership(&self) -> &Membership {
         &self.membership
     }
@@ -164,7 +164,7 @@ impl MemberRecords {
         self.membership.voters.iter().all(|voters| voters.contains(&node) == wants)
     }
 
-    /// The voters once the vote of `node` is as its record says.
+    /// The set of voters that results from giving or taking the vote of `node` as its record requires.
     pub fn voters_with(&self, node: NodeId) -> Vec<NodeId> {
         let mut voters = self.membership.voters().to_vec();
         let leaves = if self.wants_vote(node) { self.get(node).and_then(|record| record.replaces) } else { Some(node) };
@@ -196,12 +196,13 @@ impl MemberRecords {
         self.records.iter().map(|record| record.node).filter(|node| self.may_sell(*node))
     }
 
-    /// The lowest id above all that were ever given.
+    /// The lowest id above all that were ever assigned.
     pub fn next_free(&self) -> NodeId {
         NodeId(self.records.last().map_or(1, |record| record.node.0.saturating_add(1)))
     }
 
-    /// A membership entry was applied. Ends the stay of dropped members and of those whose vote was taken over.
+    /// Updates the records after a membership entry was applied. Members whose vote was taken over start leaving, and leaving members
+    /// that Raft has dropped are marked as gone.
     pub(crate) fn follow(&mut self, membership: Membership) {
         self.membership = membership;
         let replaced: Vec<NodeId> =
@@ -217,7 +218,7 @@ impl MemberRecords {
         self.forget_replaced();
     }
 
-    /// Ends the replacements of members that are gone.
+    /// Clears `replaces` wherever the replaced member is gone.
     fn forget_replaced(&mut self) {
         let gone: Vec<NodeId> = self.records.iter().filter(|record| record.stay == Stay::Gone).map(|record| record.node).collect();
         for record in &mut self.records {
@@ -225,8 +226,8 @@ impl MemberRecords {
         }
     }
 
-    /// Whether a member has the vote that it joined for. It got that only with the log. Of a member without a vote the membership does not say
-    /// whether it has the log, so the steward does: see [`MemberCommand::Arrived`].
+    /// Whether a new member has become a voter, which implies that it has caught up with the log. For a learner the membership does not
+    /// show that, so the steward reports it: see [`MemberCommand::Arrived`].
     fn has_arrived(&self, record: &MemberRecord) -> bool {
         record.vote && record.stay == Stay::Here && !self.membership.is_joint() && self.has_its_vote(record.node)
     }

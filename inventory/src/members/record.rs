@@ -32,19 +32,19 @@ impl Addresses {
 pub struct MemberRecord {
     /// The member's id.
     pub node: NodeId,
-    /// Its disk. A node with this id on another disk is refused for ever.
+    /// The id of the member's data directory. A node with this id but another disk is always refused.
     pub disk: DiskId,
-    /// Its addresses. None for a founder that never moved: there each node's own configuration counts.
+    /// The member's addresses. `None` for a founder that never moved: each node then uses the addresses in its own configuration.
     pub addresses: Option<Addresses>,
-    /// Its share of the stock, relative to the other members.
+    /// The member's share of the stock, relative to the other members.
     pub weight: u32,
-    /// Whether it shall vote.
+    /// Whether the member should be a voter.
     pub vote: bool,
-    /// Whether it shall sell nothing.
+    /// Whether an operator has told the member to stop selling.
     pub drained: bool,
-    /// Whether it shall stay.
+    /// Whether the member should stay, is being removed, or was removed.
     pub stay: Stay,
-    /// The member whose place it takes. That one leaves when this one has arrived.
+    /// The member that this one replaces. The old member leaves once this one has caught up.
     pub replaces: Option<NodeId>,
 }
 
@@ -67,15 +67,15 @@ written_as!(MemberRecord, MemberRecordV1);
 /// Whether a member shall stay. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stay {
-    /// It shall be a member.
+    /// The node should be a member.
     Here,
-    /// It shall be removed.
+    /// The member is to be removed.
     Leaving,
-    /// It was removed. Neither its id nor its disk is used again.
+    /// The member was removed. Neither its id nor its disk is used again.
     Gone,
 }
 
-/// How far a member's life in the cluster is. The serialized layout is frozen: append variants, but never add a field.
+/// The stage of a member's life cycle in the cluster. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Standing {
     /// Admitted, and not yet a member.
@@ -106,7 +106,7 @@ impl MemberRecord {
         Self { node, disk, addresses: None, weight, vote: votes, drained: false, stay: Stay::Here, replaces: None }
     }
 
-    /// Keeps only what proves later that id and disk were used.
+    /// Marks the member as removed. Only its id and disk are kept, so that neither can be used again.
     pub(super) fn end(&mut self) {
         let Self { node, disk, .. } = *self;
         *self = Self { node, disk, addresses: None, weight: 0, vote: false, drained: false, stay: Stay::Gone, replaces: None };

@@ -1,4 +1,4 @@
-//! Why a command on a member record is refused, as the operator reads it.
+//! The reasons for refusing a command on a member record, with their messages for the operator.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -13,21 +13,21 @@ const BEGIN_ANEW: &str = "removed members count too, so restore a backup as a ne
 /// Why a command on a record was refused. It had no effect. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MemberRefusal {
-    /// The cluster's level has no member records.
+    /// The cluster's level is too low to have member records.
     #[error("the members of this cluster are fixed until its level is raised: run 'holdfast level raise'")]
     Level,
-    /// The id was never given.
+    /// No member ever had this id.
     #[error("node {node} is not a member: 'holdfast member list' shows the ids")]
     Unknown {
-        /// The id.
+        /// The unknown id.
         node: NodeId,
     },
     /// The id belongs to another disk, or its member was removed.
     #[error("node id {node} belonged to another disk and is never used again: take {free}")]
     Taken {
-        /// The id.
+        /// The id that cannot be used.
         node: NodeId,
-        /// An id that was never given.
+        /// An unused id to suggest instead.
         free: NodeId,
     },
     /// The disk belongs to another id.
@@ -39,80 +39,80 @@ pub enum MemberRefusal {
     /// The member was removed.
     #[error("node {node} was removed, and its id is never used again: join the machine with an empty directory as node {free}")]
     Gone {
-        /// The member.
+        /// The removed member.
         node: NodeId,
-        /// An id that was never given.
+        /// An unused id to suggest instead.
         free: NodeId,
     },
     /// The member is being removed.
     #[error("node {node} is being removed, which cannot be taken back: join a node with a new id instead, without --replace")]
     Leaving {
-        /// The member.
+        /// The leaving member.
         node: NodeId,
     },
     /// Another member's vote is changing.
     #[error("the vote of node {node} is changing: one change of votes at a time. 'holdfast member list' shows what it waits for")]
     VoteChange {
-        /// That member.
+        /// The member whose vote is changing.
         node: NodeId,
     },
-    /// No other member shall vote.
+    /// The command would leave the cluster without a voter.
     #[error("node {node} is the last voter: promote another node first, or join one with --replace {node}")]
     LastVoter {
-        /// The member.
+        /// The last voter.
         node: NodeId,
     },
-    /// Another member is taking its place.
+    /// The command conflicts with a replacement that is in progress.
     #[error("node {by} is taking the place of node {node}: remove node {by} to take that back")]
     Replaced {
-        /// The member.
+        /// The member that is being replaced.
         node: NodeId,
-        /// The member that takes its place.
+        /// The member that replaces it.
         by: NodeId,
     },
-    /// There are as many members, or there were as many, as a cluster can have.
+    /// The cluster has reached its limit of current members, or of members that it has ever had.
     #[error("the cluster has {most} member records, which is the most: {}", if *.most == MAX_PRESENT { MAKE_ROOM } else { BEGIN_ANEW })]
     Full {
-        /// The bound.
+        /// The limit that was reached.
         most: u32,
     },
-    /// An id, a weight or an address is impossible.
+    /// An id, a weight or an address is invalid.
     #[error(
         "a node id must be 1 or more, a weight 1 to {MAX_MEMBER_WEIGHT}, and an address host:port with at most {MAX_ADDRESS_BYTES} bytes"
     )]
     OutOfBounds,
-    /// With more voters a commit waits for too many disks.
+    /// The cluster has the maximum number of voters. With more, a commit would wait for too many disks.
     #[error("the cluster has {most} voters, which is the most: demote one first, or leave this node without a vote. It sells all the same")]
     TooManyVoters {
-        /// The bound.
+        /// The maximum number of voters.
         most: u32,
     },
-    /// A repeated request to join no longer wants the vote.
+    /// A repeated join request omits the vote that an earlier request asked for.
     #[error("node {node} is admitted already, and is to vote: repeat --vote, or take that back with 'holdfast member demote {node}'")]
     WantsVote {
-        /// The member.
+        /// The joining member.
         node: NodeId,
     },
-    /// A repeated request to join wants to take a place, but the member has its vote.
+    /// A repeated join request asks to replace another member, but the joining member is already a voter.
     #[error("node {node} votes already and takes no other vote: use 'holdfast member remove {old}'")]
     Votes {
-        /// The member.
+        /// The joining member.
         node: NodeId,
-        /// The member whose place it wants.
+        /// The member that it asks to replace.
         old: NodeId,
     },
-    /// A node is to take its own place, for example after its disk was lost.
+    /// A node asks to replace its own id, for example after its disk was lost.
     #[error("a lost disk does not come back under its id: join the machine as node {free} with --replace {node}")]
     Itself {
-        /// The id.
+        /// The node's old id.
         node: NodeId,
-        /// An id that was never given.
+        /// An unused id to suggest instead.
         free: NodeId,
     },
-    /// The member whose place it wants was removed already.
+    /// The member that the joining node asks to replace was already removed.
     #[error("node {node} was removed already: join without --replace, and with --vote if the new node shall vote")]
     PlaceGone {
-        /// That member.
+        /// The removed member.
         node: NodeId,
     },
 }
