@@ -51,7 +51,7 @@ pub struct Gauges {
     pub places: u64,
     /// Seating plans.
     pub plans: u64,
-    /// Seat maps: one for each SKU that has a seating plan.
+    /// Seat maps: one for each live SKU that has a seating plan.
     pub maps: u64,
 }
 

@@ -1,5 +1,5 @@
 //! Replaces the set of members, including learners. A dropped node loses its session in this entry, and its slices return to the pool. So
-//! only orders that were applied before this entry can use those slices.
+//! an order proposed by that node is accepted only if it was applied before this entry.
 
 use std::sync::Arc;
 

@@ -113,7 +113,8 @@ impl Inventory {
         self.lines.get(sku).is_some_and(|line| !line.head.ended)
     }
 
-    /// The number of tickets in a line's draw. None until the draw has closed.
+    /// The number of tickets in a line's draw. None until the draw has closed. Cheaper than building a sale's board, because it reads none
+    /// of the sale's goods.
     pub fn frozen_tickets(&self, sku: SkuId) -> Option<u32> {
         self.lines.get(sku)?.head.frozen
     }

@@ -154,8 +154,8 @@ impl Maps {
         self.get(sku.id).is_none_or(|map| map.is_train || u64::from(map.count_free_bits()) == sku.pool)
     }
 
-    /// Adds the plans and the held seats to the hash, unless there has never been a plan. Each map enters the digest separately, when its
-    /// SKU is touched.
+    /// Adds the plans and the held seats to the hash. A state without plans leaves the hash unchanged. Each map enters the digest
+    /// separately, when its SKU is touched.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if !self.is_empty() {
             hash.u128(self.plans_sum).u128(self.holds.sum());

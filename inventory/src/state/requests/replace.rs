@@ -6,7 +6,7 @@
 //!    fails if the payment was applied first.
 //! 3. The lines (`exchange.rs`) and their seats, with the old order's units and the house seats counted as free.
 //!
-//! The new order has a new id. Otherwise a checkout that is already open could pay the old price for a cart that has grown.
+//! The new order has a new id. Otherwise a checkout that is already open could confirm a cart that has grown since.
 
 use std::borrow::Cow;
 

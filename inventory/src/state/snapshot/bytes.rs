@@ -1,4 +1,4 @@
-//! Bytes of the records of which a snapshot has millions: written by hand, several times faster than by serde.
+//! Serialization of the records that a snapshot has millions of. It is hand-written, which is several times faster than serde.
 
 use crate::plain::{Onto, Rest};
 use crate::state::limits::DENSE_PAGE_RECORDS;
@@ -14,7 +14,7 @@ pub(in crate::state) trait SnapshotBytes: Sized {
 
     fn write(&self, onto: &mut Onto<'_>);
 
-    /// None if the bytes are not such a value.
+    /// Reads one value. None if the bytes are truncated or invalid.
     fn read(rest: &mut Rest<'_>) -> Option<Self>;
 }
 
@@ -51,7 +51,7 @@ impl<K: SnapshotBytes, V: SnapshotBytes> SnapshotBytes for (K, V) {
     }
 }
 
-/// Numbers of a fixed width, little-endian.
+/// Implements the trait for newtypes of fixed-width integers, little-endian.
 macro_rules! fixed {
     ($($name:ident($inner:ty)),*) => {$(
         impl SnapshotBytes for $name {
@@ -84,7 +84,7 @@ pub(in crate::state) mod testing {
         number().prop_map(Packed)
     }
 
-    /// Records read back. Damaged ones do not, and no damage makes the reader panic.
+    /// Checks that records survive a round trip, that damaged bytes never read back as the same record, and that the reader never panics.
     pub(in crate::state) fn reads_back<T: SnapshotBytes + PartialEq + std::fmt::Debug>(records: &[T]) -> Result<(), TestCaseError> {
         let mut bytes = Vec::new();
         write_all(records, &mut bytes);
@@ -94,7 +94,7 @@ pub(in crate::state) mod testing {
         records.iter().try_for_each(is_lost_when_damaged)
     }
 
-    /// Cut off at any byte, a record is none. With any byte inverted it is none, or another one.
+    /// Checks that a truncated record fails to read, and that a record with any byte inverted fails or reads as a different record.
     fn is_lost_when_damaged<T: SnapshotBytes + PartialEq + std::fmt::Debug>(record: &T) -> Result<(), TestCaseError> {
         let mut bytes = Vec::new();
         record.write(&mut Onto(&mut bytes));

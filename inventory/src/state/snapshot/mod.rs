@@ -2,9 +2,9 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `writer`, `reader` | a state as chunks of bytes; the state that a snapshot holds |
+//! | `writer`, `reader` | serializing a state into chunks of bytes; loading a state from them |
 //! | `part` | the parts of a snapshot |
-//! | `bytes` | how records are written; each record's own file has its bytes |
+//! | `bytes` | the trait for serializing records, which each record implements in its own file |
 
 pub(super) mod bytes;
 pub(super) mod part;

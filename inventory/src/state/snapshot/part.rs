@@ -1,13 +1,12 @@
-//! The parts of a snapshot, each behind its length.
+//! The parts of a snapshot. Each is prefixed with its length.
 //!
 //! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders, holds, payments, erased orders, their buyers, and presales; chunks of deadlines; lines; seats; one end.
-//! The order is fixed, so equal logs give equal bytes.
-//! Pages and chunks are written as they are in memory, records in their order: that order is state, because it decides the bytes of later
-//! snapshots. So nothing is sorted or looked up.
+//! of orders, holds, payments, erased orders, their buyers, and presales; chunks of deadlines; lines; seats; one end. The order is fixed,
+//! so equal logs give equal bytes. Pages and chunks are written as they are in memory, without sorting or lookups. The order of their
+//! records is part of the state, because it determines the bytes of later snapshots.
 //!
-//! The first byte of a part is its kind. Records are written by hand ([`SnapshotBytes`]); the rest, of which there is little, by serde. A
-//! changed layout gets a new kind, and its old kind stays readable.
+//! The first byte of a part is its kind. Records have hand-written serialization ([`SnapshotBytes`]), and the few other values use serde. A
+//! changed layout gets a new kind, and the old kind stays readable.
 
 use std::sync::Arc;
 
@@ -37,8 +36,8 @@ pub(in crate::state) const LENGTH_BYTES: usize = 8;
 /// Version of the format below [`Level::SHOPS`](crate::Level::SHOPS).
 pub(in crate::state) const VERSION: u16 = 3;
 
-/// Version of the format from that level on: it adds [`Raised`] behind the numbers of shards, a longer form of the SKUs, and the keys of
-/// partial returns. Higher levels only add kinds of parts: a build that does not know them refuses the level in [`Raised`].
+/// Version of the format from `Level::SHOPS` on. It adds [`Raised`] after the numbers of shards, a longer form of the SKUs, and the keys of
+/// partial returns. Higher levels only add kinds of parts, and need no new version: an older build refuses the level in [`Raised`].
 pub(in crate::state) const VERSION_WITH_LEVEL: u16 = 4;
 
 // Kinds of parts. 2, 3, 5 and 7 to 10 belonged to version 2.
@@ -75,7 +74,7 @@ const ERASED: u8 = 138;
 const ERASED_BUYERS: u8 = 139;
 const PRESALES: u8 = 140;
 
-/// A part as it is read.
+/// A decoded part of a snapshot.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::state) enum Part {
     Head(Box<Head>),
@@ -112,7 +111,7 @@ pub(in crate::state) enum Part {
     HistoryBegin(HistoryBegin),
 }
 
-/// Appends parts, each behind its length.
+/// Appends parts to a buffer, each prefixed with its length.
 pub(in crate::state) struct PartsOnto<'a>(pub(in crate::state) &'a mut Vec<u8>);
 
 impl PartsOnto<'_> {
@@ -164,14 +163,14 @@ impl PartsOnto<'_> {
         self.by_serde(SKUS, skus);
     }
 
-    /// SKUs with the fields that [`PartsOnto::skus`] skips.
+    /// Writes SKUs together with `max_hold_ttl` and `removed`, which [`PartsOnto::skus`] skips.
     pub(in crate::state) fn skus_with_more(&mut self, skus: &[Sku]) {
         let skus: Vec<(&Sku, Option<Millis>, bool)> =
             skus.iter().map(|sku| (sku, sku.settings.options.max_hold_ttl(), sku.removed)).collect();
         self.by_serde(SKUS_WITH_MORE, &skus);
     }
 
-    /// SKUs with all their options, and then the numbers of the retired ones and of the short ones, if there are any.
+    /// Writes SKUs with all their options. Further parts list the ids of those that are `retired` or `is_short`, if there are any.
     pub(in crate::state) fn skus_with_options(&mut self, skus: &[Sku]) {
         let skus: Vec<(&Sku, &SkuOptions, bool)> = skus.iter().map(|sku| (sku, &sku.settings.options, sku.removed)).collect();
         self.by_serde(SKUS_WITH_OPTIONS, &skus);
@@ -256,7 +255,7 @@ impl PartsOnto<'_> {
         });
     }
 
-    /// A list of records, cut into parts of bounded length: one page of buyers with thousands of SKUs each would be too long.
+    /// Writes a list of records, split into parts of bounded length. A page of buyers with thousands of SKUs each is too long for one part.
     fn list<T: SnapshotBytes>(&mut self, kind: u8, records: &[T]) {
         let mut records = records.iter().peekable();
         while records.peek().is_some() {
@@ -272,7 +271,8 @@ impl PartsOnto<'_> {
         }
     }
 
-    /// A page or chunk, with its first order or its bucket. Its number of records is bounded.
+    /// Writes a page or a chunk as one part, which is safe because its size is bounded. `at` is the page's first order or the chunk's
+    /// bucket.
     fn page<T: SnapshotBytes>(&mut self, kind: u8, at: u64, records: &[T]) {
         self.behind_its_length(|bytes| {
             bytes.push(kind);
@@ -281,7 +281,7 @@ impl PartsOnto<'_> {
         });
     }
 
-    /// A page with its number of records. Its numbers have a variable length.
+    /// Writes a page in the layout that has a record count and variable-length integers.
     fn counted<K, T: SnapshotBytes>(&mut self, kind: u8, first: Option<Packed>, records: &[(K, T)], write_key: fn(&mut Onto<'_>, &K)) {
         self.behind_its_length(|bytes| {
             bytes.push(kind);
@@ -297,7 +297,7 @@ impl PartsOnto<'_> {
         });
     }
 
-    /// The length has eight bytes, so no part is too long for it.
+    /// Writes a part, prefixed with its length. The length has eight bytes, so it cannot overflow.
     fn behind_its_length(&mut self, write: impl FnOnce(&mut Vec<u8>)) {
         let begin = self.0.len();
         self.0.extend([0; LENGTH_BYTES]);
@@ -308,7 +308,7 @@ impl PartsOnto<'_> {
 }
 
 impl Part {
-    /// Reads a part without its length.
+    /// Decodes a part. `bytes` must not include the length prefix.
     pub(in crate::state) fn read(bytes: &[u8]) -> Result<Self, CodecError> {
         let Some((&kind, rest)) = bytes.split_first() else { return Err(CodecError::Malformed("an empty part".into())) };
         Ok(match kind {

@@ -1,5 +1,6 @@
-//! Reads a state from the bytes of a snapshot, which may be cut anywhere. The state is checked before it is returned: no key twice, sums as
-//! written, every SKU conserved, every sale the sum of its SKUs, held units and seats as in the holds.
+//! Loads a state from the bytes of a snapshot, which may arrive in chunks of any size. The state is validated before it is returned: no key
+//! occurs twice, the checksums match, each SKU's units add up to its stock, each sale is the sum of its SKUs, and the held units and seats
+//! match the holds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use crate::state::tables::timeline::Timeline;
 use crate::state::{Founding, Inventory, Sku};
 use crate::{Level, SkuId};
 
-/// Why a snapshot was not read.
+/// Why a snapshot could not be loaded.
 #[derive(Debug, Error)]
 pub enum SnapshotError {
     /// The bytes are not those of a snapshot, or some are missing.
@@ -25,10 +26,10 @@ pub enum SnapshotError {
     /// A part does not decode.
     #[error("the snapshot is damaged: {0}")]
     Malformed(#[from] CodecError),
-    /// Written by a build with another format.
+    /// The snapshot has a format version that this build does not know.
     #[error("snapshot format version {0} is not known to this build")]
     Version(u16),
-    /// Written by a cluster that uses more than this build knows.
+    /// The snapshot is from a cluster at a higher level than this build supports.
     #[error("the snapshot is of level {0}, and this build knows levels up to {newest}: start a newer build", newest = Level::NEWEST)]
     Level(Level),
 }
@@ -37,22 +38,23 @@ pub enum SnapshotError {
 #[derive(Default)]
 pub struct SnapshotReader {
     buffer: Vec<u8>,
-    /// Whether the first bytes were checked.
+    /// Whether the magic bytes and the format version have been checked.
     has_begun: bool,
     state: Option<Box<Inventory>>,
     shards: Option<Shards>,
-    /// Of a raised level only.
+    /// Shard count and checksum for the keys of partial returns. Present only in snapshots above the first level.
     return_keys: Option<ReturnKeys>,
     end: Option<Sums>,
 }
 
-/// A part of the work that ends the reading of a snapshot. It shares no data with the others. Returns whether its table is sound.
+/// One of the final jobs of loading a snapshot. The jobs share no data, so they can run in parallel. Each returns whether its table is
+/// valid.
 pub type SnapshotJob<'a> = Box<dyn FnOnce() -> bool + Send + 'a>;
 
 const PREFIX_BYTES: usize = MAGIC.len() + size_of::<u16>();
 
 impl SnapshotReader {
-    /// A reader that waits for the first bytes.
+    /// Creates a reader that has received no bytes yet.
     pub fn new() -> Self {
         Self::default()
     }
@@ -78,12 +80,13 @@ impl SnapshotReader {
         Ok(())
     }
 
-    /// The state, if the snapshot was complete.
+    /// Validates and returns the loaded state. Fails if the snapshot is incomplete or inconsistent.
     pub fn finish(self) -> Result<Inventory, SnapshotError> {
         self.finish_with(|jobs| jobs.map(|job| job()))
     }
 
-    /// Like [`finish`](Self::finish). Hashing and indexing the records is half of all the work: `run` does these jobs, on any threads.
+    /// Like [`finish`](Self::finish), but the caller's `run` executes the jobs that hash and index the records, on any threads. These jobs
+    /// are half of the work of loading a snapshot.
     pub fn finish_with(self, run: impl FnOnce([SnapshotJob<'_>; 3]) -> [bool; 3]) -> Result<Inventory, SnapshotError> {
         let (Some(mut state), Some(shards), Some(end), true) = (self.state, self.shards, self.end, self.buffer.is_empty()) else {
             return Err(SnapshotError::Damaged("it is incomplete"));
@@ -188,7 +191,7 @@ impl Inventory {
         state
     }
 
-    /// Adds a part to the state; false if it does not belong here.
+    /// Loads a part into the state. Returns false if the part is invalid, out of order, or not allowed at the snapshot's level.
     fn fill(&mut self, part: Part) -> bool {
         match part {
             Part::MemberRecords(member_records)
@@ -262,7 +265,7 @@ impl Inventory {
         }
     }
 
-    /// What is left to do for the large tables once all parts are read.
+    /// The jobs that hash and index the large tables once all parts are read.
     fn jobs<'a>(&'a mut self, shards: &'a Shards) -> [SnapshotJob<'a>; 3] {
         let Self { keys, buyers, adjustments, orders, held, .. } = self;
         let others = move || {
@@ -285,7 +288,7 @@ impl Inventory {
         self.skus.iter().all(|sku| sku.held == held.remove(&sku.id).unwrap_or(0)) && held.is_empty()
     }
 
-    /// Notes in each session which SKUs it has slices of. This follows from the SKUs and is not written.
+    /// Rebuilds each session's set of SKUs that it has slices of. Snapshots do not store these sets, because they follow from the SKUs.
     fn note_slices(&mut self) {
         let skus = self.skus.clone();
         for sku in skus.iter() {
@@ -296,7 +299,7 @@ impl Inventory {
     }
 }
 
-// A state that one thread has read is used by others.
+// Compile-time check that a state which one thread has loaded can be shared with other threads.
 const _: fn() = || {
     fn shared<T: Send + Sync + 'static>() {}
     shared::<Arc<Inventory>>();
@@ -307,7 +310,7 @@ mod tests {
     use super::*;
     use crate::state::tables::pages::Pages;
 
-    /// Otherwise the state would stop the node when it expires the order: more units would be returned than are held.
+    /// If such a snapshot were accepted, the node could later panic, because it would return more units than are held.
     #[test]
     fn a_snapshot_whose_held_units_no_order_holds_is_refused() {
         let mut state = crate::fuzz::sold();

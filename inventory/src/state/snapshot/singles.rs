@@ -1,11 +1,11 @@
-//! The parts of which a snapshot has one.
+//! The parts that occur only once in a snapshot.
 
 use serde::{Deserialize, Serialize};
 
 use crate::state::Session;
 use crate::{EntryAt, Epoch, Level, LogIndex, NodeId, Params, Secret, Stamp};
 
-/// Numbers of shards of the maps.
+/// How many shards each large hash map has, so that a reader can rebuild the same index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Shards {
     pub(in crate::state) keys: usize,
@@ -13,7 +13,7 @@ pub(in crate::state) struct Shards {
     pub(in crate::state) adjustments: usize,
 }
 
-/// What a state has from [`Level::SHOPS`] on. Exists only in snapshots: a new field needs a new kind of part.
+/// The state that was added by [`Level::SHOPS`]. This type exists only in snapshots: a new field needs a new kind of part.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Raised {
     pub(in crate::state) level: Level,
@@ -21,21 +21,22 @@ pub(in crate::state) struct Raised {
     pub(in crate::state) return_keys: ReturnKeys,
 }
 
-/// The number of shards and the sum of the keys of partial returns, like those of the other maps in [`Shards`] and [`Sums`].
+/// The shard count and the checksum of the table of partial returns. The other hash maps have theirs in [`Shards`] and [`Sums`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct ReturnKeys {
     pub(in crate::state) shards: usize,
     pub(in crate::state) sum: u128,
 }
 
-/// The last erasure and the newest backup. Written and hashed as it is: never add a field.
+/// The last erasure and the newest backup. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Latest {
     pub(in crate::state) erasure: Option<EntryAt>,
     pub(in crate::state) backup: Option<EntryAt>,
 }
 
-/// Everything of which a state has one. Exists only in snapshots: a new field needs a new kind of part.
+/// The first part of a snapshot: the state's small fields, as opposed to its tables. This type exists only in snapshots: a new field needs
+/// a new kind of part.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Head {
     pub(in crate::state) last_index: LogIndex,
@@ -51,17 +52,18 @@ pub(in crate::state) struct Head {
     pub(in crate::state) buyer_cursor: usize,
 }
 
-/// Sums of the keyed hashes of all records, and numbers of SKUs and deadlines. The state that was read must have the same.
+/// The checksums at the end of a snapshot: the sums of the keyed hashes of all records, and the numbers of SKUs and deadlines. The loaded
+/// state must reproduce them.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Sums {
     pub(in crate::state) skus: u64,
     pub(in crate::state) keys: u128,
-    /// Includes the lines, so that a state without one ends as it always did.
+    /// Also covers the waiting lines. Adding them here keeps the bytes of a snapshot without lines the same as in older releases.
     pub(in crate::state) buyers: u128,
     pub(in crate::state) adjustments: u128,
-    /// Includes the payments and the erased orders.
+    /// Also covers the payments, the erased orders with their buyers, and the presales.
     pub(in crate::state) orders: u128,
-    /// Includes plans, maps and the seats of holds.
+    /// Also covers seating plans, seat maps and the seats of holds.
     pub(in crate::state) held: u128,
     pub(in crate::state) deadlines: u64,
 }

@@ -11,7 +11,7 @@ use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
 use crate::{HistoryBegin, Level};
 
-/// A part that is still to be written, and where the state has it.
+/// Identifies a snapshot part that is still to be written, and where in the state its data is.
 enum Place {
     Head,
     Shards,
@@ -43,7 +43,7 @@ enum Place {
     End,
 }
 
-/// What a reader needs to know of the maps besides their records.
+/// What a reader needs, besides the records, to rebuild the hash maps.
 #[derive(Clone, Copy)]
 struct Maps {
     shards: Shards,
@@ -52,7 +52,8 @@ struct Maps {
 
 /// The bytes of a snapshot in chunks of 64 KiB; the last one may be shorter. Equal logs give equal bytes.
 pub struct SnapshotChunks {
-    /// Without the shards of its maps, which are not written. So `apply` need not copy them before it changes them.
+    /// The cloned state, without the shards of its hash maps. Snapshots do not store those, and dropping them here saves `apply` from
+    /// copying a shard before changing it.
     state: Inventory,
     maps: Maps,
     places: std::vec::IntoIter<Place>,
@@ -60,8 +61,8 @@ pub struct SnapshotChunks {
 }
 
 impl Inventory {
-    /// A snapshot of the current state. This call copies one pointer per shard and page; each chunk is written when it is requested. As
-    /// long as chunks are left, records that later entries change are in memory twice.
+    /// Takes a snapshot of the current state. This call only copies one pointer per shard and page; each chunk is serialized when it is
+    /// requested. While the snapshot exists, records that later entries change are in memory twice.
     pub fn snapshot(&self) -> SnapshotChunks {
         self.clone().into_snapshot()
     }
@@ -168,7 +169,8 @@ impl Inventory {
         }
     }
 
-    /// Includes the later tables by order, so that a state without their records has the sum that it always had.
+    /// The checksum of the orders, plus those of the newer tables that are keyed by order. Empty tables add zero, so a state that does not
+    /// use them has the same checksum as in older releases.
     pub(in crate::state) fn orders_sum(&self) -> u128 {
         let later = [self.payments.sum(), self.erased.pages().sum(), self.erased_buyers.sum(), self.presales.sum()];
         later.into_iter().fold(self.orders.sum(), u128::wrapping_add)

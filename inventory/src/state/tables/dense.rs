@@ -1,5 +1,5 @@
-//! A list of records, numbered without gaps: the last record replaces a removed one. Clones share its full pages, and a write copies the
-//! page that it touches. The last page is not shared, so that adding a record needs no check.
+//! A paged list of records, numbered without gaps: removing a record moves the last one into its position. Clones share the full pages, and
+//! a write copies the page that it touches. The last page is never shared, so appending needs no copy-on-write check.
 
 use std::sync::Arc;
 
@@ -9,9 +9,9 @@ use crate::state::write_ahead::append;
 /// A list of records in shared pages.
 #[derive(Clone)]
 pub(in crate::state) struct Dense<T> {
-    /// All full.
+    /// The full pages, which clones share.
     pages: Vec<Arc<Vec<T>>>,
-    /// Not full.
+    /// The page that is being filled. It is never full.
     last: Vec<T>,
 }
 
@@ -25,14 +25,14 @@ impl<T: Clone> Dense<T> {
     }
 
     /// # Panics
-    /// If there is no such number.
+    /// If no record has this number.
     pub(in crate::state) fn get(&self, number: u32) -> &T {
         let (page, place) = place(number);
         &self.pages.get(page).map_or(&self.last, |page| &**page)[place]
     }
 
     /// # Panics
-    /// If there is no such number.
+    /// If no record has this number.
     pub(in crate::state) fn get_mut(&mut self, number: u32) -> &mut T {
         let (page, place) = place(number);
         &mut self.pages.get_mut(page).map_or(&mut self.last, Arc::make_mut)[place]
@@ -42,7 +42,7 @@ impl<T: Clone> Dense<T> {
         self.pages.iter().flat_map(|page| page.iter()).chain(&self.last)
     }
 
-    /// Pages that are not empty.
+    /// The number of non-empty pages.
     pub(in crate::state) fn pages(&self) -> usize {
         self.pages.len() + usize::from(!self.last.is_empty())
     }
@@ -92,7 +92,7 @@ impl<T: Clone> Dense<T> {
     /// Removes a record. The last record takes its number.
     ///
     /// # Panics
-    /// If there is no such number.
+    /// If no record has this number.
     #[allow(clippy::expect_used)]
     pub(in crate::state) fn swap_remove(&mut self, number: u32) -> T {
         if self.last.is_empty() {

@@ -1,4 +1,4 @@
-//! The orders whose buyers history must not show: those that were erased, and those that were dropped.
+//! The orders whose buyer must not be shown in history: orders that were erased, and orders in the dropped part of history.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::{LogIndex, OrderRef, Secret};
 /// The erased orders. The set only grows. A clone copies one pointer.
 #[derive(Clone)]
 pub struct ErasedOrders {
-    /// The orders that were erased one by one, from `dropped_before` on.
+    /// The orders that were erased individually. Only those from `dropped_before` on are listed.
     listed: Arc<Pages<()>>,
     dropped_before: LogIndex,
 }
@@ -33,24 +33,25 @@ impl ErasedOrders {
         self.version() == Self::FIRST_VERSION
     }
 
-    /// The version of an empty set.
+    /// The version of the set while no order is erased or dropped.
     pub const FIRST_VERSION: (LogIndex, usize) = (LogIndex(0), 0);
 
-    /// Rises with each change. Of two sets of one cluster, the one with the higher version contains the other.
+    /// A version that increases with each change. Of two sets from the same cluster, the one with the higher version contains the other.
     pub fn version(&self) -> (LogIndex, usize) {
         (self.dropped_before, self.len())
     }
 
-    /// The orders before this entry are dropped. Zero if none is.
+    /// All orders before this log index are dropped. Zero if no history was dropped.
     pub fn dropped_before(&self) -> LogIndex {
         self.dropped_before
     }
 
-    /// Adds all orders before the entry `index`. The erased ones among them need no room any more.
+    /// Marks all orders before the entry `index` as dropped. Erased orders among them no longer need to be listed, which frees their
+    /// capacity.
     pub fn drop_before(&mut self, index: LogIndex) {
         self.dropped_before = self.dropped_before.max(index);
         let needless: Vec<Packed> = self.iter().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
-        // Newest first, so that no page has to move its records.
+        // Remove the newest first, so that the pages shift as few records as possible.
         for at in needless.into_iter().rev() {
             self.pages_mut().remove(at);
         }
@@ -71,7 +72,7 @@ impl ErasedOrders {
 }
 
 impl Default for ErasedOrders {
-    /// The sum of the pages needs no secret: it only shows whether two sets differ.
+    /// An empty set. It hashes with a zero secret, because its checksum only has to show whether two sets differ.
     fn default() -> Self {
         Self { listed: Arc::new(Pages::new(Secret([0; 16]))), dropped_before: LogIndex(0) }
     }

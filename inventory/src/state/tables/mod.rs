@@ -2,12 +2,12 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `sku`, `session` | a SKU; a session: each with its written form and its hash |
-//! | `records` | keys, orders, holds, buyers, adjustments: each with its bytes and its hash |
+//! | `sku`, `session` | a SKU and a session, each with its serialized form and its hash |
+//! | `records` | keys, orders, holds, buyers and adjustments, each with its serialized form and its hash |
 //! | `sku_table` | all SKUs |
 //! | `gradual_map`, `shard`, `dense` | a hash map that grows one shard at a time |
 //! | `slots`, `erased` | when orders were last cancelled; the erased orders |
-//! | `timeline` | which log entries are how old |
+//! | `timeline` | the approximate age of log entries |
 //! | `pages`, `deadlines` | records in order of acceptance; deadlines in buckets |
 
 pub(super) mod deadlines;
@@ -23,6 +23,6 @@ pub(super) mod sku_table;
 pub(super) mod slots;
 pub(super) mod timeline;
 
-/// What clones of the state share until one of them writes. An order writes to six of these. With the `Arc` of `std` each write would begin
-/// with a locked instruction, which waits for all earlier stores to reach the cache.
+/// The copy-on-write pointer for data that clones of the state share. An order writes through six of these. With the `Arc` of `std`, each
+/// write would begin with an atomic read-modify-write instruction, which waits until all earlier stores have reached the cache.
 type Shared<T> = triomphe::Arc<T>;

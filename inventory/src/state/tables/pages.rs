@@ -1,9 +1,11 @@
-//! A map from order to record. Most orders arrive in rising order, so a page of records is a sorted list, and most writes touch the last page.
+//! A map from order id to record. Most ids arrive in ascending order, so each page of records is a sorted list, and most writes touch the
+//! last page.
 //!
 //! Clones share pages like the shards of [`GradualMap`](super::gradual_map::GradualMap), and the map keeps the sum of its records' hashes
 //! too.
 //!
-//! Snapshots write the pages as they are, so the rules by which a page begins, splits and ends are a part of their format.
+//! Snapshots store the pages exactly as they are in memory. So the rules for starting, splitting and removing a page are part of the
+//! snapshot format.
 
 use std::collections::VecDeque;
 use std::hint::select_unpredictable;
@@ -16,12 +18,12 @@ use crate::state::limits::{PAGE_RECORDS, STEPS_AHEAD};
 use crate::state::write_ahead::append;
 use crate::{LogIndex, OrderRef, Secret};
 
-/// An [`OrderRef`] in eight bytes: 48 bits of index, 16 of position. Sorts like it.
+/// An [`OrderRef`] packed into eight bytes: 48 bits of log index and 16 bits of position. It has the same sort order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(in crate::state) struct Packed(pub(in crate::state) u64);
 
 impl Packed {
-    /// Packs an order; `None` if its index exceeds 48 bits, as no log's does.
+    /// Packs an order's id. `None` if its log index exceeds 48 bits, which no real log reaches.
     pub(in crate::state) fn try_new(order: OrderRef) -> Option<Self> {
         (order.index.0 < 1 << 48).then(|| Self(order.index.0 << 16 | u64::from(order.position)))
     }
@@ -36,7 +38,8 @@ type Page<V> = Vec<(Packed, V)>;
 /// A map from order to record.
 #[derive(Clone)]
 pub(in crate::state) struct Pages<V> {
-    /// Ascending, each with a key that is not above its first order. None is empty. Pages come and go near the ends.
+    /// The pages in ascending order, each with a key that is at most its first order. No page is empty. This is a deque because pages are
+    /// mostly added and removed near the ends.
     by_first: VecDeque<(Packed, Shared<Page<V>>)>,
     len: usize,
     sum: u128,
@@ -61,10 +64,10 @@ impl<V: Clone + StateHash> Pages<V> {
         self.find(at).map(|(number, place)| &self.by_first[number].1[place].1)
     }
 
-    /// Brings the memory into the cache that looking these orders up will read. Returns the rest of each one's page, from its record or
-    /// the one before its place on.
+    /// Loads into the processor's cache the memory that looking up these orders will read. For each order, yields the tail of its page,
+    /// starting at the order's record, or at the preceding record if the order has none.
     ///
-    /// Each step of a binary search waits for memory. Here all searches take their steps together, so those waits overlap.
+    /// Each step of a binary search is a cache miss. This function interleaves the steps of all searches, so that their misses overlap.
     pub(in crate::state) fn fetch(&self, orders: &[Packed]) -> impl Iterator<Item = &[(Packed, V)]> + use<'_, V> {
         let page_of = |at: &Packed| Some((*at, &self.by_first[self.number_of(*at)?].1));
         let pages: SmallVec<[_; STEPS_AHEAD]> = orders.iter().filter_map(page_of).collect();
@@ -82,7 +85,7 @@ impl<V: Clone + StateHash> Pages<V> {
     /// Appends a record.
     ///
     /// # Panics
-    /// If it is not later than all other records: ids only grow.
+    /// If `at` is not greater than the ids of all other records. Order ids only grow.
     pub(in crate::state) fn push(&mut self, at: Packed, value: V) {
         self.sum = self.sum.wrapping_add(self.hash(at, &value));
         self.len += 1;
@@ -100,7 +103,7 @@ impl<V: Clone + StateHash> Pages<V> {
         self.by_first.push_back((at, Shared::new(page)));
     }
 
-    /// Adds a record among the others, or replaces the one of the same order.
+    /// Inserts a record at its sorted position, or replaces the record of the same order.
     pub(in crate::state) fn insert(&mut self, at: Packed, value: V) {
         if self.by_first.is_empty() {
             self.by_first.push_back((at, Shared::default()));
@@ -117,13 +120,13 @@ impl<V: Clone + StateHash> Pages<V> {
         *first = at.min(*first);
         let page = Shared::make_mut(page);
         if page.len() == page.capacity() {
-            // Doubling would give a page that is about to split room for twice its bound.
+            // Limit the growth: the usual doubling would give a page that is about to split twice the capacity it can ever use.
             page.reserve_exact(page.len().clamp(1, (PAGE_RECORDS + 1).saturating_sub(page.len()).max(1)) + 1);
         }
         page.insert(place, (at, value));
         if page.len() > PAGE_RECORDS {
             let later = page.split_off(page.len() / 2);
-            // `shrink_to_fit` would not do: an allocator may keep a block that is half used.
+            // Clone to release the spare capacity. With `shrink_to_fit`, the allocator might keep the half-used block.
             *page = page.clone();
             self.by_first.insert(number + 1, (later[0].0, Shared::new(later)));
         }
@@ -175,13 +178,13 @@ impl<V: Clone + StateHash> Pages<V> {
         (*key == first).then_some(page.as_slice())
     }
 
-    /// Appends a page of a snapshot; false if it is empty or out of order. Discard the map then.
+    /// Appends a page from a snapshot. Returns false if the page is empty or out of order; the map must then be discarded.
     pub(in crate::state) fn push_page(&mut self, first: Packed, records: Page<V>) -> bool {
         self.sum = self.sum.wrapping_add(self.sum_of(&records));
         self.push_page_unsummed(first, records)
     }
 
-    /// Computes the sum anew.
+    /// Recomputes the sum of the hashes of all records.
     pub(in crate::state) fn add_up(&mut self) {
         self.sum = self.by_first.iter().fold(0, |sum: u128, (_, page)| sum.wrapping_add(self.sum_of(page)));
     }
@@ -202,7 +205,7 @@ impl<V: Clone + StateHash> Pages<V> {
         true
     }
 
-    /// The number of the page that has the order, and its place there.
+    /// Finds an order's record: the index of its page, and its index within that page.
     #[inline]
     fn find(&self, at: Packed) -> Option<(usize, usize)> {
         let number = self.number_of(at)?;

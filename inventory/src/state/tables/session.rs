@@ -11,35 +11,35 @@ use crate::codec::written_as;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::{Attempt, BatchOutcomes, Incarnation, NodeId, Seq, SessionId, SkuId};
 
-/// A node's right to propose.
+/// A node's right to propose batches of orders. Slices belong to a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Session {
-    /// Its id.
+    /// The session's id: the log index of the entry that opened it.
     pub id: SessionId,
-    /// Its node.
+    /// The node that owns the session.
     pub node: NodeId,
-    /// Incarnation of the process that asked for it.
+    /// The incarnation of the node's process that opened the session.
     pub incarnation: Incarnation,
-    /// Number of the session within that process.
+    /// Distinguishes the sessions that one process opens. A later session has a higher number.
     pub attempt: Attempt,
-    /// Whether apply accepts its batches.
+    /// Whether `apply` still accepts the session's batches.
     pub open: bool,
-    /// Number of its last batch; zero before the first.
+    /// The sequence number of the session's last batch. Zero before the first.
     pub last_seq: Seq,
-    /// Outcomes of its last batch, for when that is repeated.
+    /// The outcomes of the last batch, kept so that a repeated batch gets the same ones.
     pub last_batch: Option<Arc<BatchOutcomes>>,
-    /// SKUs of which it has a slice. Follows from the SKUs.
+    /// The SKUs of which the session has a slice. Derived from the SKUs.
     pub(in crate::state) skus: Arc<BTreeSet<SkuId>>,
 }
 
 impl Session {
-    /// Whether it has units of any SKU.
+    /// Whether the session has a slice of any SKU.
     pub fn has_units(&self) -> bool {
         !self.skus.is_empty()
     }
 }
 
-/// The written form of [`Session`].
+/// The serialized form of [`Session`] in snapshots.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Session")]
 struct SessionV1 {
@@ -57,7 +57,7 @@ struct SessionV1 {
 written_as!(Session, SessionV1);
 
 impl StateHash for Session {
-    /// Leaves out the outcomes of the last batch: the digest has them from its entry.
+    /// Leaves out the outcomes of the last batch, because they entered the digest when that batch was applied.
     fn hash_into(&self, hash: &mut Keyed) {
         let Self { id, node, incarnation, attempt, open, last_seq, last_batch: _, skus: _ } = self;
         hash.u64(id.0).u64(node.0).u64(incarnation.0).u64(attempt.0).u64(u64::from(*open)).u64(last_seq.0);
@@ -93,7 +93,7 @@ impl Sessions {
         self.0.insert(session.node, session);
     }
 
-    /// Forgets the session of a node, which is closed and never opens another one.
+    /// Forgets a node's session. The session must be closed, and the node must never open another one.
     pub(in crate::state) fn remove(&mut self, node: NodeId) {
         self.0.remove(&node);
     }

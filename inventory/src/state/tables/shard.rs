@@ -1,8 +1,9 @@
 //! A small hash table from tags to numbers, in one block of memory with eight bytes an entry.
 //!
-//! Entries are sorted, each at its home or in the next free slot after it (O. Amble, D. E. Knuth, *Ordered hash tables*, 1974). So a
-//! look-up reads one or two neighbouring cache lines, whether or not it finds something. Removed entries leave no mark, and one pass in
-//! order makes a table larger or splits it. A clone shares the block until the first write to either.
+//! The table uses linear probing, and keeps its entries sorted (O. Amble, D. E. Knuth, *Ordered hash tables*, 1974). Each entry is in its
+//! *home*, the slot that its tag maps to, or in the next free slot after it. So a lookup reads one or two adjacent cache lines, whether or
+//! not it finds something. Removals leave no tombstones, and one sequential pass grows or splits a table. A clone shares the block until
+//! either copy is written to.
 
 use std::hint::select_unpredictable;
 use std::iter::repeat_n;
@@ -12,12 +13,12 @@ use prefetch_index::prefetch_index;
 use super::Shared;
 use crate::state::limits::SPILL_SLOTS;
 
-/// A tag and its number. Several entries may have equal tags. In a slot, the high half is the tag and the low half the number plus one:
-/// zero is a free slot.
+/// An entry of the table: a tag (32 bits of a key's hash) and the number of its record. Several entries may have equal tags. A slot stores
+/// the tag in its high half and the number plus one in its low half, so that zero means a free slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) struct Tagged {
     pub(in crate::state) tag: u32,
-    /// Below `u32::MAX`.
+    /// The record's number. Must be below `u32::MAX`, because a slot stores the number plus one.
     pub(in crate::state) number: u32,
 }
 
@@ -37,7 +38,7 @@ impl Tagged {
 /// A sorted hash table from tags to numbers.
 #[derive(Clone)]
 pub(in crate::state) struct Shard {
-    /// At least [`SPILL_SLOTS`] more than homes. The last slot is free, so every look-up ends within the block.
+    /// The home slots, followed by at least [`SPILL_SLOTS`] more. The last slot is always free, so every lookup ends within the block.
     slots: Shared<[u64]>,
     homes: usize,
     len: usize,
@@ -58,7 +59,7 @@ impl FromIterator<Tagged> for Shard {
 }
 
 impl Shard {
-    /// All entries, rising.
+    /// All entries, in ascending order.
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = Tagged> {
         self.slots.iter().filter(|&&slot| slot != FREE).map(|&slot| Tagged::read(slot))
     }
@@ -69,11 +70,11 @@ impl Shard {
         same.map(|&slot| Tagged::read(slot).number).find(|&number| is_wanted(number))
     }
 
-    /// Asks for the memory that a look-up or an insertion of `tag` will read, and does not wait for it.
+    /// Prefetches the memory that a lookup or an insertion of `tag` will read.
     #[inline]
     pub(in crate::state) fn prefetch(&self, tag: u32) {
         let home = self.home(tag);
-        // The count of clones lies before the first slot.
+        // Include slot 0, because a write checks the reference count, which is stored just before it.
         for at in [home, home + SPILL_SLOTS, 0] {
             prefetch_index(&*self.slots, at);
         }
@@ -86,7 +87,7 @@ impl Shard {
         }
         let (mut at, mut carried) = (self.home(entry.tag), entry.slot());
         let slots = self.slots_mut();
-        // Each slot of the run keeps the smaller entry and passes the larger one on: no branch depends on where the new one belongs.
+        // Each occupied slot keeps the smaller entry and passes the larger one on. So no branch depends on where the new entry belongs.
         while slots[at] != FREE {
             (slots[at], carried) = (slots[at].min(carried), slots[at].max(carried));
             at += 1;
@@ -102,7 +103,7 @@ impl Shard {
     /// Removes an entry. It must exist.
     pub(in crate::state) fn remove(&mut self, entry: Tagged) {
         let at = self.place(entry);
-        // Following entries that are not at their home move up.
+        // Shift the following entries back by one slot, up to the first that is free or already in its home slot.
         let strays = |(home, &slot): (usize, &u64)| slot != FREE && self.home(Tagged::read(slot).tag) <= home;
         let run = (at..).zip(&self.slots[at + 1..]).take_while(|&place| strays(place)).count();
         let slots = self.slots_mut();
@@ -114,7 +115,7 @@ impl Shard {
         }
     }
 
-    /// Splits the table by tag: the entries that stay, and the others.
+    /// Splits the table in two: the entries whose tag satisfies `stays`, and the others.
     pub(in crate::state) fn split(&self, stays: impl Fn(u32) -> bool) -> (Self, Self) {
         let half = |staying: bool| {
             let stays = &stays;
@@ -136,7 +137,7 @@ impl Shard {
         *self = Self::of_rising(self.len, self.slots.iter().copied());
     }
 
-    /// A table of the `len` rising entries among `slots`. They take two thirds of its homes.
+    /// Builds a table from `slots`, which has `len` entries in ascending order and possibly free slots. Its load factor is two thirds.
     fn of_rising(len: usize, slots: impl Iterator<Item = u64> + Clone) -> Self {
         let homes = len + len / 2 + 1;
         let mut table = Self { slots: repeat_n(FREE, homes + SPILL_SLOTS).collect(), homes, len };
@@ -148,8 +149,8 @@ impl Shard {
         table
     }
 
-    /// Whether more than seven eighths of the homes are taken. Above that, runs of taken slots grow long. A limit of three quarters takes
-    /// more memory and is not faster.
+    /// Whether the load factor has reached seven eighths. Above that, probe sequences grow long. A limit of three quarters takes more
+    /// memory and is not faster.
     fn is_crowded(&self) -> bool {
         self.len * 8 >= self.homes * 7
     }
@@ -162,7 +163,7 @@ impl Shard {
     #[inline]
     fn place(&self, entry: Tagged) -> usize {
         let (mut at, wanted) = (self.home(entry.tag), entry.slot());
-        // One comparison stops at a free slot too: less one, it is the largest number.
+        // Subtracting one wraps a free slot (zero) to the largest number, so this single comparison also stops at a free slot.
         while self.slots[at].wrapping_sub(1) < wanted - 1 {
             at += 1;
         }
@@ -174,8 +175,8 @@ impl Shard {
     }
 }
 
-/// Copies rising entries into free slots, as far as those reach, and returns the place behind the last entry. A free slot among the entries
-/// has the home 0 and is overwritten by the next one, which is faster than a branch that skips it.
+/// Copies ascending entries into the empty table `into`, as far as they fit, and returns the index after the last entry. A free slot in the
+/// input is copied too, and then overwritten by the next entry. That is faster than a branch that skips it.
 fn spread(slots: impl Iterator<Item = u64>, homes: usize, into: &mut [u64]) -> usize {
     slots.fold(0, |next, slot| {
         let at = home_among(tag_of(slot), homes).max(next);
@@ -186,12 +187,12 @@ fn spread(slots: impl Iterator<Item = u64>, homes: usize, into: &mut [u64]) -> u
     })
 }
 
-/// 0 for a free slot.
+/// The tag stored in a slot, or 0 for a free slot.
 fn tag_of(slot: u64) -> u32 {
     (slot >> 32) as u32
 }
 
-/// Rises with the tag.
+/// Maps a tag to its home slot. The mapping is monotonic, which keeps the table sorted.
 #[allow(clippy::cast_possible_truncation)] // Below `homes`.
 fn home_among(tag: u32, homes: usize) -> usize {
     ((u64::from(tag) * homes as u64) >> 32) as usize
@@ -203,7 +204,7 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::BTreeSet;
 
-    /// Tags that crowd together as well as such that do not.
+    /// Generates both tags that collide on few home slots and tags that are spread evenly.
     fn tag() -> impl Strategy<Value = u32> {
         prop_oneof![any::<u32>(), 0_u32..4, (u32::MAX - 3)..=u32::MAX, any::<u32>().prop_map(|tag| tag & 0xf000_0001)]
     }

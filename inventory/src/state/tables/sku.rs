@@ -1,4 +1,4 @@
-//! One SKU: its numbers, and the only functions that move units between them.
+//! One SKU: its unit counts, and the only functions that move units between those counts.
 //!
 //! A [`Sku`] is written to snapshots as `SkuV1`.
 
@@ -12,37 +12,37 @@ use crate::planted::{self, Planted};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::{LogIndex, Mode, SessionId, Settings, SkuId, SkuName, SkuView, Stamp, Version};
 
-/// Units that one session may sell. Written as it is: never add a field.
+/// Units of a SKU that one session may sell. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Slice {
-    /// The session.
+    /// The session that may sell these units.
     pub session: SessionId,
     /// Number of units; never zero.
     pub units: u64,
 }
 
-/// A SKU with all its numbers at one applied index.
+/// A SKU with its settings and unit counts, as of one applied log index.
 ///
 /// Always: `stock = pool + Σ slice + held + confirmed`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sku {
-    /// Its number.
+    /// The SKU's id. Ids are assigned in order of creation and never reused.
     pub id: SkuId,
-    /// Its name.
+    /// The name by which callers refer to the SKU. It can be reused after the SKU is removed or retired.
     pub name: Arc<SkuName>,
-    /// The settings that its owner may change.
+    /// The settings that an operator may change, such as opening hours and limits.
     pub settings: Arc<Settings>,
-    /// Version of the settings, from 1.
+    /// The version of the settings. It starts at 1 and increases with each change.
     pub version: Version,
     /// Whether orders draw from slices or from the pool.
     pub mode: Mode,
-    /// When its owner stopped the sale; none if it is not stopped.
+    /// When an operator stopped the sale. None if the sale is not stopped.
     pub stopped: Option<Stamp>,
-    /// Whether it was stopped because its orders have more units than a warehouse has reported. Its free units may not exist then.
+    /// Whether the SKU was stopped because its orders have more units than a warehouse has reported. Its free units may then not exist.
     pub is_short: bool,
-    /// All units.
+    /// All units, whether free, held or confirmed.
     pub stock: u64,
-    /// Units that no node has.
+    /// Free units that are in no node's slice.
     pub pool: u64,
     /// Units of held orders.
     pub held: u64,
@@ -52,18 +52,19 @@ pub struct Sku {
     pub slices: SmallVec<[Slice; 4]>,
     /// Last entry that changed the SKU.
     pub changed_at: LogIndex,
-    /// Whether it was removed or retired. Then only history still asks for its number and name.
+    /// Whether the SKU was removed or retired. Its record is then kept so that history can resolve its id to a name.
     pub removed: bool,
-    /// Whether it was retired. Then it keeps its units, and its orders can still be cancelled. Any other removed SKU has no units.
+    /// Whether the SKU was retired. A retired SKU keeps its units, and its orders can still be cancelled. Any other removed SKU has no
+    /// units.
     pub retired: bool,
-    /// Places that wait in its line; none if it never had one. Kept here, so that an order need not look for a line.
+    /// How many places wait in the SKU's line. None if it never had a line. Cached here, so that an order need not look up the line.
     pub waiting: Option<u32>,
-    /// Σ slice, kept so that no order has to add them up.
+    /// The sum of all slices, cached so that orders need not add them up.
     pub(in crate::state) sliced: u64,
 }
 
-/// The written form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on snapshots have `removed` behind it. The retired and the
-/// short ones are listed in parts of their own.
+/// The serialized form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on, snapshots store `removed` after it. Separate snapshot
+/// parts list the SKUs that are `retired` or `is_short`.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {
@@ -94,7 +95,7 @@ struct SkuV1 {
 written_as!(Sku, SkuV1);
 
 impl StateHash for Sku {
-    /// Hashes the numbers. The digest adds the settings when a command changes them.
+    /// Hashes the unit counts, flags and version. The digest adds the settings separately, when a command changes them.
     fn hash_into(&self, hash: &mut Keyed) {
         let Self {
             id,
@@ -130,7 +131,7 @@ impl StateHash for Sku {
     }
 }
 
-/// How the units of an order are counted.
+/// Whether an order's units count as held or as confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) enum Taken {
     Held,
@@ -153,7 +154,7 @@ impl Sku {
         self.slices.iter().find(|slice| slice.session == session).map_or(0, |slice| slice.units)
     }
 
-    /// A copy of the numbers, with the slice of one session.
+    /// A copy of the SKU's unit counts and main settings, including the slice of `session`.
     #[inline]
     pub fn view(&self, session: Option<SessionId>) -> SkuView {
         SkuView {
@@ -180,35 +181,35 @@ impl Sku {
         }
     }
 
-    /// Whether it is a sale, and not goods.
+    /// Whether this SKU is a sale, which has other SKUs under it, as opposed to goods.
     #[inline]
     pub fn is_sale(&self) -> bool {
         self.settings.options.is_sale()
     }
 
-    /// The sale in which it lies.
+    /// The sale directly above this SKU, if any.
     #[inline]
     pub fn sale(&self) -> Option<SkuId> {
         self.settings.options.sale()
     }
 
-    /// Whether it has a plan of seats itself.
+    /// Whether this SKU has its own seating plan. A plan of a sale above it does not count.
     #[inline]
     pub fn has_plan(&self) -> bool {
         self.settings.options.plan().is_some()
     }
 
-    /// Whether it has stops itself.
+    /// Whether this SKU has its own list of stops, so that its seats are sold per leg.
     pub fn is_train(&self) -> bool {
         !self.settings.options.stops().is_empty()
     }
 
-    /// Whether it never gets slices: it has had a line, has a plan, is a sale, or lies in one.
+    /// Whether this SKU can never get slices: it has had a waiting line, has a seating plan, is a sale, or belongs to one.
     pub fn stays_pooled(&self) -> bool {
         self.waiting.is_some() || self.has_plan() || self.is_sale() || self.sale().is_some()
     }
 
-    /// Whether `stock = pool + Σ slice + held + confirmed`. Adds the slices up anew.
+    /// Whether `stock = pool + Σ slice + held + confirmed`. Recomputes the sum of the slices instead of trusting the cached one.
     pub fn is_conserved(&self) -> bool {
         let sliced = self.slices.iter().try_fold(0_u64, |sum, slice| sum.checked_add(slice.units));
         let sold = self.held.checked_add(self.confirmed);
@@ -216,7 +217,7 @@ impl Sku {
         sliced == Some(self.sliced) && total == Some(self.stock) && self.slices.iter().all(|slice| slice.units > 0)
     }
 
-    /// When the sale ended, by its hours or its owner; none if it sells at `clock`.
+    /// When the SKU stopped selling, at its closing time or by an operator's stop. None if neither has happened by `clock`.
     pub(in crate::state) fn closed_since(&self, clock: Stamp) -> Option<Stamp> {
         let by_hours = self.settings.closes_at.filter(|&closes_at| closes_at <= clock);
         [by_hours, self.stopped].into_iter().flatten().min()
@@ -225,7 +226,7 @@ impl Sku {
     /// Takes the units of an order line: from the session's slice first, then from the pool.
     ///
     /// # Panics
-    /// If both together have fewer: the request was judged wrongly, and going on would oversell.
+    /// If slice and pool together have too few units. The request was then validated wrongly, and continuing would oversell.
     pub(in crate::state) fn take(&mut self, session: SessionId, units: u64, to: Taken) {
         let units = if planted::is(Planted::SellWhatIsNotThere) { units.min(self.slice(session) + self.pool) } else { units };
         let from_slice = self.slice(session).min(units);
@@ -288,7 +289,7 @@ impl Sku {
         self.slices.clear();
     }
 
-    /// Takes all units for sale out of the stock. No order has any.
+    /// Removes all available units from the stock. Call it only if no order has units of the SKU.
     pub(in crate::state) fn clear(&mut self) {
         self.pool_all();
         self.stock = less(self.stock, self.pool);

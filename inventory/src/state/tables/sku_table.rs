@@ -25,12 +25,12 @@ impl StateHash for SkuId {
     }
 }
 
-/// A table of all SKUs. Only [`record`](Self::record), [`records`](Self::records) and [`numbers`](Self::numbers) count removed ones.
-/// [`kept`](Self::kept) finds the retired among them.
+/// A table of all SKUs. Only [`record`](Self::record), [`records`](Self::records) and [`numbers`](Self::numbers) include removed SKUs.
+/// [`kept`](Self::kept) includes retired SKUs, but no other removed ones.
 #[derive(Clone)]
 pub(in crate::state) struct SkuTable {
     chunks: Vec<Shared<Vec<Sku>>>,
-    /// Of the SKUs that are not removed.
+    /// Maps the name of each SKU that is not removed to its id.
     names: GradualMap<NameHash, SkuId>,
     /// The last retired SKU of each name.
     retired: GradualMap<NameHash, SkuId>,
@@ -71,7 +71,7 @@ impl SkuTable {
         self.record_mut(id).filter(|sku| !sku.removed || sku.retired)
     }
 
-    /// Marks a removed SKU of a snapshot as retired; false if there is no such SKU.
+    /// Marks a removed SKU as retired while a snapshot is loaded. Returns false if it is unknown, not removed, or already retired.
     pub(in crate::state) fn mark_retired(&mut self, id: SkuId) -> bool {
         let Some(sku) = self.record_mut(id).filter(|sku| sku.removed && !sku.retired) else { return false };
         sku.retired = true;
@@ -80,7 +80,7 @@ impl SkuTable {
         true
     }
 
-    /// Marks a SKU of a snapshot as short; false unless it is stopped.
+    /// Sets `is_short` while a snapshot is loaded. Returns false if the SKU is unknown, not stopped, or already marked.
     pub(in crate::state) fn mark_short(&mut self, id: SkuId) -> bool {
         self.record_mut(id).is_some_and(|sku| sku.stopped.is_some() && !std::mem::replace(&mut sku.is_short, true))
     }
@@ -100,7 +100,7 @@ impl SkuTable {
         self.chunks.iter().flat_map(|chunk| chunk.iter())
     }
 
-    /// How many numbers were given. It is the next one.
+    /// How many SKU ids have been assigned. This is also the next id.
     pub(in crate::state) fn numbers(&self) -> u32 {
         self.chunks.last().and_then(|chunk| chunk.last()).map_or(0, |last| last.id.0.saturating_add(1))
     }

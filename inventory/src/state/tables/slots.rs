@@ -1,7 +1,8 @@
-//! When a confirmed order last gave units back, at most: all that the state knows of the cancels of an order that it has forgotten.
+//! Cancel slots: an upper bound on the log index at which a confirmed order last returned units. This is all that the state knows about the
+//! cancels of an order that it has forgotten.
 //!
-//! A hash of its id gives each order one of [`CANCEL_SLOTS`] slots, and a slot has the index of the last cancel of any of its orders. So
-//! the answer for an order may be too late, but never too early.
+//! Each order's id hashes to one of [`CANCEL_SLOTS`] slots, and a slot stores the log index of the last cancel of any of its orders. So the
+//! index reported for an order may be too late, but is never too early.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,16 +13,17 @@ use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::CANCEL_SLOTS;
 use crate::{LogIndex, OrderRef, Secret};
 
-/// Written and hashed as it is: never add a field.
+/// The table of cancel slots. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Slots {
-    /// The last entry whose cancels no slot has. Zero below [`Level::YEARS`](crate::Level::YEARS).
+    /// The last entry before the slots began to record cancels, and the value of every unused slot. Zero below
+    /// [`Level::YEARS`](crate::Level::YEARS).
     before: LogIndex,
     last: Arc<BTreeMap<u64, LogIndex>>,
 }
 
 impl Slots {
-    /// Slots for the cancels after the entry `before`.
+    /// Creates empty slots that record the cancels after the entry `before`.
     pub(in crate::state) fn after(before: LogIndex) -> Self {
         Self { before, last: Arc::default() }
     }

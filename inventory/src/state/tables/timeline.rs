@@ -1,20 +1,20 @@
-//! Which log entries are how old, to a sixteenth of the longest age that is asked for: one mark per step, so a record needs no time of its
-//! own.
+//! Tells the approximate age of log entries, so that a record needs no timestamp of its own. It keeps one *mark* (a time and a log index)
+//! for each sixteenth of the *span*, the longest age that callers ask about.
 
 use std::collections::VecDeque;
 
 use crate::state::hashing::{Keyed, StateHash};
 use crate::{LogIndex, Millis, Stamp};
 
-/// Marks per span. They decide when buyers are forgotten: change the number only together with a level.
+/// Marks per span. This affects when buyers are forgotten, so change it only with a new level.
 const MARKS: u64 = 16;
 
-/// Marks in rising order: all entries up to `LogIndex` were applied at `Stamp` or before.
+/// Marks in ascending order. Each says that all entries up to its `LogIndex` were applied at or before its `Stamp`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::state) struct Timeline(VecDeque<(Stamp, LogIndex)>);
 
 impl Timeline {
-    /// Adds a mark if the last one is a step old, and drops those that no question about entries of `span` or younger needs.
+    /// Adds a mark if the last one is at least `span / MARKS` old. Drops old marks that are no longer needed for ages up to `span`.
     pub(in crate::state) fn note(&mut self, now: Stamp, index: LogIndex, span: Millis) {
         if self.0.back().is_none_or(|&(last, _)| last + Millis(span.0 / MARKS) <= now) {
             self.0.push_back((now, index));
@@ -24,12 +24,12 @@ impl Timeline {
         }
     }
 
-    /// The last entry known to be `age` old; 0 if none is.
+    /// The last entry that is known to be at least `age` old. Zero if there is none.
     pub(in crate::state) fn last_older_than(&self, now: Stamp, age: Millis) -> LogIndex {
         self.0.iter().rev().find(|&&(at, _)| at + age <= now).map_or(LogIndex(0), |&(_, index)| index)
     }
 
-    /// Makes all marks earlier. Those that would be at the start of time are dropped, because marks rise.
+    /// Moves all marks earlier by `by`. Marks that would reach time zero are dropped, because stamps must be strictly ascending.
     pub(in crate::state) fn set_back(&mut self, by: Millis) {
         self.0 = self.marks().map(|(at, index)| (at.before(by), index)).filter(|(at, _)| *at > Stamp(0)).collect();
     }
@@ -38,7 +38,7 @@ impl Timeline {
         self.0.iter().copied()
     }
 
-    /// The marks of a snapshot; none if they do not rise.
+    /// Builds a timeline from the marks in a snapshot. None if they are not strictly ascending.
     pub(in crate::state) fn from_marks(marks: Vec<(Stamp, LogIndex)>) -> Option<Self> {
         marks.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1).then(|| Self(marks.into()))
     }

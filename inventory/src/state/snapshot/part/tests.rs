@@ -1,4 +1,4 @@
-//! Parts that are too long for one piece, or announce more than they have.
+//! Tests of record lists that are too long for one part, and of parts that announce more records than they contain.
 
 use super::*;
 use crate::codec::MAX_DECODED_BYTES;

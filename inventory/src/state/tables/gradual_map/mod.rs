@@ -1,19 +1,19 @@
 //! A hash map that grows one small shard at a time and is cheap to clone.
 //!
-//! It uses linear hashing (W. Litwin, *Linear Hashing: A New Tool for File and Table Addressing*, 1980): when the map is too full, it
-//! splits the next shard in turn. So no insertion moves more than one shard's records. One big table would stop all replicas at the same
-//! entry while it is rehashed.
+//! The map uses linear hashing (W. Litwin, *Linear Hashing: A New Tool for File and Table Addressing*, 1980): when it is too full, it
+//! splits the next shard in turn. So no insertion moves more than one shard's records. Rehashing one big table would stall all replicas at
+//! the same log entry.
 //!
-//! A shard has eight bytes per record, its tag and number. The records themselves are in a list, in order of arrival: inside the shards
-//! they would be slower, because a growing shard moves its content. So random access touches little memory: a new record costs one wait for
-//! memory, and a batch asks for the shards of its requests ahead. The price: finding an existing record costs two waits, and each takes
-//! some bytes more than in one big table.
+//! A shard is only an index, with eight bytes per record: the record's *tag* (32 bits of its key) and its number. The records themselves
+//! are in a separate list, in order of insertion. Storing them in the shards would be slower, because a growing shard moves its content. So
+//! random access touches little memory: inserting a record costs one cache miss, and a batch prefetches the shards for its requests. In
+//! exchange, finding an existing record costs two cache misses, and each record takes a few more bytes than in one big table.
 //!
-//! Clones share shards and pages of records; a later write copies only what it touches. The map keeps the sum of the keyed hashes of its
-//! records, so that the hash of the whole state costs nothing.
+//! Clones share shards and pages of records; a later write copies only what it touches. The map maintains the sum of the keyed hashes of
+//! its records, so hashing the whole state needs no scan.
 //!
-//! *Architecture invariant:* only snapshots depend on the order of records ([`GradualMap::page`]), and they preserve it.
-//! [`GradualMap::sorted_shard`] sorts.
+//! *Architecture invariant:* only snapshots depend on the order of records ([`GradualMap::page`]), and they preserve it. Other code
+//! iterates with [`GradualMap::sorted_shard`], which sorts by key.
 
 mod restore;
 
@@ -23,12 +23,12 @@ use crate::state::hashing::{StateHash, record_hash};
 use crate::state::limits::{FIRST_SHARDS, SHARD_RECORDS};
 use crate::{BuyerHash, KeyHash, Secret};
 
-/// A key that is a keyed hash already. 32 of its bits choose the shard and the place in it.
+/// A map key that is already a keyed hash, so the map need not hash it again. 32 of its bits select the shard and the slot in it.
 pub(in crate::state) trait HashedKey: Copy + Eq + Ord {
     /// All bits of the hash.
     fn bits(self) -> u128;
 
-    /// The bits that choose shard and place. Different keys may have equal tags.
+    /// The 32 bits that select the shard and the slot. Different keys may have equal tags.
     #[allow(clippy::cast_possible_truncation)] // The highest 32.
     fn tag(self) -> u32 {
         (self.bits() >> 96) as u32
@@ -78,7 +78,7 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         self.find(key).map(|number| &self.records.get(number).1)
     }
 
-    /// See [`Shard::prefetch`].
+    /// Prefetches the memory that a lookup of `key` will read. See [`Shard::prefetch`].
     #[inline]
     pub(in crate::state) fn prefetch(&self, key: K) {
         self.shards[self.shard_of(key.tag())].prefetch(key.tag());
@@ -116,7 +116,7 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         let number = self.find(key)?;
         let (_, value) = self.records.swap_remove(number);
         self.displace(Tagged { tag: key.tag(), number });
-        // The former last record has this number now.
+        // `swap_remove` has moved the last record to this number, so update its entry in the index.
         let last = Tagged { tag: 0, number: self.records.next_number() };
         if last.number != number {
             let tag = self.records.get(number).0.tag();
@@ -140,12 +140,13 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         self.records.pages()
     }
 
-    /// The records of one page, in the order of their numbers, which is part of the state. None after the last page.
+    /// The records of one page, in the order of their numbers. That order is part of the replicated state. Empty after the last page.
     pub(in crate::state) fn page(&self, at: usize) -> &[(K, V)] {
         self.records.page(at)
     }
 
-    /// Drops the shards, so that no write to a clone has to copy one, and returns their number. The map can only be read page by page then.
+    /// Drops the shards of a snapshot's clone and returns how many there were. The live map then no longer shares them, and need not copy
+    /// one before a write. Afterwards this map can only be read page by page.
     pub(in crate::state) fn give_up_places(&mut self) -> usize {
         std::mem::take(&mut self.shards).len()
     }
@@ -183,7 +184,7 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         if self.len() <= count * SHARD_RECORDS {
             return;
         }
-        // The tags of a shard differ first in this bit.
+        // This is the lowest bit in which the tags of the shard to be split can differ.
         let bit = floor_power(count);
         let split = count - bit;
         let (stay, go) = self.shards[split].split(|tag| tag as usize & bit == 0);
@@ -200,7 +201,7 @@ fn floor_power(count: usize) -> usize {
     1 << count.ilog2()
 }
 
-/// The low bits of the tag choose the shard, the high ones the place in it.
+/// The shard of a tag, among `count` shards. The low bits of a tag select the shard, and the high bits the slot in it.
 fn shard_among(tag: u32, count: usize) -> usize {
     let half = floor_power(count);
     let wide = tag as usize & (2 * half - 1);
@@ -251,7 +252,7 @@ mod tests {
         }
     }
 
-    /// Half of all keys share their tag with others: only all bits tell them apart.
+    /// A key generator in which half of all keys share their tag with others, so that lookups must compare whole keys.
     fn crowded(n: u16) -> u128 {
         let tag = if n.is_multiple_of(2) { u128::from(n % 8) } else { key(u64::from(n)) >> 96 };
         tag << 96 | u128::from(n)
@@ -261,7 +262,7 @@ mod tests {
         (0..map.shards()).flat_map(|at| map.sorted_shard(at)).map(|(key, &value)| (key, value)).collect()
     }
 
-    /// The map that a snapshot of this one gives.
+    /// Copies the map in the way that writing and loading a snapshot does.
     fn restored(map: &GradualMap<u128, u64>) -> GradualMap<u128, u64> {
         let mut read = GradualMap::unfilled(SECRET);
         assert!((0..map.pages()).all(|at| read.push_page(map.page(at).to_vec())) && read.place_all(map.shards()));

@@ -22,15 +22,16 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         true
     }
 
-    /// Adds all records up, and puts them into this number of shards. False if the number is impossible or a key occurs twice; only the sum
-    /// is of use then. Needs eight more bytes per record while it runs.
+    /// Computes the sum of the record hashes, and builds an index with this many shards. Returns false if that number is impossible or a
+    /// key occurs twice; only the sum is valid then. Temporarily needs eight more bytes per record.
     pub(in crate::state) fn place_all(&mut self, shards: usize) -> bool {
         self.sum = self.records.iter().fold(0, |sum: u128, (key, value)| sum.wrapping_add(self.hash(*key, value)));
         if !(FIRST_SHARDS..=MOST_SHARDS).contains(&shards) || self.len() > shards * SHARD_RECORDS {
             return false;
         }
         let shard_of = |(key, _): &(K, V)| shard_among(key.tag(), shards);
-        // Per shard: first its number of records, then the place of its first entry, then the place of its next one.
+        // A counting sort by shard. For each shard, `next` holds first its record count, then the offset of its first entry, and then the
+        // offset of its next entry.
         let mut next = vec![0_usize; shards];
         self.records.iter().for_each(|record| next[shard_of(record)] += 1);
         let mut before = 0;

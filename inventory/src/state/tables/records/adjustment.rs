@@ -1,11 +1,11 @@
-//! An adjustment of stock that its key remembers.
+//! The record of a stock adjustment, stored under the adjustment's idempotency key.
 
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::{Fingerprint, LogIndex, Millis, SkuDone, SkuId, Stamp, Version};
 
-/// What an adjustment did, for the same command repeated.
+/// The result of an adjustment, kept so that a repeated command gets the same response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) struct Adjustment {
     pub(in crate::state) fingerprint: Fingerprint,

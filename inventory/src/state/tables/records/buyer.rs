@@ -1,4 +1,4 @@
-//! What the state knows of a buyer: units bought by SKU, the number of key records, the latest order.
+//! What the state knows of a buyer: the units bought of each SKU, the number of remembered idempotency keys, and the latest order.
 //!
 //! A buyer's orders are a linked list through the order log, and its head is here: see [`Order::previous`](crate::Order::previous).
 
@@ -15,10 +15,10 @@ pub(in crate::state) struct Bought {
     pub(in crate::state) units: u32,
 }
 
-/// A buyer.
+/// The record of one buyer, from which per-buyer limits are enforced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::state) struct Buyer {
-    /// Number of this buyer's key records.
+    /// How many of this buyer's idempotency keys are remembered.
     pub(in crate::state) keys: u32,
     /// The buyer's latest order.
     pub(in crate::state) latest: Packed,
@@ -41,7 +41,7 @@ impl Buyer {
         buyer
     }
 
-    /// Counts a new order and its key.
+    /// Adds a new order: counts its units and its idempotency key, and makes it the latest order.
     pub(in crate::state) fn note(&mut self, order: Packed, lines: &[Line]) {
         self.keys += 1;
         self.latest = order;
@@ -70,7 +70,7 @@ impl Buyer {
         }
     }
 
-    /// Subtracts units, down to zero: the count may have been forgotten since.
+    /// Subtracts returned units, stopping at zero, because the count may have been forgotten since the order.
     pub(in crate::state) fn subtract(&mut self, sku: SkuId, units: u32) {
         if let Some(bought) = self.slot(sku) {
             bought.units = bought.units.saturating_sub(units);
@@ -78,7 +78,7 @@ impl Buyer {
         self.keep(|bought| bought.units > 0);
     }
 
-    /// Keeps only what satisfies `wanted`.
+    /// Keeps only the per-SKU counts for which `wanted` is true.
     pub(in crate::state) fn keep(&mut self, wanted: impl Fn(&Bought) -> bool) {
         self.first = self.first.filter(&wanted);
         if let Some(more) = &mut self.more {
@@ -89,12 +89,12 @@ impl Buyer {
         }
     }
 
-    /// Whether `more` is absent rather than empty: equal buyers must have equal bytes.
+    /// Whether the record is in canonical form: `more` is `None` instead of an empty list. Equal buyers must serialize to equal bytes.
     pub(in crate::state) fn is_normal(&self) -> bool {
         self.more.as_ref().is_none_or(|more| !more.is_empty())
     }
 
-    /// Whether nothing is left but the latest order.
+    /// Whether the record can be dropped, because it has no keys and no counts, only the id of the latest order.
     pub(in crate::state) fn is_forgettable(&self) -> bool {
         self.keys == 0 && self.first.is_none() && self.more.is_none()
     }

@@ -9,7 +9,8 @@ use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::Shared;
 use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp, Status};
 
-/// A hold as its table has it. Each confirm moves the later records of a page up, so these are only pointers.
+/// A pointer to a hold, as stored in the table of holds. Each confirm removes a record and shifts the rest of its page, so the records are
+/// kept small.
 pub(in crate::state) type Hold = Shared<HeldOrder>;
 
 /// A hold, with the order's content.
@@ -18,13 +19,14 @@ pub(in crate::state) struct HeldOrder {
     pub(in crate::state) order: Arc<Order>,
     pub(in crate::state) until: Stamp,
     pub(in crate::state) extended: bool,
-    /// None for a hold that was read from a snapshot.
+    /// Cached options of the order. None for a hold that was loaded from a snapshot.
     pub(in crate::state) notes: Option<HoldNotes>,
 }
 
-/// The options of a held order that the answer to a step repeats. They spare each confirm a read of the order log.
+/// The options of a held order that are repeated in the response to a confirm, release or extension. Keeping them here saves each confirm a
+/// read of the order log.
 ///
-/// This is a cache: it is neither hashed nor written, and no rule reads it.
+/// This is only a cache: it is not hashed, is not stored in snapshots, and affects no outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HoldNotes {
     reference: Option<Arc<str>>,
@@ -38,7 +40,7 @@ impl HoldNotes {
         Self { reference: reference.cloned(), replaces: options.replaces() }
     }
 
-    /// The notes as options.
+    /// Converts the cached reference and the id of the replaced order back into order options.
     pub fn options(&self) -> impl Iterator<Item = OrderOption> {
         self.reference.clone().map(OrderOption::Reference).into_iter().chain(self.replaces.map(OrderOption::Replaces))
     }
@@ -49,7 +51,7 @@ impl HeldOrder {
         Status::Held { until: self.until, extended: self.extended }
     }
 
-    /// Reads the memory that the end of the hold will touch.
+    /// Reads the memory that ending the hold will touch, to load it into the processor's cache.
     #[inline]
     pub(in crate::state) fn prefetch(&self) {
         black_box((Arc::strong_count(&self.order), self.notes.as_ref().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
@@ -67,7 +69,7 @@ impl StateHash for Hold {
 }
 
 impl SnapshotBytes for Hold {
-    /// Eight numbers and flags of the order, two of the hold.
+    /// At least one byte for each of the order's eight numbers and flags, and for the hold's two.
     const LEAST_BYTES: usize = 8 + 2;
 
     #[inline]

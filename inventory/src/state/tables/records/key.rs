@@ -1,4 +1,4 @@
-//! An idempotency key that owns an order.
+//! The record of an order's idempotency key.
 
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
@@ -6,12 +6,12 @@ use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::pages::Packed;
 use crate::{BuyerHash, Fingerprint};
 
-/// The order that a key owns.
+/// The order that was created with an idempotency key, and the fingerprint of its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) struct KeyEntry {
     pub(in crate::state) order: Packed,
     pub(in crate::state) fingerprint: Fingerprint,
-    /// The buyer whose bound on key records it counts towards.
+    /// The buyer against whose limit on remembered keys this key counts.
     pub(in crate::state) buyer: BuyerHash,
 }
 

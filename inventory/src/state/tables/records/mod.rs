@@ -1,8 +1,8 @@
 //! What the state remembers of keys, orders, partial returns, buyers and adjustments.
 //!
-//! Each file holds a record, its bytes in snapshots ([`SnapshotBytes`](crate::state::snapshot::bytes::SnapshotBytes)) and the part of it
-//! that replicas compare ([`StateHash`](crate::state::hashing::StateHash)). Both name every field, so that the compiler asks what becomes
-//! of a new one: as long as it is neither written nor hashed, bytes and digests stay as they are.
+//! Each file defines a record, its serialized form in snapshots ([`SnapshotBytes`](crate::state::snapshot::bytes::SnapshotBytes)) and the
+//! part of it that replicas compare ([`StateHash`](crate::state::hashing::StateHash)). Both implementations destructure every field, so the
+//! compiler forces a decision about a new one. A field that is neither serialized nor hashed leaves snapshots and digests unchanged.
 //!
 //! In memory a key takes 48 bytes and the status of its order 24. Shards and deadlines add the rest of the 117 bytes that a confirmed order
 //! takes while its key is remembered; afterwards it takes 40.

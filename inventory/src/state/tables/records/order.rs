@@ -19,14 +19,14 @@ pub(in crate::state) enum Phase {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) struct OrderRecord {
     pub(in crate::state) since: Stamp,
-    /// Fingerprint of its content. A command that brings the content back is checked against it.
+    /// Fingerprint of the order's content. Content that a later command carries is checked against it.
     pub(in crate::state) content: u64,
-    /// Minute since 1970 at which its key may be forgotten. Meaningless while the order is held.
+    /// The minute since 1970 at which the order's idempotency key may be forgotten. Meaningless while the order is held.
     pub(in crate::state) key_until_minute: u32,
     pub(in crate::state) phase: Phase,
-    /// Whether its key is still remembered.
+    /// Whether the order's idempotency key is still remembered.
     pub(in crate::state) keyed: bool,
-    /// Whether another order has replaced it. Only the order log says which.
+    /// Whether this order was replaced. The id of the replacement is only in the order log.
     pub(in crate::state) replaced: bool,
 }
 
@@ -47,13 +47,13 @@ impl OrderRecord {
         }
     }
 
-    /// Makes its times earlier.
+    /// Moves the record's timestamps earlier by `by`, for a restore that sets the clock back.
     pub(in crate::state) fn set_back(&mut self, by: Millis) {
         self.since = self.since.before(by);
         self.keep_key_until(self.key_until().before(by));
     }
 
-    /// The status; none for a held order.
+    /// The order's status. None for a held order, whose status needs the deadline from its hold.
     pub(in crate::state) fn status(&self) -> Option<Status> {
         match self.phase {
             Phase::Held => None,
@@ -65,8 +65,8 @@ impl OrderRecord {
     }
 }
 
-/// When a key may be forgotten: `idempotency_ttl` after acceptance, but never before `idempotency_after_end` after the order ended or was
-/// confirmed. For a released or expired order only the second bound counts.
+/// When an order's idempotency key may be forgotten: `idempotency_ttl` after the order was accepted, but no sooner than
+/// `idempotency_after_end` after it ended or was confirmed. For a released or expired order only the second rule applies.
 pub(in crate::state) fn key_kept_until(params: &Params, phase: Phase, created: Stamp, since: Stamp) -> Stamp {
     let after_end = since + params.idempotency_after_end;
     match phase {

@@ -6,7 +6,7 @@ use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::pages::Packed;
 
-/// What a partial return did, for the same request repeated.
+/// The result of a partial return, kept so that a repeated request gets the same response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) struct PartEntry {
     pub(in crate::state) order: Packed,
