@@ -1,4 +1,4 @@
-//! Rules for names that clients send.
+//! Validation of the names that clients send.
 
 use std::fmt;
 
@@ -17,44 +17,44 @@ pub const MAX_SKU_BYTES: usize = 128;
 /// Longest idempotency key, in bytes.
 pub const MAX_KEY_BYTES: usize = 255;
 
-/// Longest SKU name and idempotency key that version 0.1.0 takes, in bytes.
+/// Longest SKU name and idempotency key that version 0.1.0 accepts, in bytes.
 pub(crate) const RELEASED_NAME_BYTES: usize = 64;
 
-/// A SKU's name.
+/// A validated SKU name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SkuName(Box<str>);
 
 /// Why a name is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum NameError {
-    /// No characters at all.
+    /// The name is empty.
     #[error("must not be empty")]
     Empty,
-    /// More bytes than this.
+    /// An ASCII name is longer than this limit.
     #[error("must be at most {0} characters")]
     TooLong(usize),
-    /// More bytes than this, in a text whose characters may take several.
+    /// A UTF-8 name has more bytes than this limit.
     #[error("must be at most {0} bytes")]
     TooManyBytes(usize),
-    /// A character outside the allowed set.
+    /// The name has a character outside the allowed set, which the text describes.
     #[error("may hold only {0}")]
     Character(&'static str),
-    /// `.` or `..`, which a path of a URL cannot have.
+    /// The name is `.` or `..`, which cannot be a segment of a URL path.
     #[error("must not be '.' or '..'")]
     Dots,
-    /// A space at an end.
+    /// The name begins or ends with a space.
     #[error("must not begin or end with a space")]
     SpaceAtEnd,
 }
 
 impl SkuName {
-    /// Checks `name` with [`check_sku`] and keeps it.
+    /// Validates `name` with [`check_sku`] and wraps it.
     pub fn new(name: &str) -> Result<Self, NameError> {
         check_sku(name)?;
         Ok(Self(name.into()))
     }
 
-    /// Checks `name` with [`check_sku_text`] and keeps it.
+    /// Validates `name` with [`check_sku_text`] and wraps it.
     pub fn of_text(name: &str) -> Result<Self, NameError> {
         check_sku_text(name)?;
         Ok(Self(name.into()))
@@ -65,7 +65,7 @@ impl SkuName {
         &self.0
     }
 
-    /// Whether version 0.1.0 takes it. Other names need [`Level::SHOPS`](crate::Level::SHOPS).
+    /// Whether version 0.1.0 accepts this name. Other names need [`Level::SHOPS`](crate::Level::SHOPS).
     pub fn is_plain(&self) -> bool {
         check_sku(&self.0).is_ok()
     }
@@ -127,7 +127,7 @@ fn check_length(name: &str, most: usize) -> Result<(), NameError> {
     }
 }
 
-/// Characters that take no room on a screen, so that two names would look alike: Unicode's `Default_Ignorable_Code_Point`.
+/// Whether `c` is invisible, so that two different names could look alike: Unicode's `Default_Ignorable_Code_Point`.
 fn is_ignorable(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}'..='\u{1160}' | '\u{17b4}'..='\u{17b5}' | '\u{180b}'..='\u{180f}'

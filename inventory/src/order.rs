@@ -14,7 +14,7 @@ use crate::{BuyerName, KeyHash, NodeId, OrderRef, SkuId, Stamp};
 pub struct Line {
     /// The SKU.
     pub sku: SkuId,
-    /// Units, 1 or more. Lines of equal SKUs are summed before they get here.
+    /// Number of units, 1 or more. Order lines with the same SKU have been merged earlier.
     pub units: u32,
 }
 
@@ -24,7 +24,7 @@ pub type Lines = SmallVec<[Line; 2]>;
 /// The content of an order, fixed at acceptance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
-    /// Its position in the log, which identifies it.
+    /// The order's position in the log, which identifies it.
     pub at: OrderRef,
     /// The buyer's name; empty if the buyer was erased.
     pub buyer: BuyerName,
@@ -32,16 +32,16 @@ pub struct Order {
     pub lines: Lines,
     /// Stamp of the accepting entry.
     pub created: Stamp,
-    /// Node that admitted it, or [`BY_THE_LINE`](crate::BY_THE_LINE).
+    /// The node that admitted the order, or [`BY_THE_LINE`](crate::BY_THE_LINE).
     pub node: NodeId,
-    /// Hash of its idempotency key.
+    /// Hash of the order's idempotency key.
     pub key: KeyHash,
-    /// The same buyer's previous order. So a buyer's orders can be listed without an index.
+    /// The same buyer's previous order. This linked list allows listing a buyer's orders without an index.
     pub previous: Option<OrderRef>,
 }
 
 impl Order {
-    /// Whether [`mask`](crate::mask) has removed its buyer.
+    /// Whether [`mask`](crate::mask) has removed the buyer's name from this order.
     pub fn is_erased(&self) -> bool {
         self.buyer.as_bytes().is_empty()
     }
@@ -64,7 +64,7 @@ struct OrderV1 {
 written_as!(Order, OrderV1);
 
 impl Onto<'_> {
-    /// Appends an order, fast, as `OrderV1` does.
+    /// Appends an order with the same bytes as `OrderV1`, but faster than serde.
     #[inline]
     pub(crate) fn order(&mut self, order: &Order) {
         self.place(order.at);
@@ -81,7 +81,7 @@ impl Onto<'_> {
 }
 
 impl Rest<'_> {
-    /// Reads an order, fast, as `OrderV1` does.
+    /// Decodes an order from the same bytes as `OrderV1`, but faster than serde.
     #[inline]
     pub(crate) fn order(&mut self) -> Option<Order> {
         let (at, buyer, lines) = (self.place()?, self.text()?.into(), self.lines()?);
@@ -96,11 +96,11 @@ impl Rest<'_> {
 /// Written as it is: append variants, never fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Status {
-    /// Its units are kept for the buyer until `until`.
+    /// The order's units are reserved for the buyer until `until`.
     Held {
         /// First stamp at which the hold has expired.
         until: Stamp,
-        /// A hold may be extended once.
+        /// Whether the hold was extended, which is allowed only once.
         extended: bool,
     },
     /// Sold.
@@ -114,7 +114,7 @@ pub enum Status {
 }
 
 impl Status {
-    /// The status in HTTP answers.
+    /// The status as HTTP responses spell it.
     pub fn word(self) -> &'static str {
         match self {
             Status::Held { .. } => "held",

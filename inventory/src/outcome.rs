@@ -1,7 +1,8 @@
 //! Outcomes of commands.
 //!
-//! The digest hashes them, sessions keep those of their last batch in snapshots, and nodes send them to each other. Copying each into a
-//! serialized form would slow every request down, so these types are written as they are: append variants, never fields.
+//! The digest hashes outcomes, snapshots store those of each session's last batch, and nodes send them to each other. Converting each
+//! to a separate serialized type would slow every request down, so these types are serialized directly. Their layout is frozen: append
+//! variants, but never add a field.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ pub struct Applied {
     pub index: LogIndex,
     /// The cluster clock after the entry. Never goes back.
     pub stamp: Stamp,
-    /// Outcome of its command.
+    /// Outcome of the entry's command.
     pub outcome: CommandOutcome,
     /// Events for the order log and the change feed, in order of position.
     pub events: Vec<Event>,
@@ -30,19 +31,19 @@ pub struct Applied {
 /// Outcome of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CommandOutcome {
-    /// Of entries without a result: a blank entry, a tick, a grant, a change of mode, a bootstrap.
+    /// The entry has no result: it is a blank entry, a tick, a grant, a change of mode or the bootstrap.
     Done,
-    /// The members were replaced.
+    /// A membership entry was applied.
     MembersSet,
     /// Outcome of opening a session.
     SessionOpened(SessionOpened),
     /// The session is closed.
     SessionClosed {
-        /// The session.
+        /// The session that the command named.
         session: SessionId,
-        /// Its node; none if the session is unknown.
+        /// The session's node; `None` if the session is unknown.
         node: Option<NodeId>,
-        /// Whether this entry closed it.
+        /// Whether the session was open before this entry.
         was_open: bool,
     },
     /// Outcome of a batch.
@@ -53,7 +54,7 @@ pub enum CommandOutcome {
     Member(Result<MemberDone, MemberRefusal>),
     /// Outcome of a change of the policy.
     Policy(Result<PolicySet, PolicyRefusal>),
-    /// Outcome of a change of the parameters, an erasure, the note of a backup, or a new plan.
+    /// Outcome of a maintenance command, such as a change of parameters, an erasure, the record of a backup, or a new seat plan.
     Upkeep(Result<UpkeepDone, UpkeepRefusal>),
 }
 
@@ -62,20 +63,20 @@ pub enum CommandOutcome {
 pub enum SessionOpened {
     /// The node has this session; its earlier ones are closed.
     Opened {
-        /// The node.
+        /// The node that asked for the session.
         node: NodeId,
-        /// Incarnation of the process that asked for it.
+        /// Incarnation of the process that asked for the session.
         incarnation: Incarnation,
         /// Number of the session within that process.
         attempt: Attempt,
-        /// The session.
+        /// The session's id.
         session: SessionId,
-        /// Whether this entry opened it; false for a repeated command.
+        /// Whether this entry opened the session; false for a repeated command.
         fresh: bool,
-        /// Whether it is open. A repeated command may find it closed.
+        /// Whether the session is open. A repeated command may find it already closed.
         open: bool,
     },
-    /// The node has asked with a higher (incarnation, attempt) before. No effect.
+    /// The node has already requested a session with a higher (incarnation, attempt). The command had no effect.
     Outdated,
     /// The node is not a member, or it is drained or being removed. No effect.
     NotMember,
@@ -84,53 +85,53 @@ pub enum SessionOpened {
 /// Outcome of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchApplied {
-    /// Session that proposed it.
+    /// The session that proposed the batch.
     pub session: SessionId,
     /// Node of that session, if the session is known.
     pub node: Option<NodeId>,
-    /// Its number within the session.
+    /// The batch's sequence number within the session.
     pub seq: Seq,
-    /// Whether it was judged.
+    /// The outcomes of the batch's requests, or why the batch was ignored.
     pub result: BatchResult,
 }
 
-/// Whether a batch was judged.
+/// Whether `apply` processed a batch, recognised it as a repeat, or ignored it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BatchResult {
-    /// Judged by this entry: one outcome for each request, in order.
+    /// This entry processed the batch. There is one outcome for each request, in order.
     Judged(Arc<BatchOutcomes>),
-    /// The session's last batch, repeated: the same outcomes. No effect.
+    /// The batch repeats the session's last one. It had no effect, and these are the original outcomes.
     Repeated(Arc<BatchOutcomes>),
-    /// Older than the session's last batch. No effect.
+    /// The batch is older than the session's last one, and had no effect.
     Outdated,
-    /// Not the session's next number. No effect.
+    /// The batch skips a sequence number, and had no effect.
     Gap,
     /// The session is not open. No effect.
     Closed,
 }
 
-/// Outcomes of a batch, with the entry that judged it.
+/// The outcomes of a batch's requests, with the entry that processed the batch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchOutcomes {
-    /// Entry that judged the batch.
+    /// Index of the entry that processed the batch.
     pub index: LogIndex,
-    /// Its stamp.
+    /// Stamp of that entry.
     pub stamp: Stamp,
-    /// One for each request.
+    /// One outcome for each request, in order.
     pub outcomes: Vec<Outcome>,
 }
 
 /// Outcome of one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// A new order.
+    /// A new order was accepted.
     Accepted {
-        /// Its identity; `order.index` is the entry that judged it.
+        /// The new order's identity. `order.index` is the entry that accepted it.
         order: OrderRef,
         /// Held or confirmed.
         status: Status,
     },
-    /// The key owns this order already. No effect.
+    /// The request is a retry: an order with this idempotency key exists already. It had no effect.
     Replayed {
         /// The order that was accepted first.
         order: OrderRef,
@@ -139,7 +140,7 @@ pub enum Outcome {
     Transitioned(Transitioned),
     /// Units went from the slice back to the pool.
     Returned {
-        /// The SKU.
+        /// The SKU whose units were returned.
         sku: SkuId,
         /// Number of units: the requested ones, or all that the slice had.
         units: u64,
@@ -150,31 +151,31 @@ pub enum Outcome {
     Placed {
         /// The buyer's place.
         place: PlaceRef,
-        /// False if it was so before.
+        /// False if the request changed nothing, because the place was already as requested.
         changed: bool,
     },
 }
 
-/// Outcome of a step in an order's life.
+/// Outcome of a request that changes an order's status, such as a confirm or a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transitioned {
-    /// The order.
+    /// The order that the request named.
     pub order: OrderRef,
-    /// Its status.
+    /// The order's status after the request.
     pub status: Status,
-    /// False if it had that status before.
+    /// False if the order already had that status.
     pub changed: bool,
 }
 
 /// Outcome of a SKU command that was carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SkuDone {
-    /// The SKU.
+    /// The SKU that the command created or changed.
     pub sku: SkuId,
-    /// Version of its settings.
+    /// Version of the SKU's settings after the command.
     pub version: Version,
     /// Whether the command repeats an earlier one and had no further effect.
     pub replayed: bool,
-    /// The entry that carried it out; an earlier one if replayed.
+    /// Index of the entry that carried the command out. For a repeated command, this is the original entry.
     pub index: LogIndex,
 }

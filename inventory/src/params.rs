@@ -1,8 +1,8 @@
-//! The replicated parameters: the numbers by which `apply` decides and that an operator may choose. The bootstrap sets them, and a
-//! [`ParamsPatch`](crate::ParamsPatch) changes some. The other numbers by which it decides are constants, most of them in
+//! The replicated parameters: the operator's settings that affect the decisions of `apply`. The bootstrap sets them, and a
+//! [`ParamsPatch`](crate::ParamsPatch) can change some. All other numbers that `apply` depends on are constants, most of them in
 //! `state/limits.rs`.
 //!
-//! They are written as `ParamsV1`: in the bootstrap command, in snapshots and in the digest.
+//! The parameters are serialized as `ParamsV1`: in the bootstrap command, in snapshots and in the digest.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,41 +12,42 @@ use crate::codec::written_as;
 /// The replicated parameters. A node's own configuration never reaches `apply`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Params {
-    /// How long an accepted order's key is remembered, from acceptance.
+    /// How long an accepted order's idempotency key is remembered, from acceptance.
     pub idempotency_ttl: Millis,
-    /// Least time that a key is remembered after its order ended.
+    /// Minimum time that an idempotency key is remembered after its order has ended.
     pub idempotency_after_end: Millis,
     /// How long a confirmed order is remembered, and can be cancelled without [`OrderOption::Forgotten`](crate::OrderOption::Forgotten).
     pub cancel_window: Millis,
     /// How long units per buyer are remembered after their SKU closed.
     pub buyer_retention: Millis,
-    /// Most remembered orders in the cluster: key records, and finished orders without one.
+    /// Maximum number of orders that the state remembers: those with an idempotency key record, plus finished orders without one.
     pub max_orders: u64,
-    /// Most key records of one buyer.
+    /// Maximum number of remembered idempotency keys of one buyer.
     pub max_orders_per_buyer: u32,
     /// Hold time of a SKU that sets none.
     pub default_hold_ttl: Millis,
     /// Longest hold time that a SKU may set.
     pub max_hold_ttl: Millis,
-    /// Most SKUs.
+    /// Maximum number of SKUs in the cluster.
     pub max_skus: u32,
     /// Most stock of one SKU.
     pub max_stock: u64,
-    /// Most units in one line.
+    /// Maximum number of units in one order line.
     pub max_line_units: u32,
     /// Most lines in one order.
     pub max_lines: u8,
-    /// Most requests in one entry. A node with one worker thread answers no heartbeat while it applies an entry.
+    /// Maximum number of requests in one entry. This matters because a node with one worker thread answers no heartbeat while it
+    /// applies an entry.
     pub max_batch_requests: u32,
     /// Longest encoded entry, in bytes.
     pub max_entry_bytes: u32,
-    /// Most holds, most keys and most finished orders that one entry sweeps.
+    /// Maximum number of expired records that one entry removes, counted separately for holds, idempotency keys and finished orders.
     pub sweep_per_entry: u32,
     /// A SKU becomes pooled when `pool + Σ slice` is below this many units per member.
     pub pooled_below_per_node: u64,
     /// A SKU becomes sliced again when `pool + Σ slice` is at least this many units per member.
     pub sliced_above_per_node: u64,
-    /// Number of log indices after which the hash of the whole state goes into the digest.
+    /// A hash of the whole state is added to the digest once in this many log entries.
     pub state_hash_every: u64,
 }
 

@@ -1,8 +1,9 @@
-//! Primitives of the hand-written readers and writers: numbers, texts and lists as serde and bincode write them, and fields of fixed width.
+//! Primitives of the hand-written encoders and decoders. Numbers, texts and lists have the same bytes as with serde and bincode. There
+//! are also fields of fixed width.
 
 use crate::{Line, Lines, LogIndex, OrderRef, SkuId};
 
-/// Appends to a buffer.
+/// An encoder that appends values to a buffer.
 pub(crate) struct Onto<'a>(pub(crate) &'a mut Vec<u8>);
 
 impl Onto<'_> {
@@ -68,7 +69,7 @@ impl Onto<'_> {
     }
 }
 
-/// The bytes not read yet. Every reader returns none if the value is cut off or invalid.
+/// A decoder over the bytes that are not read yet. Every method returns `None` if the value is truncated or invalid.
 pub(crate) struct Rest<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Rest<'a> {
@@ -130,7 +131,7 @@ impl<'a> Rest<'a> {
     pub(crate) fn lines(&mut self) -> Option<Lines> {
         let count = self.number()?;
         if count == 1 {
-            // Built at once: moving a list that was just pushed to waits for those stores.
+            // Build the list in one step: moving a list right after a push would stall the processor on those stores.
             return Some(Lines::from_buf_and_len([self.line()?; 2], 1));
         }
         let mut lines = Lines::new();
@@ -158,14 +159,14 @@ impl<'a> Rest<'a> {
     }
 }
 
-/// Random values for the tests of everything that is written by hand.
+/// Random values for the tests of the hand-written encoders and decoders.
 #[cfg(test)]
 pub(crate) mod testing {
     use proptest::prelude::*;
 
     use crate::{KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderRef, SkuId, Stamp};
 
-    /// Numbers of every written length.
+    /// Numbers of every encoded length.
     pub(crate) fn number() -> impl Strategy<Value = u64> + Clone {
         prop_oneof![0_u64..300, any::<u16>().prop_map(u64::from), any::<u32>().prop_map(u64::from), any::<u64>()]
     }

@@ -1,7 +1,8 @@
-//! Reads a batch of orders and steps, which nearly every entry is, and writes its orders and confirms, several times faster than serde.
+//! A hand-written codec for batches of orders and status changes, which make up nearly all entries. It decodes such batches, and
+//! encodes orders and confirms, several times faster than serde.
 //!
-//! The reader returns what the general reader returns, or nothing. The general reader then reads what this one does not know, and reports what is
-//! wrong.
+//! The decoder returns either the same value as serde, or `None`. The caller then falls back to serde, which decodes the remaining
+//! cases and reports errors.
 
 use std::borrow::Cow;
 
@@ -12,10 +13,11 @@ use crate::{
     codec,
 };
 
-/// Longest command that is read here. The general reader's limit counts eight bytes a number; no command up to this length reaches it.
+/// Longest command that this decoder handles. The general decoder's size limit counts eight bytes for each number, and no command up to
+/// this length can reach that limit. So both decoders accept the same commands.
 const MOST_BYTES: usize = 1 << 20;
 
-/// Few requests take fewer bytes: bounds the room that is reserved for an announced number of requests.
+/// Nearly every request takes at least this many bytes. This bounds the pre-allocation for an untrusted request count.
 const REQUEST_BYTES: usize = 5;
 
 /// The numbers of the variants [`Request::Order`] and [`Request::Confirm`].
@@ -33,7 +35,7 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
     let count = usize::try_from(rest.number()?).ok()?;
     let mut requests = Vec::with_capacity(count.min(rest.0.len() / REQUEST_BYTES));
     for _ in 0..count {
-        // Nearly all are plain orders, which then go from registers into the list.
+        // Fast path: nearly all requests are plain orders, which this branch moves from registers straight into the list.
         if let [ORDER, order @ ..] = rest.0 {
             rest.0 = order;
             requests.push(Request::Order(rest.order_request()?));

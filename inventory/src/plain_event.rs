@@ -1,12 +1,12 @@
-//! Writes the acceptance of an order, its options and the steps in its life, which nearly all events are, several times faster than serde and with the
-//! same bytes. So it writes the outcomes of a batch.
+//! A hand-written encoder for the most frequent events: an order's acceptance, its options and its status changes. It produces the same
+//! bytes as serde, several times faster. It also encodes the outcomes of a batch.
 
 use crate::plain::Onto;
 use crate::{BatchOutcomes, Event, EventKind, Outcome, Status, Transitioned, codec};
 
-/// Upper bound of an acceptance without its text and lines.
+/// Upper bound of the encoded size of an acceptance event, without the buyer's name and the order lines.
 const MOST_BYTES: usize = 96;
-/// Most bytes of a line.
+/// Upper bound of the encoded size of one order line.
 const LINE_BYTES: usize = 10;
 
 /// Appends the event.

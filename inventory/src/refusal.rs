@@ -1,4 +1,4 @@
-//! Refusals: values with a fixed order of precedence.
+//! The reasons for refusing a request, which have a fixed order of precedence.
 //!
 //! The serialized layout is frozen: append variants, but never add a field.
 
@@ -10,63 +10,64 @@ use crate::{BeaconFormat, MapRefusal, Millis, PlaceRef, SaleRefusal, SeatRefusal
 /// Why a buyer's request was refused. Of several reasons the one with the lowest [`precedence`](Refusal::precedence) is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The key belongs to a different order.
+    /// The idempotency key was already used for a different request.
     KeyReused,
     /// The entry's stamp is at or after `apply_before`.
     TooLate,
     /// The bound on remembered orders is reached.
     Capacity {
-        /// Whether it is the buyer's bound; else the cluster's.
+        /// True if the buyer's limit was reached, false if the cluster's.
         of_buyer: bool,
     },
     /// No such SKU.
     UnknownSku {
-        /// The requested number.
+        /// The SKU id that the request named.
         sku: SkuId,
     },
     /// The sale has not begun.
     NotOpen {
-        /// The SKU.
+        /// The SKU that is not open yet.
         sku: SkuId,
         /// When the sale begins.
         opens_at: Stamp,
     },
     /// The sale is over or stopped.
     Closed {
-        /// The SKU.
+        /// The SKU that is closed.
         sku: SkuId,
     },
     /// The order would exceed the limit per buyer.
     BuyerLimit {
-        /// The SKU.
+        /// The SKU whose limit would be exceeded.
         sku: SkuId,
-        /// The limit.
+        /// Maximum number of units per buyer.
         limit: u32,
         /// Units that the buyer has, held and confirmed.
         bought: u32,
     },
-    /// Enough units exist, but other nodes have them. A refill takes milliseconds. Or the entry has scanned all the seats that it may.
+    /// A temporary refusal. Either other nodes have the units, and a refill takes milliseconds, or this entry has used up its budget
+    /// for seat searches.
     Refilling {
-        /// The SKU.
+        /// The SKU whose units or seats are temporarily unavailable.
         sku: SkuId,
     },
     /// Fewer units are left than requested.
     InsufficientStock {
-        /// The SKU.
+        /// The SKU that has too few units.
         sku: SkuId,
         /// Units in pool and slices.
         available: u64,
     },
     /// Pool and slices are empty, or no seat is free for the whole journey.
     SoldOut {
-        /// The SKU.
+        /// The SKU that is sold out.
         sku: SkuId,
-        /// Whether no unit is held either. A held unit may come back.
+        /// True if no unit is held either. Otherwise a held unit may come back on sale.
         is_final: bool,
     },
     /// No such order, or it is too old to change.
     UnknownOrder,
-    /// The order's status does not allow it.
+    /// The order's status does not allow the request.
     OrderState {
         /// The order's status.
         status: Status,
@@ -78,119 +79,122 @@ pub enum Refusal {
     },
     /// The order asks for a longer hold than a SKU allows.
     HoldTooLong {
-        /// The SKU.
+        /// The SKU whose limit the hold exceeds.
         sku: SkuId,
-        /// Its longest hold. Zero: it holds no units at all.
+        /// The SKU's longest hold. Zero if the SKU allows no holds.
         most: Millis,
     },
-    /// A part of the order was returned after the request's [`Content`](crate::Content) had been read. Of a forgotten order it says only that
-    /// units may have been returned since. Read the order again and repeat.
+    /// Part of the order was returned after the request's [`Content`](crate::Content) had been read. For a forgotten order, this means
+    /// only that units may have been returned since. Read the order again and retry.
     OrderChanged,
     /// The order has fewer units left than the request returns.
     MoreThanLeft {
-        /// The SKU.
+        /// The SKU of which too many units are returned.
         sku: SkuId,
-        /// Its units in the order.
+        /// Units of that SKU that the order still has.
         left: u32,
     },
-    /// Buyers wait in the SKU's line, and nobody buys past them. Or its units are kept for a draw, which nobody may have joined yet.
+    /// Buyers wait in the SKU's line, and a direct order may not bypass them. Also given if the units are reserved for a draw, even one
+    /// that nobody has joined yet.
     InLine {
-        /// The SKU.
+        /// The SKU that has the waiting line.
         sku: SkuId,
         /// Number of waiting places.
         waiting: u32,
     },
-    /// The SKU has no line, or it has ended.
+    /// The SKU has no waiting line, or its line has ended.
     NoLine {
-        /// The SKU.
+        /// The SKU that the request named.
         sku: SkuId,
     },
-    /// The line, or the cluster, has all the places that it may have.
+    /// The line, or the whole cluster, has reached its maximum number of places.
     LineFull {
-        /// The SKU.
+        /// The SKU that has the waiting line.
         sku: SkuId,
     },
     /// A join asks for no unit, or for more than the line allows.
     TooManyUnits {
-        /// The SKU.
+        /// The SKU that has the waiting line.
         sku: SkuId,
         /// Most units of one place.
         most: u32,
     },
-    /// The buyer has a live place that asks for something else.
+    /// The buyer already has a live place in this line, which asks for something different.
     OtherPlace {
-        /// The place.
+        /// The buyer's existing place.
         place: PlaceRef,
     },
     /// No such place.
     UnknownPlace,
-    /// The place cannot be left: it has got its order.
+    /// The buyer cannot leave the place, because it has already got its order.
     PlaceServed {
-        /// The place.
+        /// The place that was served.
         place: PlaceRef,
     },
-    /// Another payment has confirmed the order. The caller must refund this one.
+    /// A different payment has already confirmed the order. The caller must refund the new payment.
     OtherPayment,
-    /// The buyer has had all the tickets that one buyer gets of this line.
+    /// The buyer has used up the tickets that one buyer may get in this line.
     TicketsUsed {
-        /// The SKU.
+        /// The SKU that has the waiting line.
         sku: SkuId,
-        /// One buyer's share.
+        /// Maximum number of tickets per buyer.
         most: u32,
     },
     /// The place cannot be changed: it has ended without an order.
     PlaceOver {
-        /// The place.
+        /// The place that has ended.
         place: PlaceRef,
     },
     /// An order or a choice names a sale. Only the goods under it can be bought.
     NotGoods {
-        /// The sale.
+        /// The sale that was named instead of goods.
         sku: SkuId,
     },
-    /// A choice does not lie under the SKU of the line.
+    /// A join names a choice that does not belong to the sale with the waiting line.
     NotAChoice {
-        /// The choice.
+        /// The SKU that was chosen.
         sku: SkuId,
-        /// The SKU of the line.
+        /// The SKU that has the waiting line.
         sale: SkuId,
     },
-    /// A join of a sale names no choice.
+    /// A request to join the line of a sale names no goods.
     NoChoice {
-        /// The sale.
+        /// The sale that has the waiting line.
         sku: SkuId,
     },
     /// The order would exceed the ceiling of its presale.
     PresaleFull {
         /// The SKU that has the presale.
         sku: SkuId,
-        /// When it opens for everybody.
+        /// When the SKU opens for everybody.
         opens_at: Stamp,
     },
-    /// The order's buyer was erased, so it can only be cancelled whole: the key of a partial return depends on the name.
+    /// The order's buyer was erased, so the order can only be cancelled in full: the idempotency key of a partial return is hashed with
+    /// the buyer's name.
     Erased,
     /// The order does not get its seats, or cannot return them.
     Seats {
-        /// The SKU that has the map; without one, that of the line.
+        /// The SKU that has the seat map. If there is no map, the SKU of the order line.
         sku: SkuId,
-        /// The reason.
+        /// What is wrong with the seats.
         why: SeatRefusal,
     },
-    /// Another order has replaced this one, and has its goods.
+    /// Another order has replaced this one and taken over its goods.
     Replaced,
-    /// A line has offered the order to replace, and it is not confirmed yet.
+    /// The order to replace is an offer from a waiting line, and is not confirmed yet.
     Offered,
     /// The units of a train, and of goods without a limit, cannot be kept off sale.
     NoWriteOff {
-        /// The SKU of the line.
+        /// The SKU of the order line.
         sku: SkuId,
     },
-    /// A replacement is to keep off sale what it gives up, and gives up nothing.
+    /// A replacement asks to keep the units that it gives up off sale, but it gives up none.
     NothingGivenUp,
 }
 
 impl Refusal {
-    /// Rank in the order of precedence. Of several reasons the lowest is given, but a replacement judges its old order before its lines.
+    /// The refusal's rank. Of several reasons, the one with the lowest rank is given. The exception is a replacement, which checks its
+    /// old order before its own lines.
     pub fn precedence(&self) -> u8 {
         match self {
             Refusal::KeyReused | Refusal::OtherPlace { .. } => 0,
@@ -209,7 +213,8 @@ impl Refusal {
             Refusal::Refilling { .. } => 8,
             Refusal::InsufficientStock { .. } => 9,
             Refusal::SoldOut { .. } => 10,
-            // Behind the units: a sold-out sale has nothing left for its opening.
+            // Ranked after the shortages of units: a sold-out sale has nothing left for its opening, so "sold out" is the more useful
+            // reason.
             Refusal::PresaleFull { .. } | Refusal::HoldTooLong { .. } => 11,
             Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
             Refusal::OrderChanged => 13,
@@ -249,7 +254,7 @@ pub enum SkuRefusal {
         /// The current version.
         version: Version,
     },
-    /// The key belongs to another adjustment.
+    /// The idempotency key was already used for a different adjustment.
     #[error("the key belongs to another adjustment")]
     KeyReused,
     /// The pool has fewer units than the adjustment removes.
@@ -261,7 +266,7 @@ pub enum SkuRefusal {
     /// The bound on remembered adjustments is reached.
     #[error("too many adjustments were made lately")]
     Capacity,
-    /// The SKU cannot be removed, or enter or leave a sale: orders have units of it.
+    /// The SKU cannot be removed, or enter or leave a sale, because it has held or confirmed units.
     #[error("orders have {held} held and {confirmed} confirmed units of it")]
     InUse {
         /// Units of held orders.
@@ -272,19 +277,20 @@ pub enum SkuRefusal {
     /// The SKU has no line, or it has ended.
     #[error("it has no line")]
     NoLine,
-    /// The command would change what buyers rely on: the order or a quantity after the first join, a draw, an end.
+    /// The command would change something that buyers rely on: the serving order or a quantity after the first join, a completed draw,
+    /// or the end of the line.
     #[error("the line is fixed")]
     LineFixed,
-    /// A number was entered for a line of arrival, or for one that draws itself.
+    /// A beacon number was entered for a first-come, first-served line, or for a draw without a beacon.
     #[error("the line names no beacon")]
     NoBeacon,
     /// A number was entered while buyers can still join the draw.
     #[error("the draw has not closed yet")]
     DrawEarly {
-        /// When it closes.
+        /// When the draw closes.
         at: Stamp,
     },
-    /// Nobody could join a new draw in time.
+    /// The time of the new draw has passed, so nobody could join it.
     #[error("the time of the draw has passed")]
     DrawPast,
     /// The SKU cannot be removed: places wait in its line.
@@ -301,13 +307,13 @@ pub enum SkuRefusal {
         /// When the sale closes.
         closes_at: Stamp,
     },
-    /// Offers would be held for a shorter time, and the draw has closed.
+    /// The command would shorten the hold time of offers after the draw has closed.
     #[error("the time of offers cannot fall once the draw has closed")]
     OfferShortened,
     /// The number is not spelled in the format of its beacon.
     #[error("the number is not in the format {format}")]
     Misspelled {
-        /// The format.
+        /// The format that the beacon requires.
         format: BeaconFormat,
     },
     /// The command would break a rule of sales.
@@ -322,7 +328,7 @@ pub enum SkuRefusal {
         /// Units of held orders.
         held: u64,
     },
-    /// The command would break a rule of maps.
+    /// The command would break a rule of seat maps.
     #[error(transparent)]
     Map(#[from] MapRefusal),
     /// The stock is not the one that the caller has seen.

@@ -1,6 +1,6 @@
 //! Requests that a node sends in a batch, for buyers or for itself.
 //!
-//! They exist only in the log, so each type is its own serialized form: append variants, never fields.
+//! These types exist only in the log and are serialized directly. Their layout is frozen: append variants, but never add a field.
 
 use std::borrow::Cow;
 
@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 use crate::name::RELEASED_NAME_BYTES;
 use crate::{ChangePlace, Join, Level, Lines, MAX_NAME_BYTES, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
 
-/// Requests of one session in one entry, judged in order.
+/// The requests of one session in one entry. `apply` decides them in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Batch<'a> {
     /// The session that proposes the batch.
     pub session: SessionId,
     /// Number of the batch within the session.
     pub seq: Seq,
-    /// The requests.
+    /// The requests, in the order in which they are applied.
     #[serde(borrow)]
     pub requests: Vec<Request<'a>>,
 }
@@ -27,7 +27,7 @@ pub enum Request<'a> {
     /// Buy units, or hold them.
     #[serde(borrow)]
     Order(OrderRequest<'a>),
-    /// Confirm a held order. With `content`, apply can take the units of an expired order again.
+    /// Confirm a held order. With `content`, `apply` can take the units of an expired order again.
     Confirm(Transition<'a>),
     /// Return a held order.
     Release(Transition<'a>),
@@ -37,7 +37,7 @@ pub enum Request<'a> {
     Extend(Transition<'a>),
     /// Return units of the session's own slice to the pool.
     Return {
-        /// The SKU.
+        /// The SKU whose units are returned.
         sku: SkuId,
         /// Number of units. If the slice has fewer, all of it is returned.
         units: u64,
@@ -52,12 +52,12 @@ pub enum Request<'a> {
     Join(Join<'a>),
     /// Give up a place that waits.
     Leave {
-        /// The place.
+        /// The place to give up.
         place: PlaceRef,
         /// The deadline: an entry with this stamp or a later one refuses the request without effect.
         apply_before: Stamp,
     },
-    /// Another request, with options. A request without any is read and judged faster.
+    /// Wraps another request and adds options. Requests without options stay unwrapped, which is faster to decode and apply.
     #[serde(borrow)]
     With(Box<With<'a>>),
     /// Remove a place, or lower its quantity.
@@ -65,8 +65,8 @@ pub enum Request<'a> {
 }
 
 impl Request<'_> {
-    /// The level that the cluster needs before a node may propose this request. Nodes of older builds cannot read it, or would refuse a
-    /// retry for the length of its key or its buyer.
+    /// The level that the cluster needs before a node may propose this request. At a lower level, older builds could not decode the
+    /// request, or would refuse a retry because its idempotency key or buyer name is too long.
     pub fn level(&self) -> Level {
         match self {
             Request::Order(OrderRequest { buyer, .. }) | Request::Join(Join { buyer, .. }) if buyer.len() > MAX_NAME_BYTES => {
@@ -78,7 +78,8 @@ impl Request<'_> {
         }
     }
 
-    /// First stamp at which it is refused without effect; none for a return, which is never too late.
+    /// The request's deadline: the first stamp at which it is refused without effect. `None` for a return of units, which has no
+    /// deadline.
     pub fn apply_before(&self) -> Option<Stamp> {
         match self {
             Request::Order(order) => Some(order.apply_before),
@@ -92,7 +93,7 @@ impl Request<'_> {
         }
     }
 
-    /// The level that added this kind of request. `apply` refuses it below.
+    /// The level that introduced this kind of request. `apply` refuses the request at a lower level.
     pub(crate) fn since(&self) -> Level {
         match self {
             Request::Order(_)
@@ -112,7 +113,7 @@ impl Request<'_> {
 /// An order as the buyer sent it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderRequest<'a> {
-    /// Key id of the caller, empty if anonymous. Part of the scope of `key`.
+    /// Id of the caller's access key; empty if anonymous. The idempotency key is scoped to this caller.
     #[serde(borrow)]
     pub caller: Cow<'a, str>,
     /// Idempotency key.
@@ -130,16 +131,16 @@ pub struct OrderRequest<'a> {
     pub apply_before: Stamp,
 }
 
-/// A part of an order that goes back.
+/// A request to return part of an order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part<'a> {
-    /// The order. Needs its content as it is now: from it come the buyer and what is left.
+    /// The order, with its current content, which supplies the buyer and the remaining units.
     #[serde(borrow)]
     pub step: Transition<'a>,
-    /// Key id of the caller, empty if anonymous. Part of the scope of `key`.
+    /// Id of the caller's access key; empty if anonymous. The idempotency key is scoped to this caller.
     #[serde(borrow)]
     pub caller: Cow<'a, str>,
-    /// Idempotency key of this return. These keys are apart from those of orders.
+    /// Idempotency key of this return. These keys have a namespace separate from those of orders.
     #[serde(borrow)]
     pub key: Cow<'a, str>,
     /// The units to return; each SKU once.
@@ -147,12 +148,13 @@ pub struct Part<'a> {
     pub lines: Lines,
 }
 
-/// A step in an order's life.
+/// A request to change an order's status: a confirm, a release, a cancel or an extension.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transition<'a> {
-    /// The order.
+    /// The order to change.
     pub order: OrderRef,
-    /// The order's content from the node's order log, if the state has forgotten it. Apply checks it against the remembered fingerprint.
+    /// The order's content from the node's order log, needed if the state has forgotten it. `apply` validates it against the remembered
+    /// fingerprint.
     #[serde(borrow)]
     pub content: Option<Content<'a>>,
     /// The deadline: an entry with this stamp or a later one refuses the request without effect.
@@ -170,6 +172,6 @@ pub struct Content<'a> {
     pub lines: Lines,
     /// Stamp of acceptance.
     pub created: Stamp,
-    /// Node that admitted it.
+    /// The node that admitted the order.
     pub node: NodeId,
 }

@@ -36,7 +36,7 @@ impl Sub for Stamp {
 }
 
 impl Stamp {
-    /// This stamp less `millis`. Saturates, and a deadline beyond the range stays there.
+    /// This stamp minus `millis`. Saturates at zero. The maximum stamp, which means "never", stays unchanged.
     #[must_use]
     pub(crate) fn before(self, millis: Millis) -> Stamp {
         if self.0 == u64::MAX { self } else { Stamp(self.0.saturating_sub(millis.0)) }

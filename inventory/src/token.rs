@@ -1,11 +1,12 @@
-//! Public ids of orders and places, sealed with a MAC.
+//! Public ids of orders and places, authenticated with a MAC.
 //!
-//! An order's id has sixteen bytes, big-endian: epoch (2), log index (6), position (2), and the first six bytes of SipHash-2-4-128 under the
-//! replicated secret. It is printed as 26 characters of Crockford's base 32, lower case. Finding an order takes one look-up and no index. A
-//! mistyped or guessed id is malformed, not somebody else's order. The price is the length of 26 characters.
+//! An order's id has sixteen bytes, big-endian: epoch (2), log index (6), position (2), and the first six bytes of SipHash-2-4-128
+//! under the replicated secret. It is printed as 26 characters of Crockford's base 32, lower case. Finding an order takes one look-up
+//! and no index. A mistyped or guessed id is rejected as malformed instead of naming somebody else's order. The drawback is the length
+//! of 26 characters.
 //!
-//! A place's id has SKU (4), ticket (4), a keyed hash of the buyer (3) and a MAC (5). A cluster that was restored from a backup gives
-//! lost tickets again; the buyer's hash keeps an old id from opening the new owner's place.
+//! A place's id has SKU (4), ticket (4), a keyed hash of the buyer (3) and a MAC (5). A cluster that was restored from a backup issues
+//! lost ticket numbers again. The buyer's hash prevents an old id from accessing the new owner's place.
 
 use std::hash::Hasher;
 
@@ -17,7 +18,7 @@ use crate::{Epoch, LogIndex, OrderRef, PlaceRef, Secret, SkuId, Ticket};
 pub const TOKEN_CHARS: usize = 26;
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
-/// The digit that each byte spells.
+/// Maps each ASCII byte to its base 32 digit, if it is one.
 const DIGITS: [Option<u8>; 256] = {
     let (mut digits, mut digit) = ([None; 256], 0);
     while digit < 32 {

@@ -8,7 +8,7 @@ use crate::{Fingerprint, LateConfirm, Millis, Mode, OrderRef, SkuId, Stamp, Vers
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct SkuView {
-    /// The SKU.
+    /// The SKU that this view describes.
     pub sku: SkuId,
     /// Whether orders draw from slices or from the pool.
     pub mode: Mode,
@@ -26,7 +26,7 @@ pub struct SkuView {
     pub confirmed: u64,
     /// First stamp at which the SKU sells.
     pub opens_at: Option<Stamp>,
-    /// First stamp at which it sells no more.
+    /// First stamp at which the SKU no longer sells.
     pub closes_at: Option<Stamp>,
     /// Whether its owner has stopped the sale.
     pub stopped: bool,
@@ -38,26 +38,26 @@ pub struct SkuView {
     pub late_confirm: LateConfirm,
     /// Version of the settings.
     pub version: Version,
-    /// Places that wait in its line.
+    /// Number of places that wait in the SKU's line.
     pub waiting: u32,
-    /// Whether it is a sale. Then its held and confirmed units are the sums of those under it.
+    /// Whether the SKU is a sale. If so, its held and confirmed units are the sums over the SKUs under it.
     pub is_sale: bool,
-    /// The sale in which it lies.
+    /// The sale that the SKU belongs to.
     pub sale: Option<SkuId>,
-    /// Whether it has presales, past or to come.
+    /// Whether the SKU has any presales, past or future.
     pub has_presales: bool,
-    /// Whether it has a plan of seats itself.
+    /// Whether the SKU has a seat plan of its own, rather than through a sale.
     pub has_plan: bool,
 }
 
 /// Whether a SKU sells at a stamp. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SaleState {
-    /// It sells.
+    /// The SKU is on sale.
     Open,
-    /// It does not sell yet.
+    /// The SKU is not on sale yet.
     NotOpen {
-        /// First stamp at which it sells.
+        /// First stamp at which the SKU sells.
         opens_at: Stamp,
     },
     /// The sale is over, or its owner has stopped it.
@@ -67,9 +67,9 @@ pub enum SaleState {
 /// The state's record of an idempotency key. Only accepted orders have one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyRecord {
-    /// The order that the key owns.
+    /// The order that was created with this key.
     pub order: OrderRef,
-    /// Fingerprint of its request.
+    /// Fingerprint of the original request, which tells a retry from a reuse of the key.
     pub fingerprint: Fingerprint,
 }
 

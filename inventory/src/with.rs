@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::{Level, OrderOptions, Request};
 
-/// Numbers of [`Request::OrderWith`] and [`Request::With`] among the variants.
+/// The serialized variant numbers of [`Request::OrderWith`] and [`Request::With`].
 pub(crate) const ORDER_WITH: u32 = 6;
 pub(crate) const WITH: u32 = 11;
 
@@ -16,12 +16,12 @@ pub struct With<'a> {
     /// The request, which has no options of its own.
     #[serde(borrow, deserialize_with = "bare")]
     pub request: Request<'a>,
-    /// The options.
+    /// The optional fields of the request.
     pub options: OrderOptions,
 }
 
 impl<'a> Request<'a> {
-    /// The request with these options in place of its own, in the oldest serialized form that can hold them.
+    /// Returns the request with its options replaced by `options`, in the oldest serialized form that can hold them.
     #[must_use]
     pub fn with(self, options: OrderOptions) -> Self {
         match self {
@@ -41,7 +41,7 @@ impl<'a> Request<'a> {
         }
     }
 
-    /// Its options.
+    /// The request's options; an empty list if it has none.
     #[inline]
     pub fn options(&self) -> &OrderOptions {
         static NONE: OrderOptions = OrderOptions::NONE;
@@ -73,7 +73,8 @@ pub(crate) mod three_fields {
     }
 }
 
-/// Reads a request, and refuses one with options before it reads on: a few bad bytes could nest a million.
+/// Deserializes a request without options. A nested option wrapper is rejected before any recursion, because a small corrupted entry
+/// could nest a million deep.
 fn bare<'de: 'a, 'a, D: Deserializer<'de>>(deserializer: D) -> Result<Request<'a>, D::Error> {
     deserializer.deserialize_enum("Request", &[], Bare)
 }
@@ -95,7 +96,7 @@ impl<'de> Visitor<'de> for Bare {
     }
 }
 
-/// An enum of which the number of the variant has been read.
+/// Resumes deserializing an enum whose variant number has already been read.
 struct Begun<V> {
     number: u32,
     content: V,

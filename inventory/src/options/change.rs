@@ -1,14 +1,16 @@
-//! The options that change what is sold: replacing an order, selling house seats, and keeping a return off sale.
+//! The order options for *changes*: replacing an order, selling blocked (house) seats, and keeping returned units off sale.
 
 use serde::{Deserialize, Serialize};
 
 use super::{OrderOption, OrderOptions};
 use crate::{Content, Lines, LogIndex, NodeId, Order, OrderRef, Seated, Seats, Stamp, Status, Who};
 
-/// Most [changes](OrderOptions::is_change) that one entry judges. Each may write 71 events, and any other request four.
+/// Maximum number of [changes](OrderOptions::is_change) that one entry processes. The limit exists because a change may write 71
+/// events, whereas any other request writes at most four.
 pub const MAX_CHANGES: usize = 128;
 
-/// An order that is to be replaced, as a node has read it. The serialized layout is frozen: never add a field.
+/// The content of an order that is to be replaced, as the proposing node has read it. The serialized layout is frozen: never add a
+/// field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Former {
     /// The buyer's name.
@@ -16,18 +18,18 @@ pub struct Former {
     /// SKUs and units.
     #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: Lines,
-    /// The seats of these lines.
+    /// The seats of the order's lines.
     pub seats: Seats,
     /// Stamp of acceptance.
     pub created: Stamp,
-    /// Node that admitted it.
+    /// The node that admitted the order.
     pub node: NodeId,
-    /// For a replacement at any age: the fields of [`OrderOption::Forgotten`].
+    /// The fields of [`OrderOption::Forgotten`], for replacing an order that the state may have forgotten.
     pub forgotten: Option<(LogIndex, Status)>,
 }
 
 impl Former {
-    /// The option for this order.
+    /// Builds the option that describes `order` as the order to replace.
     pub fn option(order: &Order, seats: &[Seated], forgotten: Option<(LogIndex, Status)>) -> OrderOption {
         let Order { buyer, lines, created, node, .. } = order;
         let former = Self { buyer: (**buyer).into(), lines: lines.clone(), seats: seats.into(), created: *created, node: *node, forgotten };
@@ -44,14 +46,14 @@ impl Former {
 }
 
 impl OrderOption {
-    /// Whether it links an order to the one before or after it in its chain.
+    /// Whether this option links an order to the one that it replaces or that replaced it.
     pub fn is_link(&self) -> bool {
         matches!(self, Self::Replaces(_) | Self::ReplacedBy(_))
     }
 }
 
 impl OrderOptions {
-    /// Whether they replace an order, take house seats or keep a return off sale.
+    /// Whether these options replace an order, take house seats or keep returned units off sale.
     #[inline]
     pub fn is_change(&self) -> bool {
         self.iter()

@@ -1,11 +1,11 @@
-//! Lists of options: where a new field of an order, a step, a partial return, an event or a SKU goes.
+//! Option lists: the place for any new field of an order, a status change, a partial return, an event or a SKU.
 //!
-//! Entries are positional, so a written struct cannot grow. A list of an enum can: a new field is a variant at the end of
-//! [`OrderOption`] or [`SkuOption`], with its level. Requests, events, snapshots and the digest carry the list without knowing its
-//! variants.
+//! The encoding is positional, so a serialized struct cannot grow, but a list of enum values can. A new field is therefore a variant at
+//! the end of [`OrderOption`] or [`SkuOption`], with its level. Requests, events, snapshots and the digest carry the list without
+//! knowing its variants.
 //!
-//! The fields of [`Level::SHOPS`] have older serialized forms. A list that has only those is still written in them, so that it needs no
-//! higher level. They are converted when they are read, and the code behind sees only lists.
+//! The fields of [`Level::SHOPS`] have older serialized forms. A list with only those fields is still written in the older form, so
+//! that it needs no higher level. Decoding converts that form, so all other code sees only lists.
 
 mod change;
 mod order;
@@ -20,15 +20,15 @@ pub use sku::*;
 
 use crate::Level;
 
-/// One kind of options.
+/// An enum whose variants are optional fields, and can be stored in an option list.
 pub trait Optional: Clone {
-    /// The number of its variant.
+    /// The variant's serialized number, by which a list is sorted.
     fn rank(&self) -> u8;
 
-    /// The level that added its variant.
+    /// The level that introduced the variant.
     fn level(&self) -> Level;
 
-    /// Whether its value is allowed.
+    /// Whether the option's value is valid.
     fn is_in_bounds(&self) -> bool;
 }
 
@@ -46,7 +46,7 @@ impl<T> Options<T> {
     /// The empty list.
     pub const NONE: Self = Self(Vec::new());
 
-    /// Whether it has no option.
+    /// Whether the list has no options.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -69,18 +69,18 @@ impl<T: Optional> Options<T> {
         }
     }
 
-    /// The options that are `wanted`.
+    /// Returns a copy with only the options for which `wanted` is true.
     #[must_use]
     pub fn only(&self, wanted: impl Fn(&T) -> bool) -> Self {
         Self(self.iter().filter(|option| wanted(option)).cloned().collect())
     }
 
-    /// The level that all of them need.
+    /// The highest level that any of the options needs.
     pub fn level(&self) -> Level {
         self.iter().map(T::level).max().unwrap_or_default()
     }
 
-    /// Whether the list is in order and its values are allowed. `apply` must ask: any bytes may decode as a list.
+    /// Whether the list is sorted, has no duplicates, and has valid values. `apply` must check this, because decoding does not.
     pub(crate) fn is_well_formed(&self) -> bool {
         self.0.is_sorted_by(|one, next| one.rank() < next.rank()) && self.iter().all(T::is_in_bounds)
     }

@@ -1,4 +1,4 @@
-//! The options of an order, of its steps and partial returns, and of its events.
+//! The optional fields of an order, of its status changes and partial returns, and of its events.
 
 use std::sync::Arc;
 
@@ -25,55 +25,59 @@ pub enum OrderOption {
     /// How long an order is held, at most [`Settings::longest_hold`](crate::Settings::longest_hold) of each of its SKUs. Zero: it is confirmed
     /// at once. Never together with [`OrderRequest::confirm`](crate::OrderRequest::confirm).
     HoldTtl(Millis),
-    /// The caller's own number of an order, by which it can be found.
+    /// The caller's own reference for an order, by which the order can be looked up.
     Reference(Arc<str>),
     /// JSON text that the caller notes on an order.
     Metadata(Arc<str>),
-    /// The id of the payment that confirms an order. An order keeps its first one.
+    /// The id of the payment that confirms an order. An order keeps the first payment id that it gets.
     Payment(Arc<str>),
-    /// Who gives units or a place back.
+    /// Who returns units, or gives up a place in a waiting line.
     By(Author),
-    /// The presale to which the buyer of an order is entitled. It has no effect unless a presale of this name runs. If one does,
-    /// history keeps the name from [`Level::CHAINS`] on.
+    /// The name of the presale to which the buyer is entitled. It has no effect unless a presale of this name is running. If one is,
+    /// history records the name from [`Level::CHAINS`] on.
     Presale(Arc<str>),
     /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
     Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
-    /// A cancel, whole or in part, that works at any age. If the state has forgotten the order, it believes `status` and the
-    /// step's content.
+    /// Lets a full or partial cancel work however old the order is. If the state has forgotten the order, `apply` trusts `status` and
+    /// the order content in the request.
     Forgotten {
-        /// An index that the node had applied *before* it read the order. Its order log had reached it, without a gap after the order.
+        /// An index that the node had applied *before* it read the order. The node's order log had reached this index, and had no gap
+        /// after the order.
         read_at: LogIndex,
-        /// The status that it read.
+        /// The order's status as the node read it.
         status: Status,
     },
-    /// What the lines of an order ask of their maps, or which seats a partial return gives back. Never empty.
+    /// The seats or journeys that an order's lines ask for, or the seats that a partial return gives back. Never empty.
     SeatWish(Vec<Wish>),
-    /// The seats of an order. A step that has the order's content must have them too.
+    /// The seats of an order. A request that carries the order's content must carry its seats too.
     ///
-    /// Each event of an order with seats is followed by an annotation with this option, which replaces the earlier one. It is empty if a
-    /// partial return has left only lines without seats.
+    /// Each event of an order with seats is followed by an annotation with this option, which replaces the earlier one. The list is
+    /// empty if a partial return has left only order lines without seats.
     Seats(Seats),
-    /// The seats that a partial return gave back. Only in the annotation of its event.
+    /// The seats that a partial return gave back. Appears only in the annotation of that return's event.
     SeatsBack(Seats),
-    /// Replaces [`Payment`](Self::Payment) in the confirm of an erased order, so that no log gets the id again.
+    /// Replaces [`Payment`](Self::Payment) in the confirm of an erased order, so that the payment id is not logged again.
     PaymentHash(Fingerprint),
-    /// The order that ends in the step that accepts this one. The request also needs [`Former`](Self::Former), unless it is a retry.
+    /// The order that this one replaces. The old order ends atomically with the acceptance of the new one. The request also needs
+    /// [`Former`](Self::Former), unless it is a retry.
     Replaces(OrderRef),
-    /// What a node has read of the order that is [replaced](Self::Replaces). It may differ in a retry, so no fingerprint covers it.
+    /// The content of the [replaced](Self::Replaces) order, as a node has read it. It may differ in a retry, so the request's
+    /// fingerprint excludes it.
     Former(Arc<Former>),
-    /// The order that has replaced this one. Only in the annotation of its last event.
+    /// The order that has replaced this one. Appears only in the annotation of the replaced order's last event.
     ReplacedBy(OrderRef),
-    /// An order that is confirmed at once takes the blocked seats that it names.
+    /// The order takes the blocked (house) seats that it names. Allowed only in an order that is confirmed at once.
     House,
-    /// What a cancel or the replacement of a confirmed order gives up stays off sale.
+    /// The units that a cancel, or the replacement of a confirmed order, gives up do not go back on sale.
     WriteOff,
-    /// In the confirm of a replaced order: the last order of its chain, as a node has read it. If that one is confirmed, a replaced order
-    /// without a payment keeps this one.
+    /// In the confirm of a replaced order: the newest order in its chain of replacements, as a node has read it. If the newest order is
+    /// confirmed, and the replaced order has no payment yet, the replaced order records the payment of this confirm.
     NewestOrder(OrderRef),
-    /// In a replacement with [`HoldTtl`](Self::HoldTtl): when the first order of its chain was accepted. The longest hold counts from then.
-    /// No fingerprint covers it.
+    /// In a replacement with [`HoldTtl`](Self::HoldTtl): when the first order in its chain of replacements was accepted. The maximum
+    /// hold time counts from then. The request's fingerprint excludes this option.
     CartBegan(Stamp),
-    /// The name under which the audit log records a sale at the box office, a house sale or a write-off. No fingerprint covers it.
+    /// The name under which the audit log records a sale at the box office, a sale of house seats or a write-off. The request's
+    /// fingerprint excludes this option.
     Audited(Who),
 }
 
@@ -83,7 +87,7 @@ pub type OrderOptions = Options<OrderOption>;
 /// Who makes a request. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Author {
-    /// The shop's server, and any caller that a request does not name.
+    /// The shop's server. This is also the default if a request names no author.
     Shop,
     /// The buyer, with a token.
     Buyer,
@@ -160,7 +164,8 @@ impl Optional for OrderOption {
 }
 
 impl OrderOption {
-    /// Whether history keeps it with the order. The state does not: a kilobyte for each of ten million orders would not fit in memory.
+    /// Whether history stores this option with the order. The state does not: a kilobyte for each of ten million orders would not fit
+    /// in memory.
     pub fn is_kept(&self) -> bool {
         match self {
             Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) | Self::Seats(_) | Self::Replaces(_) | Self::ReplacedBy(_) => true,
@@ -181,7 +186,7 @@ impl OrderOption {
         }
     }
 
-    /// Whether history takes it from the request. It gets the seats from `apply`.
+    /// Whether history copies this option from the request. Seats are the exception among the stored options: `apply` supplies them.
     pub(crate) fn is_noted(&self) -> bool {
         self.is_kept() && !matches!(self, Self::Seats(_))
     }
@@ -216,7 +221,7 @@ impl OrderOption {
 }
 
 impl OrderOptions {
-    /// The list of the three options that [`Level::SHOPS`] wrote as fields.
+    /// Builds a list from the three options that [`Level::SHOPS`] serialized as fields.
     pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
         let mut options =
             Vec::with_capacity(usize::from(hold_ttl.is_some()) + usize::from(reference.is_some()) + usize::from(metadata.is_some()));
@@ -271,24 +276,24 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::Forgotten { read_at, status } = *option { Some((read_at, status)) } else { None })
     }
 
-    /// See [`OrderOption::SeatWish`]. Empty without that option, like the next two.
+    /// See [`OrderOption::SeatWish`]. Empty without that option.
     #[inline]
     pub fn wishes(&self) -> &[Wish] {
         self.iter().find_map(|option| if let OrderOption::SeatWish(all) = option { Some(&**all) } else { None }).unwrap_or_default()
     }
 
-    /// See [`OrderOption::Seats`].
+    /// See [`OrderOption::Seats`]. Empty without that option.
     #[inline]
     pub fn seats(&self) -> &[Seated] {
         self.iter().find_map(|option| if let OrderOption::Seats(all) = option { Some(&**all) } else { None }).unwrap_or_default()
     }
 
-    /// See [`OrderOption::SeatsBack`].
+    /// See [`OrderOption::SeatsBack`]. Empty without that option.
     pub fn seats_back(&self) -> &[Seated] {
         self.iter().find_map(|option| if let OrderOption::SeatsBack(all) = option { Some(&**all) } else { None }).unwrap_or_default()
     }
 
-    /// Sets [`OrderOption::SeatWish`], unless there is no wish. Their order does not count.
+    /// Sets [`OrderOption::SeatWish`], unless `wishes` is empty. They are sorted by SKU, so the caller's order does not matter.
     pub fn set_wishes(&mut self, wishes: impl IntoIterator<Item = Wish>) {
         let mut wishes: Vec<Wish> = wishes.into_iter().collect();
         wishes.sort_by_key(|wish| wish.sku);

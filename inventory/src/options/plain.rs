@@ -1,11 +1,11 @@
-//! Reads and writes the options of orders: the texts of a purchase by hand, and all others by the general codec. So a new option needs no
-//! code here.
+//! Encodes and decodes order options. The texts of a typical purchase are handled by hand for speed, and all other options by the
+//! general codec. So a new option needs no code here.
 
 use super::{Optional, Options};
 use crate::plain::{Onto, Rest};
 use crate::{OrderOption, OrderOptions, codec};
 
-/// Room that is reserved for an announced number of options.
+/// At most this many options are pre-allocated, because the announced count is untrusted.
 const USUAL_OPTIONS: u64 = 4;
 
 impl OrderOption {
@@ -36,7 +36,7 @@ impl Onto<'_> {
 }
 
 impl Rest<'_> {
-    /// Reads the list as it is written, even if it is malformed.
+    /// Decodes an option list without validating it.
     #[inline]
     pub(crate) fn options(&mut self) -> Option<OrderOptions> {
         const PAYMENT: u8 = 3;

@@ -7,22 +7,23 @@ use crate::sale::are_presales_in_bounds;
 use crate::seat::are_stops_in_bounds;
 use crate::{Level, Millis, PlanId, Presale, SkuId, Stops};
 
-/// A setting, or in a command its change: `None` removes it. The serialized layout is frozen: append variants, but never add a field.
+/// An optional setting of a SKU. In a command it is a change of that setting, and `None` removes the setting. The serialized layout is
+/// frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SkuOption {
     /// The longest hold that an order may ask for. Default: [`Settings::hold_ttl`](crate::Settings::hold_ttl).
     MaxHoldTtl(Option<Millis>),
-    /// The SKU is a sale. Only at its creation.
+    /// The SKU is a sale. This can be set only at creation.
     IsSale,
-    /// The sale in which the SKU lies.
+    /// The sale that the SKU belongs to.
     InSale(Option<SkuId>),
     /// All presales of the SKU. An empty list removes them.
     Presales(Vec<Presale>),
-    /// The plan of its seats. Only at its creation, with a stock of zero: the stock follows from the plan.
+    /// The SKU's seat plan. It can be set only at creation, with a stock of zero, because the plan determines the stock.
     Plan(PlanId),
-    /// The stops of a train: 2 or more. Only at its creation, and with a plan.
+    /// The stops of a train: 2 or more. They can be set only at creation, and only with a seat plan.
     Stops(Stops),
-    /// The plan that pages draw for the whole venue. It has no map.
+    /// A seat plan that pages draw as an overview of the whole venue. It is only displayed: no seats are tracked for it.
     Picture(Option<PlanId>),
 }
 
@@ -60,7 +61,7 @@ impl Optional for SkuOption {
 
     fn is_in_bounds(&self) -> bool {
         match self {
-            // Only the state can judge these.
+            // Validating these options requires the state.
             Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) | Self::Plan(_) | Self::Picture(_) => true,
             Self::Stops(stops) => are_stops_in_bounds(stops),
             Self::Presales(presales) => are_presales_in_bounds(presales),
@@ -120,13 +121,13 @@ impl SkuOptions {
         self.iter().find_map(|option| if let SkuOption::Picture(id) = option { *id } else { None })
     }
 
-    /// These settings after `changes`.
+    /// Returns these settings with `changes` applied.
     #[must_use]
     pub fn changed(&self, changes: &Self) -> Self {
         self.iter().chain(changes.iter()).cloned().collect::<Self>().only(|option| !option.is_removal())
     }
 
-    /// The options of [`Level::SHOPS`] among them.
+    /// Extracts the options that existed at [`Level::SHOPS`], in the form that those commands use.
     pub(crate) fn older_form(&self) -> MoreSettings {
         MoreSettings {
             max_hold_ttl: self.iter().find_map(|option| if let SkuOption::MaxHoldTtl(ttl) = option { Some(*ttl) } else { None }),

@@ -5,7 +5,7 @@
 pub enum Planted {
     /// A Desk acknowledges an order when it proposes it.
     AcknowledgeBeforeCommit,
-    /// Batches of closed sessions are judged.
+    /// Batches of closed sessions are applied.
     SkipSessionCheck,
     /// Holds end by the node's wall clock.
     ExpireByWallClock,
@@ -19,15 +19,15 @@ pub enum Planted {
     LimitOffByOne,
     /// An order that would reach the buyer's limit is refused.
     LimitTooStrict,
-    /// A Desk takes its state for fresh without a proof.
+    /// A Desk treats its state as fresh without a read index.
     SoldOutWhileCutOff,
-    /// Two batches are in flight, and the second is judged before the first.
+    /// Two batches are in flight, and the second is applied before the first.
     AcceptGap,
     /// A key is forgotten at its first deadline, although a later step extended it.
     EvictKeysEarly,
-    /// A repeated batch is judged again if it accepted no order.
+    /// A repeated batch is applied again if it accepted no order.
     JudgeRepeatedAgain,
-    /// A proof of freshness counts from its answer, not from its question.
+    /// A read index's lifetime counts from the response instead of from the request.
     ProofFromItsAnswer,
     /// Units stay provisional when apply refuses their request.
     KeepProvisional,
@@ -47,7 +47,7 @@ pub enum Planted {
     IdOfTheEntryBefore,
     /// A cancelled order can be cancelled again, and returns its units again.
     CancelTwice,
-    /// A Desk answers with the index of its session instead of the judging entry's.
+    /// A Desk responds with the index of its session instead of that of the entry that decided the request.
     AnswerIndexOfSession,
     /// The snapshot reader puts the deadlines of keys one bucket too late.
     ReadDeadlinesLate,
@@ -57,13 +57,13 @@ pub enum Planted {
     ForgetWaitersOfSession,
     /// A return adds one unit too many to the pool.
     ReturnUnitTooMany,
-    /// A step is judged by the order's lines as its node knew them, although a part was returned since.
+    /// A status change uses the order's lines as its node read them, although a part was returned since.
     TrustOldLines,
     /// The session of a removed member stays open, with its slices.
     KeepSessionOfRemoved,
-    /// A second vote changes before the first has changed.
+    /// A second member's vote changes before the first change is complete.
     ChangeTwoVotes,
-    /// Old and new voters go on to decide together.
+    /// The steward never ends joint consensus.
     StayJoint,
     /// A direct order is accepted while buyers wait in line.
     SellPastTheLine,
@@ -81,15 +81,15 @@ pub enum Planted {
     ForgetAside,
     /// A direct order takes units of a draw that nobody has joined yet.
     SellBeforeTheDraw,
-    /// The time of offers falls after the draw has closed.
+    /// The hold time of offers can be shortened after the draw has closed.
     ShortenOffers,
-    /// The public record says that its buyer gave up a place or an offer, whoever did.
+    /// The public record blames the buyer for giving up a place or an offer, even if a shop or an operator did it.
     BlameTheBuyer,
     /// A place that was set aside and lowers its quantity stays in the queue of its old quantity.
     LowerInPlace,
     /// A buyer gets any number of tickets.
     TicketsWithoutShare,
-    /// History leaves out every third act of an operator.
+    /// The audit log omits every third command of an operator.
     ForgetActs,
     /// A policy replaces one that its author has not seen.
     OverwritePolicy,
@@ -101,7 +101,7 @@ pub enum Planted {
     LateConfirmSkipsSale,
     /// Goods enter or leave a sale while orders have units of them.
     MoveSoldGoods,
-    /// The lines of an order that share a sale are not added up.
+    /// Order lines in the same sale are checked one by one instead of being added up.
     JudgeLinesApart,
     /// A partial return may name the sale.
     ReturnImpliedLine,
@@ -109,7 +109,7 @@ pub enum Planted {
     LateConfirmPastPresale,
     /// A presale sells while the sale is stopped.
     PresaleIgnoresStop,
-    /// A Desk judges an order by its written lines only.
+    /// A Desk checks only the SKUs that an order names, and ignores the sales above them.
     DeskForgetsSale,
     /// A place that was set aside is served once for each of its choices.
     ServeEachChoice,
@@ -121,7 +121,7 @@ pub enum Planted {
     FinalDespiteHolds,
     /// A forgotten order is cancelled as it was read, although it may have been cancelled since.
     IgnoreSlot,
-    /// The cancel of a remembered order does not write its slot.
+    /// The cancel of a remembered order is not recorded in the table that guards against a second cancel at any age.
     SlotOnlyIfForgotten,
     /// The cancel of a forgotten order leaves no event.
     CancelWithoutEvent,
@@ -149,7 +149,7 @@ pub enum Planted {
     SameSeatTwice,
     /// A late confirm takes its units, but not its seats.
     LateConfirmWithoutSeats,
-    /// The last seat of a row counts as beside the first one of the next.
+    /// The last seat of a row counts as adjacent to the first seat of the next row.
     JoinOverAisle,
     /// The search does not care whether it leaves single seats.
     StrandSingle,
@@ -177,7 +177,7 @@ pub enum Planted {
     SwapPastLine,
     /// A replaced order counts as cancelled, so its cancel succeeds and the shop refunds it.
     RefundReplaced,
-    /// An entry judges any number of changes.
+    /// An entry processes any number of replacements, house seat orders and write-offs.
     EventsUnbounded,
     /// A seat that stays off sale lowers the stock of its goods, and not that of the sale with the plan.
     BlockOnGoods,
@@ -193,7 +193,7 @@ pub enum Planted {
 
 #[cfg(feature = "planted-bugs")]
 impl Planted {
-    /// All of them. The simulated protocol finds each.
+    /// All bugs of this crate. The protocol simulation must detect each one.
     pub const ALL: [Planted; 92] = [
         Planted::AcknowledgeBeforeCommit,
         Planted::SkipSessionCheck,

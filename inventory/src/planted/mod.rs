@@ -42,7 +42,7 @@ macro_rules! planted_switch {
     };
 }
 
-/// The bug that is planted in the whole process. `T` lists the bugs of a crate.
+/// Holds the bug that is planted in the whole process. `T` is the enum of a crate's bugs.
 #[cfg(feature = "planted-bugs")]
 #[derive(Debug)]
 pub struct Plot<T>(std::sync::Mutex<Option<T>>);
@@ -102,7 +102,7 @@ mod switch {
         static ORDER: Cell<usize> = const { Cell::new(0) };
     }
 
-    /// Planted in all threads.
+    /// The bug that is planted in all threads, if any.
     static EVERYWHERE: OnceLock<Planted> = OnceLock::new();
 
     /// Plants a bug on this thread; `None` removes it.

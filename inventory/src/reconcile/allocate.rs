@@ -1,18 +1,18 @@
-//! Distributes one sliced SKU: grants from the pool to nodes, and collects units from nodes.
+//! Distributes one sliced SKU: grants units from the pool to nodes, and collects units from nodes.
 //!
-//! The last units go to the node that has waited longest, and to it in full. A node reports what its waiting buyers need, and the leader
-//! collects it from the others. When two nodes each need more than half of what is left, taking units from each for the other would serve
-//! neither. So the node that asked first keeps its units until it has all that it needs, and nothing is evened out meanwhile. A node whose
-//! need can't be met keeps nothing: a buyer who wants more than all living nodes have must not hold up those who want one unit. When the
-//! leader collects everything from a node, that node returns all at once (`desk/refill.rs`).
+//! The last units all go to the node that has waited longest. A node reports what its waiting buyers need, and the leader collects that
+//! from the other nodes. When two nodes each need more than half of what is left, taking units from each for the other would serve
+//! neither. So the node that asked first keeps its units until it has all that it needs, and nothing is rebalanced meanwhile. A node
+//! whose need cannot be met keeps nothing: a buyer who wants more than all live nodes have must not block buyers who want one unit.
+//! When the leader collects everything from a node, that node returns it all at once (`desk/refill.rs`).
 //!
-//! The price: the second node waits one round longer, and a node with many waiting buyers empties the others before they are asked for
-//! again.
+//! The drawback: the second node waits one round longer, and a node with many waiting buyers empties the other nodes' slices before
+//! those nodes ask for units again.
 
 use crate::reconcile::{Reconciler, SkuStock};
 use crate::{Grant, Mode, Moment, NodeId, SessionId, SkuId};
 
-/// Pre-allocation ignores less than one part in this many of the available units.
+/// Pre-allocation skips amounts smaller than the available units divided by this number.
 const LEAST_PART: u64 = 64;
 
 /// A node that may be granted slices.
@@ -26,16 +26,16 @@ pub(super) struct Ready {
 /// A node's refill request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RefillAsk {
-    /// Units that would last the node for a while.
+    /// Units that the node would like: enough for a short time at its current rate of sales.
     pub(super) units: u64,
-    /// Units that its waiting buyers need.
+    /// Units that the node's waiting buyers need.
     pub(super) needed: u64,
-    /// When its oldest unanswered request came.
+    /// When the node's oldest unanswered refill request arrived.
     pub(super) since: Moment,
     pub(super) until: Moment,
 }
 
-/// Planned changes of some SKUs.
+/// The mode changes, grants and collections that the leader has decided on in one round.
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub(super) modes: Vec<(SkuId, Mode)>,
@@ -55,7 +55,7 @@ impl Reconciler {
             self.collect(now, stock, None, missing, |_| 0, plan);
             return;
         }
-        // Even nothing out while buyers wait: units on their way to them may exceed their node's share.
+        // Do not rebalance while buyers wait: the units being sent to their node may exceed that node's share.
         let somebody_waits = self.ready.iter().any(|ready| self.asks.get(&(stock.sku, ready.node)).is_some_and(|ask| ask.needed > 0));
         let left = self.refills(now, stock, plan);
         self.pre_allocate(stock, left, plan);
@@ -72,10 +72,10 @@ impl Reconciler {
         let asked = |ready: &Ready| self.asks.get(&(stock.sku, ready.node)).map(|ask| (*ready, *ask));
         let mut asks: Vec<_> = self.ready.iter().filter_map(asked).collect();
         asks.sort_by_key(|(ready, ask)| (ask.needed == 0, ask.since, ready.node));
-        // Nodes that asked earlier and keep their units. If two nodes took from each other, neither would ever have enough.
+        // Nodes that asked earlier, and so keep their units. If two nodes took units from each other, neither would ever have enough.
         let mut keeping = Vec::new();
         for (ready, ask) in asks {
-            // Shrinks with the pool, so that the last units do not all go to one node.
+            // This cap shrinks with the pool, so that the last units do not all go to one node.
             let fair = (stock.pool / nodes).max(1);
             let units = ask.units.min(fair).max(ask.needed).min(left);
             if units > 0 {
@@ -88,7 +88,8 @@ impl Reconciler {
             // Compute this before `collect`, which marks nodes as asked.
             let can_be_met = missing <= self.within_reach(now, stock, ready.node, &keeping);
             if wanted > units {
-                // For waiting buyers every node gives, except those that keep theirs. Otherwise only nodes with more than their share give.
+                // If buyers wait, collect from every node except those in `keeping`. Otherwise collect only from nodes with more than
+                // their share.
                 let share = if missing > 0 { 0 } else { share };
                 let keep = |other: &Ready| if keeping.contains(&other.node) { u64::MAX } else { share };
                 self.collect(now, stock, Some(ready.node), wanted - units, keep, plan);
@@ -126,11 +127,12 @@ impl Reconciler {
         }
     }
 
-    /// Collects units for a node that has none, for example because it joined late, from nodes with more than their share. If two such
-    /// nodes appear at once, or one while a return is under way, they may get less than their weight until they ask for more.
+    /// Rebalances slices: collects units from nodes with more than their share for a node that has none, for example because it joined
+    /// late. If two empty nodes appear at once, or one appears during a return, they may get less than their share until they ask for
+    /// more.
     ///
-    /// After a change of weights it does so for every node that lacks more than pre-allocation ignores. Otherwise slices that differ are left
-    /// alone: they do in every sale, and buyers would have to wait for units on their way.
+    /// After a change of weights, this also serves every node whose shortfall is large enough for pre-allocation. Otherwise unequal
+    /// slices are left alone: slices differ in every sale, and buyers would have to wait for the units in transit.
     fn even_out(&mut self, now: Moment, stock: &SkuStock, plan: &mut Plan) {
         let weights: u64 = self.ready.iter().map(|ready| ready.weight).sum();
         let buffer = per_mille(stock.available(), self.config.buffer_per_mille);
@@ -169,8 +171,8 @@ impl Reconciler {
         }
     }
 
-    /// Units that other nodes than `but` may still give. Nodes that keep their units, or have not reported lately, give none. A node that
-    /// was asked already counts with its whole slice, which is on its way.
+    /// The units that nodes other than `but` can still return. Nodes in `keeping`, and nodes without a recent report, count as zero. A
+    /// node that was already asked counts with its whole slice, because those units are in transit.
     fn within_reach(&self, now: Moment, stock: &SkuStock, but: NodeId, keeping: &[NodeId]) -> u64 {
         let is_heard = |node| self.reports.get(&node).is_some_and(|last| now < last.at.after(self.config.silent_after));
         let is_asked = |node| self.collected.contains_key(&(stock.sku, node));

@@ -1,10 +1,10 @@
-//! Configuration of the policy.
+//! Configuration of the reconciler, with which the leader distributes stock.
 
 use std::collections::BTreeMap;
 
 use crate::{Millis, NodeId};
 
-/// Weights, ratios and times of the leader's policy. These settings are local to a node and never affect `apply`.
+/// Weights, ratios and timeouts of the leader's reconciler. These settings are local and never affect `apply`.
 #[derive(Clone, Debug)]
 pub struct ReconcileConfig {
     /// Each node's share of the stock, like its weight in the load balancer. The default is 1. From
@@ -12,7 +12,7 @@ pub struct ReconcileConfig {
     pub weights: BTreeMap<NodeId, u32>,
     /// Per mille of a SKU's available units that pre-allocation keeps in the pool.
     pub buffer_per_mille: u32,
-    /// A node is fenced if it has not reported applying the entries that were committed this long ago.
+    /// The leader closes a node's session if the node has not reported applying the entries that were committed this long ago.
     pub reclaim_after: Millis,
     /// Shortest time between two ticks.
     pub tick_at_least: Millis,
@@ -22,7 +22,7 @@ pub struct ReconcileConfig {
     pub tick_idle: Millis,
     /// How long a refill request is remembered.
     pub refill_ttl: Millis,
-    /// After this time without a report, the policy expects no units from a node for buyers elsewhere.
+    /// After this time without a report from a node, the leader no longer counts on its units for buyers at other nodes.
     pub silent_after: Millis,
     /// Pause before the same units are collected again, or the same session is closed again.
     pub again_after: Millis,

@@ -1,17 +1,18 @@
-//! The leader's policy: grants units to nodes, collects them, fences dead nodes, and switches SKUs between pooled and sliced. Sans-IO.
+//! The leader's reconciler: grants units to nodes, collects them, fences dead nodes, and switches SKUs between pooled and sliced.
+//! Sans-IO.
 //!
-//! Safety does not depend on it: `apply` checks every command, so even a random policy is safe.
+//! Safety does not depend on the reconciler: `apply` validates every command, so even random decisions are safe.
 //!
-//! *Architecture invariant:* the policy keeps no count of units that could drift; it reads the applied state each time.
+//! *Architecture invariant:* the reconciler keeps no count of units that could drift; it reads the applied state each time.
 //! [`Reconciler::wake`] is called again only after the commands of the last call were applied or failed, so no grant is made twice. The
-//! policy skips SKUs that have not changed.
+//! reconciler skips SKUs that have not changed.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `allocate` | pre-allocation, refill and collection of one SKU |
 //! | `reclaim` | fencing |
 //! | `tick` | ticks, which let the cluster clock advance |
-//! | `stock`, `config` | what the policy reads of the state; its configuration |
+//! | `stock`, `config` | what the reconciler reads of the state; its configuration |
 
 mod allocate;
 mod config;
@@ -30,23 +31,23 @@ use crate::{Command, Grant, LogIndex, Mode, Moment, NodeId, SessionId, SkuDemand
 use allocate::{Plan, Ready, RefillAsk};
 use reclaim::Horizon;
 
-/// Most SKUs per call of [`Reconciler::wake`]. Their grants fit one entry.
+/// Maximum number of SKUs that one call of [`Reconciler::wake`] handles, so that their grants fit into one entry.
 pub const MAX_SKUS_PER_WAKE: usize = 1_024;
-/// Most grants in one command. They fit the smallest allowed `max_entry_bytes`.
+/// Maximum number of grants in one command. That many fit into the smallest allowed `max_entry_bytes`.
 pub const MAX_GRANTS_PER_COMMAND: usize = 2_048;
 
 /// A node's report to the leader, sent several times a second. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// The node.
+    /// The reporting node.
     pub node: NodeId,
-    /// Its session, if it has one.
+    /// The node's open session, if it has one.
     pub session: Option<SessionId>,
-    /// Last entry that it has applied.
+    /// The last entry that the node has applied.
     pub applied: LogIndex,
-    /// Whether it is shutting down. It gets no more grants then.
+    /// Whether the node is shutting down, in which case it gets no more grants.
     pub draining: bool,
-    /// Its latest sales.
+    /// The node's recent sales, per SKU.
     pub demands: Vec<SkuDemand>,
 }
 
@@ -64,9 +65,9 @@ pub enum Action {
     Propose(Command<'static>),
     /// Ask a node to return units; its runtime calls [`Desk::give_back`](crate::Desk::give_back).
     CollectReturn {
-        /// The node.
+        /// The node that should return units.
         node: NodeId,
-        /// The SKU.
+        /// The SKU whose units are needed.
         sku: SkuId,
         /// Most units to return.
         units: u64,
@@ -77,7 +78,7 @@ pub enum Action {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AdjustmentWait(u64);
 
-/// The leader's policy. Every node has one; only the leader's acts.
+/// Decides how stock is distributed among the nodes. Every node has a reconciler, but only that of the leader does anything.
 #[derive(Debug)]
 pub struct Reconciler {
     config: ReconcileConfig,
@@ -85,16 +86,17 @@ pub struct Reconciler {
     reports: BTreeMap<NodeId, Reported>,
     /// Nodes that could receive slices at the last call.
     ready: Vec<Ready>,
-    /// SKUs to plan again.
+    /// SKUs whose distribution must be recomputed.
     dirty: BTreeSet<SkuId>,
-    /// SKUs whose slices have yet to follow a changed weight.
+    /// SKUs whose slices have not yet been rebalanced after a change of weights.
     reweighted: BTreeSet<SkuId>,
-    /// SKU at which the next call starts, so that busy low numbers do not starve high ones.
+    /// The SKU at which the next call starts, so that busy SKUs with low ids do not starve those with high ids.
     cursor: SkuId,
     asks: BTreeMap<(SkuId, NodeId), RefillAsk>,
     /// For each waiting negative adjustment, the units that the pool needs for it.
     adjustments: BTreeMap<(SkuId, AdjustmentWait), u64>,
-    /// The last wait. Keeps counting across elections, so that the end of an earlier leader's wait ends no later one.
+    /// The last id given to a waiting adjustment. It is not reset at elections, so that ending a wait of an earlier term cannot end a
+    /// later one.
     last_wait: AdjustmentWait,
     /// When units of a SKU were last collected from a node.
     collected: BTreeMap<(SkuId, NodeId), Moment>,
@@ -103,7 +105,7 @@ pub struct Reconciler {
 }
 
 impl Reconciler {
-    /// A policy that does nothing until [`elected`](Self::elected).
+    /// Creates a reconciler that does nothing until [`elected`](Self::elected) is called.
     pub fn new(config: ReconcileConfig) -> Self {
         Self {
             config,
@@ -122,13 +124,13 @@ impl Reconciler {
         }
     }
 
-    /// This node became the leader. It plans every SKU once, and fences no node before `reclaim_after` from now.
+    /// Tells the reconciler that this node became the leader. It recomputes every SKU once, and fences no node for `reclaim_after`.
     pub fn elected(&mut self, now: Moment, stock: &impl Stock) {
         *self = Self { leading: true, last_tick: Some(now), ..self.anew() };
         self.dirty = (0..stock.sku_count()).map(SkuId).collect();
     }
 
-    /// This node is not the leader any more.
+    /// Tells the reconciler that this node is no longer the leader.
     pub fn deposed(&mut self) {
         *self = self.anew();
     }
@@ -137,14 +139,15 @@ impl Reconciler {
         Self { last_wait: self.last_wait, ..Self::new(self.config.clone()) }
     }
 
-    /// An applied entry changed these SKUs.
+    /// Marks the SKUs that an applied entry has changed, so that their distribution is recomputed.
     pub fn touched(&mut self, skus: &[SkuId]) {
         if self.leading {
             self.dirty.extend(skus);
         }
     }
 
-    /// A node's report arrived. It replaces the last one even with a lower index: a restarted node may have applied less.
+    /// Records a node's report. It replaces the previous one even if its index is lower, because a restarted node may have applied
+    /// less.
     pub fn report(&mut self, now: Moment, report: Report) {
         if self.leading {
             self.reports.insert(report.node, Reported { at: now, report });
@@ -155,7 +158,7 @@ impl Reconciler {
         self.reports.get(&node).map(|reported| &reported.report)
     }
 
-    /// A node asks for `units`, of which its waiting buyers need `needed`.
+    /// Records a node's request for `units`, of which its waiting buyers need `needed`.
     pub fn refill(&mut self, now: Moment, node: NodeId, sku: SkuId, units: u64, needed: u64) {
         if self.leading {
             let since = self.asks.get(&(sku, node)).map_or(now, |before| before.since);
@@ -164,8 +167,8 @@ impl Reconciler {
         }
     }
 
-    /// A negative adjustment waits until the pool has `units`. Until [`adjustment_done`](Self::adjustment_done), the policy grants no units
-    /// of the SKU and collects enough for all its waiting adjustments.
+    /// Registers a negative adjustment that waits until the pool has `units`. Until [`adjustment_done`](Self::adjustment_done), the
+    /// reconciler grants no units of the SKU, and collects enough for all adjustments that wait for it.
     pub fn adjustment_waits(&mut self, sku: SkuId, units: u64) -> AdjustmentWait {
         self.last_wait.0 += 1;
         self.adjustments.insert((sku, self.last_wait), units);
@@ -185,8 +188,8 @@ impl Reconciler {
         waits.map(|(_, units)| *units).reduce(u64::saturating_add)
     }
 
-    /// What to do now. `committed` is the committed index, `stamp` the stamp that a new entry would get. Call it every 10 to 50 ms and
-    /// after a refill request, but not before the proposals of the last call were applied or failed.
+    /// Returns the actions that are due. `committed` is the committed index, and `stamp` is the stamp that a new entry would get. Call
+    /// this every 10 to 50 ms and after a refill request, but not before the proposals of the last call were applied or failed.
     pub fn wake(&mut self, now: Moment, committed: LogIndex, stamp: Stamp, stock: &impl Stock) -> Vec<Action> {
         let mut actions = Vec::new();
         if !self.leading {
@@ -227,8 +230,8 @@ impl Reconciler {
         taken
     }
 
-    /// Finds the nodes that can receive slices: they may sell, their session is open, and they reported applying that entry. If these or their
-    /// weights change, every SKU is planned again.
+    /// Finds the nodes that can receive slices: they may sell, their session is open, and they have reported applying the entry that
+    /// opened it. If these nodes or their weights change, every SKU is recomputed.
     fn find_ready(&mut self, stock: &impl Stock) {
         let sellers = stock.sellers();
         let is_ready = |node: &NodeId, session: &SessionId| {
@@ -258,7 +261,7 @@ impl Reconciler {
     fn forget_old(&mut self, now: Moment) {
         let again_after = self.config.again_after;
         self.collected.retain(|_, at| now < at.after(again_after));
-        // Includes expired requests: other nodes may have waited for their end.
+        // Include the SKUs of expired refill requests: other nodes may have been waiting for those requests to end.
         self.dirty.extend(self.asks.keys().map(|(sku, _)| *sku));
         self.asks.retain(|_, ask| now < ask.until);
         self.dirty.extend(self.adjustments.keys().map(|(sku, _)| *sku));
@@ -267,7 +270,7 @@ impl Reconciler {
     }
 }
 
-/// The mode that a SKU should change to, if any. Between the two thresholds it keeps its mode, so that it does not swing.
+/// The mode that a SKU should switch to, if any. Between the two thresholds the SKU keeps its mode, to avoid flapping.
 fn wanted_mode(stock: &SkuStock, (pooled_below, sliced_above): (u64, u64)) -> Option<Mode> {
     match stock.mode {
         Mode::Sliced if stock.available() < pooled_below => Some(Mode::Pooled),

@@ -1,7 +1,7 @@
 //! Fences nodes that do not keep up: closes their sessions, so that their slices return to the pool.
 //!
-//! A leader that was paused has not read the others' reports. So it fences nobody by them, and counts `reclaim_after` anew; a reclaim may
-//! then come later.
+//! A leader whose process was paused has not yet read the other nodes' reports. So it fences nobody based on the old ones, and restarts
+//! the `reclaim_after` timer. This may delay a reclaim.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -15,7 +15,7 @@ const SAMPLES: u64 = 20;
 #[derive(Debug, Default)]
 pub(super) struct Horizon {
     samples: VecDeque<(Moment, LogIndex)>,
-    /// When each open session was first seen. Its node has `reclaim_after` from then to report it.
+    /// When the leader first saw each open session. The session's node has `reclaim_after` from then to send a report.
     seen: BTreeMap<SessionId, Moment>,
     /// When closing a session was last proposed.
     closing: BTreeMap<SessionId, Moment>,

@@ -1,4 +1,4 @@
-//! The part of the applied state that the policy reads.
+//! The part of the applied state that the reconciler reads.
 
 use crate::{Inventory, Mode, NodeId, SessionId, SkuId, Stamp};
 
@@ -6,15 +6,16 @@ use crate::{Inventory, Mode, NodeId, SessionId, SkuId, Stamp};
 pub trait Stock {
     /// The members that may sell.
     fn sellers(&self) -> Vec<NodeId>;
-    /// A member's share of the stock, relative to the others; none if the leader's configuration has it.
+    /// A member's share of the stock, relative to the others. `None` if there is no member record, so that the leader's configuration
+    /// applies.
     fn weight(&self, node: NodeId) -> Option<u32>;
     /// The open sessions, at most one per node.
     fn open_sessions(&self) -> Vec<(NodeId, SessionId)>;
     /// The number of SKUs. Their ids are `0..sku_count`; removed ones are missing.
     fn sku_count(&self) -> u32;
-    /// One SKU.
+    /// The pool and slices of one SKU; `None` if there is no such SKU.
     fn sku_stock(&self, sku: SkuId) -> Option<SkuStock>;
-    /// First stamp at which an entry would sweep a hold, or draw or serve a line.
+    /// The earliest stamp at which an entry would expire a hold, or draw or serve a waiting line.
     fn next_deadline(&self) -> Option<Stamp>;
     /// First stamp at which an entry would forget a key, an order or an adjustment.
     fn next_forgetting(&self) -> Option<Stamp>;
@@ -27,9 +28,9 @@ pub trait Stock {
 /// The units of one SKU that are for sale, in pool and slices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SkuStock {
-    /// The SKU.
+    /// The SKU that these numbers describe.
     pub sku: SkuId,
-    /// Its mode.
+    /// Whether the SKU is sliced or pooled.
     pub mode: Mode,
     /// See [`Sku::stays_pooled`](crate::Sku::stays_pooled).
     pub stays_pooled: bool,

@@ -1,12 +1,12 @@
 //! Bounds of sales. The decisions of `apply` depend on these values, so changing one requires a new level.
 
-/// Most SKUs on a path: goods, their sale, and the sale above that.
+/// Maximum depth of nesting, in SKUs: goods, their sale, and the sale above that.
 pub const MAX_PATH: usize = 3;
 
 /// Most SKUs under a top sale, at any depth.
 pub const MAX_SALE_SKUS: u16 = 256;
 
-/// Most SKUs under a sale whose line runs. Each look at a place reads them all.
+/// Maximum number of SKUs under a sale with a running waiting line, because examining a place reads all of them.
 pub const MAX_LINE_SKUS: u16 = 64;
 
 /// Most presales of one SKU.

@@ -29,15 +29,16 @@ pub use refusal::*;
 
 use crate::{Line, SkuId};
 
-/// A SKU, then the sales above it.
+/// A SKU, followed by the sales above it.
 pub type Path = SmallVec<[SkuId; MAX_PATH]>;
 
 /// The goods that a place asks for, best first.
 pub type Choices = SmallVec<[SkuId; MAX_CHOICES]>;
 
-/// The written lines, then one line for each sale above them. `sale_of` gives the sale in which a SKU lies.
+/// Returns the order lines in `written`, followed by one implied line for each sale above them. `sale_of` gives the sale that a SKU
+/// belongs to.
 ///
-/// Lines outside all sales are not copied.
+/// If no SKU belongs to a sale, the lines are borrowed, not copied.
 #[inline]
 pub(crate) fn with_implied(written: &[Line], mut sale_of: impl FnMut(SkuId) -> Option<SkuId>) -> Cow<'_, [Line]> {
     let mut all = Cow::Borrowed(written);

@@ -1,7 +1,7 @@
-//! A presale: an earlier opening of a SKU for orders that name it.
+//! A presale: an earlier opening of a SKU for orders that name the presale.
 //!
-//! Its bounds apply to the SKU's ordinary counts. So a presale stores nothing, returns need no rule of their own, and `up_to` includes what
-//! earlier presales sold.
+//! A presale's limits apply to the SKU's ordinary counts. So a presale needs no counters and no special rule for returns, and `up_to`
+//! includes what earlier presales sold.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,20 +11,20 @@ use crate::Stamp;
 /// A presale. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Presale {
-    /// The name that entitles an order; see [`is_presale_name`].
+    /// The name that an order must give to use the presale; see [`is_presale_name`].
     pub name: Box<str>,
-    /// First stamp at which it sells.
+    /// First stamp at which the presale sells.
     pub opens_at: Stamp,
-    /// First stamp at which it sells no more. It ends at the SKU's opening at the latest.
+    /// First stamp at which the presale no longer sells. It ends at the SKU's opening at the latest.
     pub closes_at: Option<Stamp>,
-    /// Most units of the SKU that may be held and confirmed after one of its orders.
+    /// A presale order is refused if the SKU's held and confirmed units would exceed this number.
     pub up_to: Option<u64>,
-    /// Most units of the SKU that a buyer may have after one of its orders.
+    /// A presale order is refused if the buyer's units of the SKU would exceed this number.
     pub per_buyer_limit: Option<u32>,
 }
 
 impl Presale {
-    /// First stamp at which it sells no more, for a SKU that opens at `opening`.
+    /// First stamp at which the presale no longer sells, for a SKU that opens at `opening`.
     pub fn ends_at(&self, opening: Option<Stamp>) -> Stamp {
         let opening = opening.unwrap_or_default();
         self.closes_at.map_or(opening, |closes_at| closes_at.min(opening))

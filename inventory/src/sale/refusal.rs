@@ -8,16 +8,16 @@ use crate::{SkuId, Stamp};
 /// The cases of [`SkuRefusal::Sale`](crate::SkuRefusal::Sale). The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum SaleRefusal {
-    /// The SKU that the command names as the sale is goods.
+    /// The SKU that the command names as the sale is not a sale.
     #[error("only a sale can have SKUs under it")]
     NotASale {
-        /// Those goods.
+        /// The SKU that was named as the sale.
         sku: SkuId,
     },
-    /// A sale would lie in itself, or in a sale under it.
+    /// A sale would contain itself, directly or through another sale.
     #[error("a sale cannot lie in itself, or in a sale under it")]
     Circle,
-    /// A sale would enter or leave another.
+    /// A sale would be moved into or out of another sale.
     #[error("a sale stays where it was created")]
     SaleMoves,
     /// A path would have more than [`MAX_PATH`](crate::MAX_PATH) SKUs.
@@ -26,7 +26,7 @@ pub enum SaleRefusal {
     /// The top sale would have too many SKUs under it.
     #[error("a sale has at most {most} SKUs under it{}", if *most == crate::MAX_LINE_SKUS { " while it has a line" } else { "" })]
     TooManySkus {
-        /// The bound, which is lower with a line.
+        /// The maximum number of SKUs, which is lower while the sale has a waiting line.
         most: u16,
     },
     /// A sale would get a hold time or `late_confirm`.
@@ -35,10 +35,10 @@ pub enum SaleRefusal {
     /// Goods would become a sale.
     #[error("goods cannot become a sale")]
     KindFixed,
-    /// A sale cannot be removed before its SKUs.
+    /// The sale cannot be removed while it still has SKUs under it.
     #[error("{skus} SKUs lie under the sale")]
     NotEmpty {
-        /// Their number, at any depth.
+        /// Number of SKUs under the sale, at any depth.
         skus: u16,
     },
     /// Goods would enter a sale while their own line runs.
@@ -59,10 +59,11 @@ pub enum SaleRefusal {
     /// A line would begin before the presales have ended.
     #[error("a line cannot be set before all presales have ended")]
     PresaleBeforeLine {
-        /// When the last one ends.
+        /// When the last presale ends.
         until: Stamp,
     },
-    /// The presales would end later while a line runs; from [`Level::CHAINS`](crate::Level::CHAINS) on, a line that somebody has joined.
+    /// The command would extend the presales while a waiting line is running. From [`Level::CHAINS`](crate::Level::CHAINS) on, this
+    /// applies only once somebody has joined the line.
     #[error("no presale can run beside a line")]
     PresaleWithLine,
 }

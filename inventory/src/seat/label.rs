@@ -1,30 +1,30 @@
-//! The texts that pages show with a plan. `apply` only keeps them.
+//! The texts that pages show with a seat plan. `apply` stores them but does not interpret them.
 
 use serde::{Deserialize, Serialize};
 
 use super::{MAX_LABEL_BYTES, PlanFault};
 use crate::{NameError, check_sku_text};
 
-/// A text of a plan. The serialized layout is frozen: append variants, but never add a field.
+/// A text that pages show with a seat plan. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Label {
     /// The stage. Without a text, pages use their own word.
     Stage {
-        /// Its name.
+        /// The text to show on the stage.
         text: Option<Box<str>>,
-        /// Its middle.
+        /// The coordinates of the stage's centre.
         at: [i32; 2],
     },
     /// The name of a section or a coach.
     Section {
-        /// The name.
+        /// The text to show for the section.
         text: Box<str>,
-        /// Where it is written.
+        /// The coordinates at which the text is drawn.
         at: [i32; 2],
     },
     /// What buyers read instead of the name of a row.
     Row {
-        /// The text.
+        /// The text to show for the row.
         text: Box<str>,
         /// The name of the row.
         row: Box<str>,

@@ -50,9 +50,9 @@ pub struct Seat(pub u32);
 /// A range of legs. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Journey {
-    /// The number of its first stop, from 0.
+    /// The number of the journey's first stop, from 0.
     pub from: u8,
-    /// The number of its last stop.
+    /// The number of the journey's last stop.
     pub to: u8,
 }
 
@@ -60,12 +60,12 @@ impl Journey {
     /// The only journey of a hall.
     pub const HALL: Self = Self { from: 0, to: 1 };
 
-    /// The numbers of its legs.
+    /// The numbers of the legs that the journey covers.
     pub fn legs(self) -> Range<usize> {
         self.from.into()..self.to.into()
     }
 
-    /// All legs between so many stops. A hall has no stops.
+    /// The journey over a whole route with `stops` stops. A hall has no stops and one leg.
     pub(crate) fn route(stops: usize) -> Self {
         Self { from: 0, to: u8::try_from(stops.saturating_sub(1).max(1)).unwrap_or(u8::MAX) }
     }
@@ -84,7 +84,7 @@ pub struct Block {
     pub reason: Box<str>,
     /// The operator's own reference; at most 200 characters.
     pub reference: Option<Box<str>>,
-    /// Idempotency key, among those of adjustments.
+    /// Idempotency key. It shares one namespace with the keys of stock adjustments.
     pub key: Box<str>,
 }
 
@@ -93,13 +93,13 @@ pub fn check_seat_name(name: &str) -> Result<(), NameError> {
     if name.len() > MAX_SEAT_NAME_BYTES { Err(NameError::TooManyBytes(MAX_SEAT_NAME_BYTES)) } else { check_sku_text(name) }
 }
 
-/// Whether they make 1 to [`MAX_LEGS`] legs, and have valid names that differ.
+/// Whether `stops` form 1 to [`MAX_LEGS`] legs, and have valid, distinct names.
 pub(crate) fn are_stops_in_bounds(stops: &[Box<str>]) -> bool {
     (2..=MAX_LEGS + 1).contains(&stops.len())
         && stops.iter().enumerate().all(|(at, stop)| check_seat_name(stop).is_ok() && !stops[..at].contains(stop))
 }
 
-/// A seat that an ascending list has twice.
+/// Finds a seat that occurs twice in a sorted list.
 pub(crate) fn repeated(sorted: &[Seat]) -> Option<Seat> {
     sorted.windows(2).find(|pair| pair[0] == pair[1]).map(|pair| pair[0])
 }

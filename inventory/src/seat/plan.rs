@@ -1,7 +1,7 @@
-//! A plan: rows of seats, their names, and the bit that each has in a map.
+//! A seat plan: rows of seats, their names, and the bit that each seat has in a seat map.
 //!
-//! Rows are packed into words in their order. A row that does not fit the rest of a word begins the next one, so the search for seats side
-//! by side never looks across words.
+//! Rows are packed into 64-bit words in order. A row that does not fit into the rest of a word starts the next word, so the search for
+//! adjacent seats never crosses a word boundary.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,49 +15,49 @@ use super::{Label, MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_B
 use crate::planted::{self, Planted};
 use crate::{Command, NameError, OperatorCommand, codec};
 
-/// Seats that count as side by side. The serialized layout is frozen: never add a field.
+/// A run of seats that count as side by side. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
-    /// Its name. Rows may share one, such as the two sides of an aisle.
+    /// The row's name. Several rows may share a name, such as the two sides of an aisle.
     pub name: Box<str>,
     /// The names of its 1 to [`MAX_ROW_SEATS`] seats, in their order. The full name of a seat is `ROW-SEAT`.
     pub seats: Vec<Box<str>>,
-    /// Where pages draw each seat. May be empty.
+    /// The coordinates at which pages draw each seat. May be empty.
     pub at: Vec<[i32; 2]>,
 }
 
-/// Checked rows, best first. A plan never changes.
+/// A validated seat plan, with its rows ordered best first. A plan never changes.
 pub struct Plan {
     id: PlanId,
     rows: Arc<[Row]>,
     labels: Arc<[Label]>,
     written_bytes: usize,
-    /// The first seat of each row, and then the number of seats.
+    /// The number of the first seat of each row, followed by the total number of seats.
     firsts: Vec<u32>,
     words: Vec<Word>,
-    /// The hash of each full name with its seat, ascending.
+    /// An index of seats by the hash of their full name, sorted by hash.
     names: Vec<(u64, Seat)>,
 }
 
-/// The seats of one word.
+/// Describes which seats the bits of one 64-bit word of a seat map represent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Word {
     /// The seat of the lowest bit.
     pub(crate) first: u32,
-    /// The bits that are seats. They are the lowest ones.
+    /// A mask of the bits that represent seats. They are always the lowest bits.
     pub(crate) seats: u64,
-    /// The seats whose next bit is in the same row.
+    /// A mask of the seats whose neighbour in the next bit is in the same row.
     pub(crate) joined: u64,
 }
 
-/// Why rows are no plan, and where.
+/// Why a seat plan is invalid, and where.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub struct PlanError {
-    /// The row, from 0.
+    /// Index of the invalid row, from 0.
     pub row: Option<usize>,
-    /// The seat in that row, from 0.
+    /// Index of the invalid seat within that row, from 0.
     pub seat: Option<usize>,
-    /// The label, from 0.
+    /// Index of the invalid label, from 0.
     pub label: Option<usize>,
     /// What is wrong.
     pub fault: PlanFault,
@@ -66,7 +66,7 @@ pub struct PlanError {
 /// What is wrong with a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum PlanFault {
-    /// It is empty.
+    /// The plan has no rows.
     #[error("a plan needs at least one row")]
     NoRows,
     /// A row is empty or too long.
@@ -78,13 +78,13 @@ pub enum PlanFault {
     /// A row has positions for only some of its seats, or too many.
     #[error("a row has one position for each seat, or none")]
     Positions,
-    /// Two seats have one full name.
+    /// Two seats have the same full name.
     #[error("an earlier seat has the same full name")]
     SameName,
     /// A label is for a row that the plan lacks.
     #[error("the plan has no such row")]
     UnknownRow,
-    /// It exceeds [`MAX_PLAN_SEATS`] or [`MAX_PLAN_BYTES`].
+    /// The plan exceeds [`MAX_PLAN_SEATS`] or [`MAX_PLAN_BYTES`].
     #[error("the plan is too large: it may have 65,536 seats, and 1 MB of names and positions")]
     TooLarge,
 }
@@ -101,7 +101,7 @@ impl fmt::Display for PlanError {
 }
 
 impl Plan {
-    /// Checks the rows and indexes their names.
+    /// Validates the rows and indexes their seat names.
     pub fn new(rows: impl Into<Arc<[Row]>>) -> Result<Self, PlanError> {
         Self::labelled(rows.into(), Arc::new([]))
     }
@@ -128,37 +128,38 @@ impl Plan {
         }
     }
 
-    /// What is left of a removed plan: its id, and no seat.
+    /// Creates the tombstone of a removed plan, which has its id but no seats.
     pub(crate) fn removed(id: PlanId) -> Self {
         Self { id, rows: Arc::new([]), labels: Arc::new([]), written_bytes: 0, firsts: vec![0], words: Vec::new(), names: Vec::new() }
     }
 
-    /// Whether it stands for a plan that was removed. It knows no seat then.
+    /// Whether this is the tombstone of a removed plan, which has no seats.
     pub fn is_removed(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// The hash of its rows and labels.
+    /// The plan's id: a hash of its rows and labels.
     pub fn id(&self) -> PlanId {
         self.id
     }
 
-    /// Its rows, best first.
+    /// The plan's rows, best first.
     pub fn rows(&self) -> &Arc<[Row]> {
         &self.rows
     }
 
-    /// Its labels.
+    /// The texts that pages show with the plan.
     pub fn labels(&self) -> &Arc<[Label]> {
         &self.labels
     }
 
-    /// The number of its seats.
+    /// The total number of seats in all rows.
     pub fn seat_count(&self) -> u32 {
         self.firsts.last().copied().unwrap_or(0)
     }
 
-    /// The number of its words. A map has them once for each leg, and at most [`MAX_MAP_WORDS`](super::MAX_MAP_WORDS) in all.
+    /// The number of 64-bit words that the plan's seats take. A seat map has that many for each leg, and at most
+    /// [`MAX_MAP_WORDS`](super::MAX_MAP_WORDS) in all.
     pub fn word_count(&self) -> usize {
         self.words.len()
     }
@@ -181,18 +182,18 @@ impl Plan {
         (row < self.rows.len()).then(|| (row, (seat.0 - self.firsts[row]) as usize))
     }
 
-    /// The command that adds it to a cluster.
+    /// The log command that adds this plan to a cluster.
     pub fn command(&self) -> Command<'static> {
         Command::Operate(Box::new(self.addition()))
     }
 
-    /// The same without its frame. Only a plan with labels needs more than [`Level::SEATS`](crate::Level::SEATS).
+    /// The operator's command that adds this plan. Only a plan with labels needs a level above [`Level::SEATS`](crate::Level::SEATS).
     pub fn addition(&self) -> OperatorCommand {
         let (rows, labels) = (Arc::clone(&self.rows), Arc::clone(&self.labels));
         if labels.is_empty() { OperatorCommand::AddPlan(rows) } else { OperatorCommand::AddLabelledPlan { rows, labels } }
     }
 
-    /// What it counts as. This is equal on all replicas, unlike the memory that it really takes.
+    /// The size that is charged against the cluster's limit for plans. It is equal on all replicas, unlike the real memory use.
     pub(crate) fn bytes(&self) -> usize {
         self.written_bytes + self.names.len() * SEAT_BYTES
     }
@@ -245,12 +246,12 @@ impl Row {
     }
 }
 
-/// The bytes of which the id is the hash. A plan without labels has those of release 0.3.0.
+/// The bytes that are hashed for a plan's id. For a plan without labels they are the same as in release 0.3.0, so its id is unchanged.
 pub(crate) fn written(rows: &[Row], labels: &[Label]) -> Vec<u8> {
     if labels.is_empty() { codec::encode(&rows) } else { codec::encode(&(rows, labels)) }
 }
 
-/// The first seat of each checked row and the number of seats; the words.
+/// Packs validated rows into 64-bit words. Returns the first seat of each row followed by the seat count, and the words.
 fn pack(rows: &[Row]) -> (Vec<u32>, Vec<Word>) {
     let (mut firsts, mut words, mut first) = (vec![0], Vec::<Word>::new(), 0_u32);
     for row in rows {
@@ -282,7 +283,7 @@ fn index(rows: &[Row]) -> Vec<(u64, Seat)> {
     names
 }
 
-/// Needs no secret: only operators add plans.
+/// The hash needs no secret key against collision attacks, because only operators add plans.
 fn name_hash(name: &str) -> u64 {
     SipHasher13::new().hash(name.as_bytes())
 }

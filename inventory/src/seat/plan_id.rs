@@ -11,7 +11,7 @@ use thiserror::Error;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PlanId(pub [u8; 16]);
 
-/// A text is not the id of a plan.
+/// The error for a text that is not a valid plan id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("the id of a plan has 32 hexadecimal digits")]
 pub struct NotAPlanId;

@@ -17,7 +17,7 @@ pub enum SeatRefusal {
         /// The longest run of free seats.
         most: u32,
     },
-    /// A wish names a SKU without a map on its path.
+    /// The request asks for seats, but neither the SKU nor a sale above it has a seat plan.
     #[error("the SKU has no seats")]
     NoPlan,
     /// The plan has no such seat.
@@ -26,28 +26,28 @@ pub enum SeatRefusal {
     /// The journey has no leg, or leaves the route.
     #[error("the route has no such journey")]
     UnknownJourney,
-    /// The party names a seat twice.
+    /// The order names a seat twice.
     #[error("a seat is named twice")]
     SameSeat(Seat),
-    /// A line names more or fewer seats than it has units.
+    /// An order line names more or fewer seats than it has units.
     #[error("a line must name as many seats as its quantity")]
     Count,
-    /// The party exceeds [`MAX_PARTY`].
+    /// The order asks for more than [`MAX_PARTY`] seats of one seat map.
     #[error("an order gets at most {MAX_PARTY} seats of one plan")]
     PartyTooLarge,
-    /// The lines of a party ask for different things, or a line both chooses seats and says `apart`.
+    /// Order lines that share a seat map ask for different things, or one line both names seats and says `apart`.
     #[error("lines that share seats need the same journey, and must all name their seats, all say apart, or all do neither")]
     PartyDiffers,
     /// A return names a seat that this line of the order does not have.
     #[error("the order does not have that seat")]
     NotOwn(Seat),
-    /// An order for house seats leaves the choice of some seats to the map.
+    /// An order for house seats does not name all its seats.
     #[error("an order for house seats must name all its seats")]
     NotNamed,
     /// An order for house seats names one that is neither blocked nor in the order that it replaces.
     #[error("a chosen seat is not blocked")]
     NotBlocked(Seat),
-    /// An order for house seats has a journey. A seat is blocked on all legs, so the other legs would go on sale.
+    /// An order for house seats is for a train. A seat is blocked on all legs, so the legs outside the journey would go on sale.
     #[error("a train has no house seats")]
     HouseOnTrain,
 }
@@ -95,7 +95,7 @@ pub enum MapRefusal {
     /// All maps together would exceed [`MoreParams::max_maps_bytes`](crate::MoreParams::max_maps_bytes).
     #[error("the cluster has no room for another map of seats; retire or remove SKUs that have one")]
     Full,
-    /// The SKU itself has no plan.
+    /// The SKU has no seat plan of its own.
     #[error("it has no plan")]
     NoPlan,
     /// The plan has no such seat.
@@ -110,7 +110,7 @@ pub enum MapRefusal {
     /// A seat to unblock is not blocked.
     #[error("a seat is not blocked")]
     NotBlocked(Seat),
-    /// A line would serve a train. A place names no journey.
+    /// The command would give a train a waiting line. That cannot work, because a place in a line names no journey.
     #[error("a SKU with stops cannot be sold by a line")]
     LineOnTrain,
 }

@@ -2,12 +2,13 @@
 
 use super::Seat;
 
-/// The seats of a map for one journey. Seat `n` is bit `n % 8` of byte `n / 8`, where bit 0 is the lowest. A seat without any bit is sold.
+/// The state of all seats for one journey, as bitmaps. Seat `n` is bit `n % 8` of byte `n / 8`, where bit 0 is the lowest. A seat that
+/// is in none of the bitmaps is sold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SeatMap {
     /// The seats that are free on all legs of the journey.
     pub free: Vec<u8>,
-    /// The seats that are held on any of them.
+    /// The seats that are held on any leg of the journey.
     pub held: Vec<u8>,
     /// The blocked seats.
     pub blocked: Vec<u8>,

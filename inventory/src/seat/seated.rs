@@ -1,4 +1,4 @@
-//! What an order asks of a map, and what it gets.
+//! The seats that an order asks for, and those that it gets.
 
 use std::sync::Arc;
 
@@ -8,41 +8,43 @@ use smallvec::SmallVec;
 use super::{Journey, Seat};
 use crate::{Applied, Event, EventKind, OrderOption, OrderRef, SkuId};
 
-/// Seats of one line, ascending.
+/// The seats of one order line, ascending.
 pub type SeatList = SmallVec<[Seat; 4]>;
 
 /// The seats of an order: one item for each line that has a map, in the order of the lines.
 pub type Seats = Arc<[Seated]>;
 
-/// What a line asks for beyond the best seats side by side for the whole route. The serialized layout is frozen: never add a field.
+/// An order line's seat preferences, where they differ from the default: the best seats side by side, for the whole route. The
+/// serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wish {
-    /// The SKU of the line.
+    /// The SKU of the order line.
     pub sku: SkuId,
-    /// None: the whole route.
+    /// The legs to travel; `None` for the whole route.
     pub journey: Option<Journey>,
-    /// One chosen seat for each unit. Empty: the best available, or in a return the line's last ones.
+    /// One chosen seat for each unit. If empty, an order gets the best available seats, and a return gives back the order line's last
+    /// ones.
     #[serde(deserialize_with = "crate::cautious::list")]
     pub seats: SeatList,
-    /// Whether the party takes the closest free seats if none are side by side.
+    /// Whether the buyer accepts the closest free seats if none are side by side.
     pub apart: bool,
 }
 
-/// The seats of one line. The serialized layout is frozen: never add a field.
+/// The seats that one order line got. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seated {
-    /// The SKU of the line.
+    /// The SKU of the order line.
     pub sku: SkuId,
-    /// The SKU that has the map: that of the line, or a sale above it.
+    /// The SKU that has the seat map: that of the order line, or a sale above it.
     pub map: SkuId,
-    /// The legs for which it has the seats.
+    /// The legs for which the seats are taken.
     pub journey: Journey,
-    /// One for each unit.
+    /// One seat for each unit.
     #[serde(deserialize_with = "crate::cautious::list")]
     pub seats: SeatList,
 }
 
-/// The seats of the order that `events[at]` accepts or changes. The next event has them.
+/// The seats of the order that `events[at]` accepts or changes. They are read from the annotation that follows that event.
 pub fn seats_behind(events: &[Event], at: usize) -> Option<&Seats> {
     let EventKind::Annotated { options, .. } = &events.get(at.checked_add(1)?)?.kind else { return None };
     options.iter().find_map(|option| if let OrderOption::Seats(seats) = option { Some(seats) } else { None })

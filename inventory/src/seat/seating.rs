@@ -1,4 +1,4 @@
-//! Turns the names of a map's seats and stops into numbers, and back. Plan and stops never change, so no lock on the state is needed.
+//! Converts the names of a map's seats and stops to numbers, and back. Plan and stops never change, so this needs no lock on the state.
 
 use std::sync::Arc;
 
@@ -15,13 +15,13 @@ pub type Stops = Arc<[Box<str>]>;
 pub struct Seating {
     /// The SKU that has the plan.
     pub map: SkuId,
-    /// The plan.
+    /// The rows and names of the seats.
     pub plan: Arc<Plan>,
-    /// Empty for a hall.
+    /// The names of a train's stops; empty for a hall.
     pub stops: Stops,
 }
 
-/// Why names make no wish.
+/// Why the seat and stop names in a request are invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum WishError {
     /// The plan has no seat of this name.
@@ -33,21 +33,21 @@ pub enum WishError {
     /// The route has no stop of this name. A hall has none.
     #[error("there is no stop {0:?}")]
     UnknownStop(String),
-    /// The journey has no leg.
+    /// The journey does not end after it begins.
     #[error("a journey must end at a later stop than it begins")]
     Backwards,
-    /// `apart` would have no effect.
+    /// An order line both names its seats and says `apart`, which would have no effect.
     #[error("a line that names its seats cannot also say apart")]
     ApartWithSeats,
 }
 
 impl Seating {
-    /// Whether it has stops.
+    /// Whether this is a train, which has stops, rather than a hall.
     pub fn is_train(&self) -> bool {
         !self.stops.is_empty()
     }
 
-    /// All legs.
+    /// The journey over all legs of the route.
     pub fn route(&self) -> Journey {
         Journey::route(self.stops.len())
     }
@@ -73,7 +73,8 @@ impl Seating {
         }
     }
 
-    /// The wish of a line of `sku`; none if it has only defaults. Requests that mean the same get equal wishes, and so equal fingerprints.
+    /// Builds the seat preferences for an order line of `sku`; `None` if they are all defaults. Equivalent requests get equal results,
+    /// and so equal fingerprints.
     pub fn wish(
         &self,
         sku: SkuId,

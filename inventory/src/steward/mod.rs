@@ -1,20 +1,21 @@
-//! The leader's steward: makes the membership of Raft follow the [`MemberRecords`](crate::MemberRecords), one step at a time. Sans-IO.
+//! The leader's steward: makes the Raft membership follow the [`MemberRecords`](crate::MemberRecords), one step at a time. Sans-IO.
 //!
-//! [`Steward::look`] compares what is wanted with what is, and returns the next step and what the other changes wait for. It keeps nothing that
-//! a new leader lacks, so the next leader completes a change whose leader died.
+//! [`Steward::look`] compares the desired membership with the actual one, and returns the next step and what the other changes wait
+//! for. The steward keeps no state that a new leader would need, so the next leader completes a change whose leader died.
 //!
-//! Safety: `apply` admits one change of votes at a time, and removals besides. Before the steward changes votes, it checks three things, because Raft checks none of
-//! them, and counts a new set of voters from the moment it is logged:
+//! Safety: `apply` admits one change of votes at a time, plus removals. Raft uses a new set of voters from the moment it is logged, and
+//! does not check whether that is safe. So the steward checks three things before it changes votes:
 //!
-//! * A majority of the old and one of the new voters answered within the leader's lease and are nearly level with its log. Otherwise nothing
-//!   might ever commit again.
-//! * A majority of the new voters has all history, and is nearly level with the log: a member that is far behind does not know yet what it
-//!   lacks. Finished orders are in the order log only, which Raft does not replicate: three quick replacements would lose them.
-//! * The leader keeps its vote, or hands the leadership over first. A leader without a vote would go on leading, and nobody could replace it
-//!   in order.
+//! * A majority of the old voters and a majority of the new voters have responded within the leader's lease, and have nearly caught up
+//!   with its log. Otherwise nothing might ever commit again.
+//! * A majority of the new voters has all history, and has nearly caught up with the log: a member that lags far does not know yet
+//!   which history it lacks. Finished orders are only in the order log, which Raft does not replicate, so three quick replacements
+//!   would lose them.
+//! * The leader keeps its vote, or transfers the leadership first. A leader without a vote would go on leading, with no orderly way to
+//!   replace it.
 //!
-//! Every refusal and every wait that does not end by itself names a [`WayOut`]. It works whichever members are lost, as long as a majority of
-//! the voters is left.
+//! Every refusal, and every wait that does not end by itself, names a [`WayOut`] for the operator. That advice works whichever members
+//! are lost, as long as a majority of the voters is left.
 //!
 //! A joint membership, in which old and new voters decide together, is ended before anything else.
 //!
@@ -54,14 +55,15 @@ pub enum Step {
     SetVoters(Vec<NodeId>),
     /// Let only the newer set of voters decide.
     EndJoint,
-    /// `by` has the log, and takes the place of `old`, which leaves. Neither has a vote.
+    /// The learner `by` has caught up with the log and replaces the learner `old`, which leaves.
     Replace {
         /// The member that leaves.
         old: NodeId,
         /// The member that takes its place.
         by: NodeId,
     },
-    /// Close the session of a member that shall not sell. The member does not close it itself: it finishes its orders and returns its units.
+    /// Close the session of a member that should stop selling. The member does not close the session itself: it only finishes its
+    /// orders and returns its units.
     CloseSession(SessionId),
     /// Stop sending the log to this node, which has no vote.
     Drop(NodeId),
@@ -86,7 +88,7 @@ impl fmt::Display for Step {
     }
 }
 
-/// What to do, and what has to wait.
+/// The steward's decision: the next step, and the changes that have to wait.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Plan {
     /// The next step; none if there is nothing to do now.
@@ -96,7 +98,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Takes `step`, unless another one comes first.
+    /// Makes `step` the next step unless one is already chosen, and lists the change as pending.
     fn take(&mut self, node: NodeId, change: Change, step: Step) {
         self.step.get_or_insert(step);
         self.wait(node, change, Wait::Turn);
@@ -107,11 +109,11 @@ impl Plan {
     }
 }
 
-/// The steward. Every node has one; only the leader's acts.
+/// Drives membership changes. Every node has a steward, but only that of the leader does anything.
 #[derive(Debug)]
 pub struct Steward {
     config: StewardConfig,
-    /// Since when this leader has seen that a member shall not sell.
+    /// For each drained or leaving member, when this leader first saw that it should stop selling.
     unwanted: BTreeMap<NodeId, Moment>,
 }
 
@@ -121,7 +123,8 @@ impl Steward {
         Self { config, unwanted: BTreeMap::new() }
     }
 
-    /// What to do now. The view must be of a state that has applied the current membership. Call it again when the step is done or has failed.
+    /// Returns the next step and the pending changes. `view` must come from a state that has applied the current membership. Call this
+    /// again when the step has completed or failed.
     pub fn look(&mut self, now: Moment, view: &View<'_>) -> Plan {
         let unwanted = |record: &&MemberRecord| record.stay == Stay::Leaving || (record.stay == Stay::Here && record.drained);
         let unwanted: BTreeMap<_, _> = view
@@ -154,9 +157,10 @@ impl Steward {
     fn arrive(&self, view: &View<'_>, record: &MemberRecord, plan: &mut Plan) {
         match view.records.standing(record.node) {
             Some(Standing::Joining) => plan.take(record.node, Change::Join, Step::AddLearner(record.node)),
-            // A change of its vote says more.
+            // If the member's vote is changing, that change is reported instead, because it is more informative.
             Some(Standing::Member) if view.records.wants_vote(record.node) == view.records.membership().votes(record.node) => {
-                // A voter takes a place together with the vote. An old member that is giving up its vote does that first.
+                // Only learners are replaced here: a new voter replaces the old member when it gets the vote. An old member that is
+                // being demoted completes that first.
                 let is_learner = |old: &NodeId| !view.records.membership().votes(*old) && !view.records.wants_vote(*old);
                 let stays = |old: &NodeId| view.records.get(*old).is_some_and(|old| old.stay == Stay::Here);
                 let old = record.replaces.filter(|old| !record.vote && is_learner(old) && stays(old));
@@ -183,9 +187,9 @@ impl Steward {
         match peer.session {
             Some(session) if now >= since.after(has_time) => plan.take(node, change, Step::CloseSession(session)),
             Some(_) => plan.wait(node, change, Wait::Orders),
-            // While it votes, the change of its vote says what it waits for.
+            // While the member still votes, the change of its vote reports what it waits for.
             None if !is_leaving || membership.votes(node) => {}
-            // It was elected while it lost its vote. If it dropped itself, nobody would lead until the voters noticed.
+            // The leader was elected while it was losing its vote. If it dropped itself, nobody would lead until the voters noticed.
             None if node == view.leader => self.hand_over(view, (node, change), membership.voters(), plan),
             None => plan.take(node, change, Step::Drop(node)),
         }

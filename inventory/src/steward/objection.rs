@@ -1,7 +1,8 @@
-//! Which commands the leader refuses before it logs them. It knows what `apply` cannot: who answers, and who has the history.
+//! The member commands that the leader refuses before it logs them. The leader knows what `apply` cannot: which members respond, and
+//! which have the history.
 //!
-//! A command that only gets the cluster out of trouble is never refused for that trouble: taking a change back, and taking the vote of a silent
-//! member. Otherwise each of two lost members would block the removal of the other.
+//! A command that only helps the cluster recover is never refused because of the failure that it addresses. That covers reverting a
+//! change, and taking the vote from an unresponsive member. Otherwise each of two lost members would block the removal of the other.
 
 use std::fmt;
 
@@ -9,17 +10,17 @@ use super::pending::State;
 use super::{Change, Pending, Steward, View, Wait, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, Moment, NodeId, RecordChange};
 
-/// With fewer voters none may fail.
+/// The smallest number of voters that tolerates the failure of one.
 const SPARE_VOTERS: usize = 3;
 
 /// Why the leader does not log a command on a member record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Objection {
-    /// The member records do not allow it.
+    /// The command breaks a rule of the member records.
     Refused(MemberRefusal),
     /// This other change of votes is not complete.
     Busy(Pending),
-    /// It would wait like this, perhaps for ever.
+    /// The change would have to wait for the given reason, perhaps for ever.
     Blocked(Pending),
     /// Fewer than three voters would be left.
     NoSpare {
@@ -55,8 +56,8 @@ impl fmt::Display for Objection {
 }
 
 impl Steward {
-    /// Whether the view must say how much history the members have: for the steward's plan, or to [vet](Self::vet) a command. Finding that out
-    /// takes long if a member is down.
+    /// Whether the view must include how much history each member has, for the steward's next step or to [validate](Self::vet) a
+    /// command. Callers avoid fetching that needlessly, because it takes long if a member is down.
     pub fn needs_history(records: &MemberRecords, command: Option<&MemberCommand>) -> bool {
         match command {
             None
@@ -68,8 +69,8 @@ impl Steward {
         }
     }
 
-    /// The level that a cluster of `level` needs for a command, unless the leader refuses it. That is [`Level::REPAIRS`] only if the older
-    /// rules refuse to take a change back, and waiting does not help.
+    /// Validates a command for a cluster at `level`, and returns the level that the command needs. That is [`Level::REPAIRS`] only if
+    /// the older rules refuse to revert a change, and waiting would not help.
     pub fn vet(&self, view: &View<'_>, level: Level, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let (records, node) = (view.records, command.node());
         let (next, needed) = match records.after_at(level, command) {
@@ -87,22 +88,23 @@ impl Steward {
                 return Err(Objection::NoSpare { node });
             }
             if let Some(wait) = self.blocks_loss(&View { records: &next, ..*view }, node) {
-                // A joint membership ends by itself, and other voters count then.
+                // A joint membership ends by itself, and a different set of voters counts afterwards. So report "busy" rather than
+                // "blocked".
                 let joint = self.pending(view).next().filter(|_| records.membership().is_joint());
-                // Also for a demotion: that has not begun, so there is nothing to take back.
+                // A demotion is also reported as a removal: it has not begun, so the advice must not be to revert it.
                 return Err(joint.map_or(Objection::Blocked(Pending { node, change: Change::Leave, wait }), Objection::Busy));
             }
         }
         Ok(needed)
     }
 
-    /// Adds to a refusal how far the change in its way is.
+    /// If another change of votes caused the refusal, adds the progress of that change.
     pub fn explain(&self, view: &View<'_>, refusal: MemberRefusal) -> Objection {
         let MemberRefusal::VoteChange { node } = refusal else { return Objection::Refused(refusal) };
         self.pending(view).find(|pending| pending.node == node).map_or(Objection::Refused(refusal), Objection::Busy)
     }
 
-    /// What the loss of a vote would wait for, if only an operator could end the wait.
+    /// What taking the vote from `node` would wait for, if that is a wait that only an operator can end.
     fn blocks_loss(&self, view: &View<'_>, node: NodeId) -> Option<Wait> {
         if !self.has_answered(view, node) {
             return self.has_majority(view, view.records.membership().voters()).err();
@@ -111,13 +113,13 @@ impl Steward {
         alone.map(|pending| pending.wait).or_else(|| self.lacks_after_losses(view, node))
     }
 
-    /// The time decides only when a session is closed.
+    /// Lists the pending changes. The time passed is arbitrary, because it only affects when a session is closed.
     fn pending(&self, view: &View<'_>) -> impl Iterator<Item = Pending> {
         self.plan(Moment(0), view).pending.into_iter()
     }
 }
 
-/// Whether the cluster has one voter less after a command. A vote that was only wanted is no loss.
+/// Whether the command leaves the cluster with one voter fewer. Cancelling a promotion that has not happened yet does not count.
 fn takes_a_vote(records: &MemberRecords, next: &MemberRecords, command: &MemberCommand) -> bool {
     records.wants_vote(command.node()) && !next.wants_vote(command.node()) && !records.is_taken_back_by(command)
 }

@@ -1,4 +1,4 @@
-//! What a change waits for, as the operator reads it.
+//! What a membership change waits for, and the messages that tell the operator.
 
 use std::fmt;
 
@@ -12,64 +12,64 @@ use crate::{Millis, NodeId};
 pub struct Pending {
     /// The member that changes.
     pub node: NodeId,
-    /// The change.
+    /// The kind of change.
     pub change: Change,
-    /// What it waits for.
+    /// What the change waits for.
     pub wait: Wait,
 }
 
 /// A change of one member. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// It becomes a member, or catches up.
+    /// The node becomes a member, or catches up with the log.
     Join,
-    /// It gets its vote.
+    /// The member becomes a voter.
     Promote,
-    /// It loses its vote, and stays.
+    /// The member loses its vote, but stays as a learner.
     Demote,
-    /// It stops selling.
+    /// The member stops selling.
     Drain,
-    /// It is removed.
+    /// The member is removed.
     Leave,
 }
 
 /// What a change waits for. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wait {
-    /// For its next step, which is under way.
+    /// The change waits only for its next step, which is in progress.
     Turn,
-    /// For an answer of the member.
+    /// The change waits for the member to respond.
     Silent {
-        /// How long it has been silent; none if it has not answered yet.
+        /// How long the member has been silent; `None` if it has never responded.
         silent: Option<Millis>,
     },
-    /// Until the member has the log.
+    /// The change waits until the member has caught up with the log.
     Behind {
-        /// Entries that it lacks.
+        /// Number of entries that the member lacks.
         entries: u64,
     },
-    /// For another member, without which there is no majority.
+    /// The change waits for another member, without which there is no majority.
     Majority {
-        /// That member.
+        /// The member that the majority needs.
         node: NodeId,
-        /// How long it has been silent; none if it lacks entries, or has not answered yet.
+        /// How long that member has been silent; `None` if it only lacks entries, or has never responded.
         silent: Option<Millis>,
     },
-    /// Until a majority of the voters has the whole history of orders.
+    /// The change waits until a majority of the voters has the whole history of orders.
     History {
-        /// A voter that lacks a part.
+        /// A member that lacks part of the history, or whose history is unknown.
         node: NodeId,
-        /// Per cent that it has; none if unknown, as while it is far behind the log.
+        /// The percentage of the history that this member has; `None` if unknown, for example while it lags far in the log.
         percent: Option<u8>,
     },
-    /// Until the member has finished its orders.
+    /// The change waits until the member has finished its orders.
     Orders,
-    /// For a voter that can take the leadership over.
+    /// The change waits for a voter that can take over the leadership.
     NextLeader,
 }
 
 impl Wait {
-    /// Whether only an operator can end the wait for sure, so that a change is better refused than begun.
+    /// Whether this wait may last until an operator intervenes. The leader then refuses a change rather than beginning it.
     pub fn is_blocked(&self) -> bool {
         matches!(self, Self::Majority { .. } | Self::History { .. })
     }
@@ -89,7 +89,7 @@ impl fmt::Display for Pending {
     }
 }
 
-/// How far a change is, without advice.
+/// Formats the progress of a change, without advice for the operator.
 pub(super) struct State<'a>(pub(super) &'a Pending);
 
 impl fmt::Display for State<'_> {
@@ -128,7 +128,7 @@ impl Change {
     }
 }
 
-/// Why another member does not count.
+/// Formats why another member does not count towards a majority.
 struct Absent(Option<Millis>);
 
 impl fmt::Display for Absent {

@@ -9,26 +9,27 @@ use crate::{MemberRecords, Millis, NodeId, SessionId};
 pub struct StewardConfig {
     /// The leader's lease: a member that has not answered for longer counts as silent.
     pub lease: Millis,
-    /// A member that is behind by more entries does not count towards a majority.
+    /// A member that lags by more entries than this does not count towards a majority.
     pub near: u64,
-    /// A voter that is behind by more entries cannot take the leadership over. The leader takes no orders until that voter has them.
+    /// A voter that lags by more entries than this cannot take over the leadership. During a transfer, the leader accepts no orders
+    /// until that voter has caught up.
     pub level: u64,
     /// How long a member may finish its orders before its session is closed.
     pub drain: Millis,
-    /// The same for a member that has returned its units: only requests without units can still wait there.
+    /// Like `drain`, for a member that has already returned its units. Only requests that need no units can still be waiting there.
     pub rest: Millis,
 }
 
 /// What the leader knows of one member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// Entries that it is behind the leader's log.
+    /// Number of entries by which the member lags the leader's log.
     pub behind: u64,
-    /// How long ago it last answered; none if it has not answered this leader yet.
+    /// How long ago the member last responded; `None` if it has not responded to this leader yet.
     pub silent: Option<Millis>,
-    /// Per cent of the history of orders that it has; none if unknown.
+    /// The percentage of the history of orders that the member has; `None` if unknown.
     pub history: Option<u8>,
-    /// Its open session.
+    /// The member's open session, if any.
     pub session: Option<SessionId>,
     /// Whether that session has units.
     pub has_units: bool,
@@ -42,11 +43,11 @@ impl Peer {
 /// The members as the leader sees them.
 #[derive(Clone, Copy, Debug)]
 pub struct View<'a> {
-    /// The leader.
+    /// The id of the leader, which builds this view.
     pub leader: NodeId,
-    /// What is wanted, and the membership.
+    /// The member records, which hold the desired state and the current Raft membership.
     pub records: &'a MemberRecords,
-    /// The members, with the leader itself.
+    /// What the leader knows of each member, including itself.
     pub peers: &'a BTreeMap<NodeId, Peer>,
 }
 

@@ -1,14 +1,14 @@
-//! Changes of votes.
+//! The steward's changes of the set of voters, and the conditions under which they are safe.
 
 use super::{Change, Plan, Step, Steward, View, Wait};
 use crate::{NodeId, Stay};
 
-/// All history.
+/// The percentage that means that a member has all history.
 const WHOLE: u8 = 100;
 
 impl Steward {
-    /// Changes the vote of the first member that can have it changed. After a replacement was taken back halfway, two votes are not as wanted,
-    /// and the member of one may be dead.
+    /// Changes the vote of the first member for which that is possible. There may be several candidates: after a replacement was
+    /// reverted halfway, two votes differ from their records, and one of those members may be dead.
     pub(super) fn change_votes(&self, view: &View<'_>, plan: &mut Plan) {
         let records = view.records;
         for node in records.iter().map(|record| record.node) {
@@ -19,8 +19,8 @@ impl Steward {
             let change = if wants { Change::Promote } else { loss_of_vote(view, node) };
             let mut voters = records.voters_with(node);
             if wants && !voters.contains(&view.leader) && records.membership().votes(view.leader) {
-                // The leader is replaced. It leaves once the new voter can lead, which may be the only one. A leader that has lost its
-                // vote already hands over first.
+                // The leader itself is being replaced. It keeps its vote until the new voter, which may be the only other one, can
+                // lead. A leader that has already lost its vote transfers the leadership first.
                 voters.push(view.leader);
                 voters.sort_unstable();
             }
@@ -32,9 +32,10 @@ impl Steward {
         }
     }
 
-    /// A majority may need a silent member only until that has lost its vote, or is replaced. What this waits for is the cause then.
+    /// Finds the root cause of a wait for a majority. The majority may need a silent member only until that member has lost its vote or
+    /// is replaced. In that case the cause is whatever that other change waits for.
     ///
-    /// A member that is being replaced is no cause itself: to remove it, the operator would have to take the replacement back.
+    /// A member that is being replaced is never reported as the cause: to remove it, the operator would have to revert the replacement.
     fn cause_of(&self, view: &View<'_>, wait: Wait) -> Wait {
         let Wait::Majority { node, .. } = wait else { return wait };
         let changing = if view.records.wants_vote(node) { view.records.successor(node) } else { Some(node) };
@@ -47,7 +48,8 @@ impl Steward {
         }
     }
 
-    /// A leader that is not among the newer voters hands over first: it may have been elected by both sets.
+    /// Ends joint consensus. A leader that is not among the new voters, which both sets may have elected, transfers the leadership
+    /// first.
     pub(super) fn end_joint(&self, view: &View<'_>, plan: &mut Plan) {
         let membership = view.records.membership();
         let is_changing = |node: &NodeId| !membership.voters.iter().all(|voters| voters.contains(node));
@@ -65,8 +67,8 @@ impl Steward {
         }
     }
 
-    /// What the voters would lack, for a decision without an operator's help, once every member that shall lose its vote has lost it. Each of
-    /// several losses may be possible by itself, and all together not.
+    /// Checks the voters that remain after all pending demotions and removals, and returns any wait that only an operator could end.
+    /// Each of several losses may be safe by itself while all together are not.
     pub(super) fn lacks_after_losses(&self, view: &View<'_>, node: NodeId) -> Option<Wait> {
         let voters = view.records.membership().voters().iter().copied();
         let remaining: Vec<NodeId> = voters.filter(|voter| view.records.wants_vote(*voter)).collect();
@@ -80,8 +82,8 @@ impl Steward {
         }
     }
 
-    /// The voter among these that can take the leadership over best: it has just answered and has the most of the log. Those that shall sell
-    /// come first.
+    /// Picks the best successor for the leader from `among`: a voter that has responded recently and has the most of the log. Voters
+    /// that may sell are preferred.
     pub fn next_leader(&self, view: &View<'_>, among: &[NodeId]) -> Option<NodeId> {
         let votes = |node: &NodeId| view.records.membership().voters.iter().all(|voters| voters.contains(node));
         let can_lead = |node: &NodeId| {
@@ -91,7 +93,7 @@ impl Steward {
         among.iter().copied().filter(can_lead).min_by_key(|node| (!view.records.may_sell(*node), view.peer(*node).behind, *node))
     }
 
-    /// Whether the votes may change to `voters`, for the sake of `node`.
+    /// Checks that the set of voters can safely change to `voters`, in order to promote or demote `node`.
     fn may_vote(&self, view: &View<'_>, node: NodeId, voters: &[NodeId]) -> Result<(), Wait> {
         if voters.contains(&node) {
             self.is_near(view, node)?;
@@ -103,13 +105,14 @@ impl Steward {
     }
 
     fn has_history(&self, view: &View<'_>, voters: &[NodeId]) -> Result<(), Wait> {
-        // A member that is far behind may get a snapshot, and records only then which history it lacks.
+        // Ignore the history of a member that lags far. It may get a snapshot, and learns only then which history it lacks.
         let percent = |node: NodeId| view.peer(node).history.filter(|_| self.is_near(view, node).is_ok());
         let lacking: Vec<NodeId> = voters.iter().copied().filter(|voter| percent(*voter) != Some(WHOLE)).collect();
         if is_majority(voters.len() - lacking.len(), voters) {
             return Ok(());
         }
-        // What no other member has counts as lost only when the silent ones shall go. So the wait is for one of those that stay.
+        // History that no responding member has counts as lost only when all silent members are being removed. So name a silent member
+        // that stays.
         let members = &view.records.membership().members;
         let has_source = members.iter().any(|member| percent(*member) == Some(WHOLE));
         let awaited = members.iter().find(|member| !has_source && !self.has_answered(view, **member) && !view.records.shall_go(**member));
@@ -127,7 +130,7 @@ impl Steward {
         }
     }
 
-    /// Whether a member answers and is nearly level with the log.
+    /// Checks that a member responds and has nearly caught up with the log.
     pub(super) fn is_near(&self, view: &View<'_>, node: NodeId) -> Result<(), Wait> {
         let peer = view.peer(node);
         if !self.has_answered(view, node) {
@@ -141,7 +144,8 @@ impl Steward {
     }
 }
 
-/// A member that is being replaced still has the wish for a vote.
+/// Classifies the loss of a vote as a removal or a demotion. A member that is being replaced still has `vote` set, and counts as a
+/// removal.
 fn loss_of_vote(view: &View<'_>, node: NodeId) -> Change {
     if view.records.get(node).is_some_and(|record| record.vote || record.stay != Stay::Here) { Change::Leave } else { Change::Demote }
 }

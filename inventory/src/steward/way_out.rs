@@ -1,7 +1,7 @@
-//! What the operator can do about a refusal or a wait. The sentences name the same ways.
+//! What the operator can do about a refusal or a wait. The error messages give the same advice.
 //!
-//! A way out follows from the refusal alone, because refusals travel between builds and cannot grow. So it may be refused in turn, and that
-//! refusal names the step before it.
+//! The advice is derived from the refusal alone, because refusals are sent between builds and cannot gain fields. So the advised
+//! command may itself be refused, and that refusal then names the step to take first.
 
 use std::fmt;
 
@@ -11,11 +11,11 @@ use crate::{MemberRefusal, NodeId};
 /// The operator's next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WayOut {
-    /// Nothing: the cluster gets on by itself.
+    /// Do nothing: the cluster makes progress by itself.
     Wait,
     /// Remove this member.
     Remove(NodeId),
-    /// Take this member's vote, or its wish for one.
+    /// Take this member's vote, or cancel its pending promotion.
     Demote(NodeId),
     /// Give this member a vote.
     Promote(NodeId),
@@ -27,7 +27,7 @@ pub enum WayOut {
     AddSeller,
     /// Repeat the command, and allow fewer than three voters.
     Insist,
-    /// Ask for something else, as the sentence says. No unfinished change is in the way.
+    /// Correct the command as the error message says. No unfinished change is in the way.
     AskOtherwise,
 }
 
@@ -48,7 +48,7 @@ impl fmt::Display for WayOut {
 }
 
 impl Pending {
-    /// What ends the wait if the members that it names are lost.
+    /// What the operator can do to end the wait, if the members that it names are lost.
     pub fn way_out(&self) -> WayOut {
         match (self.wait, self.change) {
             (Wait::Turn | Wait::Behind { .. } | Wait::Orders | Wait::History { percent: Some(_), .. }, _) => WayOut::Wait,
@@ -56,13 +56,13 @@ impl Pending {
             (Wait::History { node, percent: None }, _) | (Wait::Majority { node, .. }, Change::Leave | Change::Drain) => {
                 WayOut::Remove(node)
             }
-            // The change would stand in the way of the other member's removal.
+            // Revert this change first, because it would block the removal of the lost member.
             (Wait::Majority { .. }, Change::Join | Change::Promote | Change::Demote) => self.taken_back().unwrap_or(WayOut::Wait),
             (Wait::NextLeader, _) => WayOut::AddVoter,
         }
     }
 
-    /// What takes the change back. Nothing does for a removal.
+    /// The step that reverts this change. `None` for a removal or a drain.
     pub(super) fn taken_back(&self) -> Option<WayOut> {
         match (self.change, self.wait) {
             (Change::Join | Change::Promote, Wait::Silent { .. }) => Some(WayOut::Remove(self.node)),

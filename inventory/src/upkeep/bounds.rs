@@ -1,6 +1,6 @@
-//! The values that parameters may have. A node checks its configuration by them, and `apply` a change.
+//! Validation of the parameters. A node validates its configuration with these rules, and `apply` validates a change with them.
 //!
-//! So the bounds of the parameters that can change are replicated rules: change one only together with a level.
+//! So the bounds of the changeable parameters are replicated rules: changing one requires a new level.
 
 use std::fmt;
 
@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{MoreParams, Params};
 
-/// A parameter that is out of bounds. It prints as the end of a sentence that begins with its name. The serialized layout is frozen:
-/// never add a field.
+/// The error for a parameter that is out of bounds. Its message is meant to follow the parameter's name. The serialized layout is
+/// frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ParamFlaw {
     param: Param,
@@ -17,7 +17,7 @@ pub struct ParamFlaw {
     bound: Bound,
 }
 
-/// The parameters that have a bound, or are one. The serialized layout is frozen: append variants.
+/// The parameters that have a bound, or serve as the bound of another. The serialized layout is frozen: only append variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Param {
     MaxHoldTtl,
@@ -40,7 +40,7 @@ enum Param {
     MaxErasedOrders,
 }
 
-/// The serialized layout is frozen: append variants, but never add a field.
+/// The rule that a parameter's value must satisfy. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Bound {
     Least(u64),
@@ -65,7 +65,7 @@ impl Params {
         Param::MaxStock.is_up_to(self.max_stock, 1_000_000_000_000)
     }
 
-    /// Checks the values that can change. A flaw of another one must not refuse a change: nobody could fix it.
+    /// Validates only the changeable parameters. An invalid fixed parameter must not block a change, because nobody could fix it.
     pub(super) fn check_changeable(&self) -> Result<(), ParamFlaw> {
         Param::MaxHoldTtl.obeys(self.max_hold_ttl.0, Bound::Least(1))?;
         Param::DefaultHoldTtl.obeys(self.default_hold_ttl.0, Bound::NotAbove(Param::MaxHoldTtl, self.max_hold_ttl.0))?;
@@ -90,7 +90,7 @@ impl ParamFlaw {
         self.param.key()
     }
 
-    /// Its key without the section, such as `max_orders`.
+    /// The parameter's key without the section, such as `max_orders`.
     pub fn name(&self) -> &'static str {
         self.key().split_once('.').map_or(self.key(), |(_, name)| name)
     }
@@ -118,7 +118,7 @@ impl Param {
         if holds { Ok(()) } else { Err(ParamFlaw { param: self, value, bound }) }
     }
 
-    /// From 1 to `most`.
+    /// Checks that `value` is between 1 and `most`, inclusive.
     fn is_up_to(self, value: u64, most: u64) -> Result<(), ParamFlaw> {
         self.obeys(value, Bound::Least(1))?;
         self.obeys(value, Bound::Most(most))

@@ -1,4 +1,4 @@
-//! The commands that erase a buyer. They list orders and places, so neither the log nor an act has the name.
+//! The commands that erase a buyer. They list orders and places, so that neither the log nor the audit entry contains the buyer's name.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,44 +6,44 @@ use super::MAX_ERASED_AT_ONCE;
 use crate::planted::{self, Planted};
 use crate::{BuyerHash, Fingerprint, OrderRef, PlaceRef};
 
-/// Orders and places that lose their buyer. The serialized layout is frozen: never add a field.
+/// The orders and places from which a buyer is erased. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Erasure {
-    /// The orders.
+    /// The buyer's orders.
     pub orders: Vec<OrderRef>,
-    /// The places. The other tickets that their buyers have in the same lines go with them.
+    /// The buyer's places in waiting lines. The buyer's other tickets in the same lines are erased too.
     pub places: Vec<PlaceRef>,
 }
 
-/// An erasure after which the orders follow the same rules as before. [`Inventory::erasing`](crate::Inventory::erasing) makes it. The
-/// serialized layout is frozen: never add a field.
+/// An erasure after which the orders still follow the same rules as before. [`Inventory::erasing`](crate::Inventory::erasing) creates
+/// it. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BuyerErasure {
-    /// What loses its buyer.
+    /// The orders and places from which the buyer is erased.
     pub erasure: Erasure,
-    /// Whose counts a cancel of these orders lowers.
+    /// Hash of the buyer's name, so that a later cancel of these orders can lower the buyer's unit counts.
     pub buyer: BuyerHash,
-    /// One for each order that the state remembers.
+    /// A replacement fingerprint for each order that the state remembers.
     pub contents: Vec<MaskedContent>,
 }
 
-/// The fingerprint of an order's content covers the buyer's name, so an erasure replaces it. The serialized layout is frozen: never add
-/// a field.
+/// The old and new fingerprint of an erased order's content. The fingerprint covers the buyer's name, so an erasure must replace it.
+/// The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MaskedContent {
-    /// The order.
+    /// The order whose fingerprint is replaced.
     pub order: OrderRef,
     /// The fingerprint that the state had when the node read the order.
     pub named: Fingerprint,
-    /// That of the same content without the name. Zero if history has lost a part of the content.
+    /// The fingerprint of the same content without the name. Zero if history has lost part of the content.
     pub masked: Fingerprint,
 }
 
 impl Erasure {
-    /// Cuts it into commands, which must be applied in this order.
+    /// Splits the erasure into commands of bounded size, which must be applied in the returned order.
     ///
-    /// Places come first, so that none is served meanwhile. Orders come oldest first: a buyer's orders are found from the newest, and an
-    /// erased one ends the search. So a repetition finds what a broken-off erasure has left.
+    /// Places come first, so that none is served meanwhile. Orders come oldest first, because the search for a buyer's orders starts at
+    /// the newest and stops at an erased one. So a retry finds whatever an interrupted erasure has left.
     pub fn pieces(mut self) -> Vec<Self> {
         self.places.sort_unstable();
         self.orders.sort_unstable();

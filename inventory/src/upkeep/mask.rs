@@ -1,14 +1,14 @@
-//! What history shows of an erased order: the sale stays, and the person goes.
+//! Removes personal data from the history of an erased order. The record of the sale stays.
 //!
-//! No match here has a catch-all, and no pattern skips a field. So a new event, option or field does not compile until it says whether it
-//! is personal. Events keep their kinds and positions, and with them ids and cursors stay.
+//! No match here has a catch-all, and no pattern skips a field. So a new event, option or field does not compile until this file says
+//! whether it is personal. Events keep their kinds and positions, so ids and cursors stay valid.
 
 use std::sync::Arc;
 
 use crate::planted::{self, Planted};
 use crate::{BuyerHash, BuyerName, ErasedOrders, EventKind, KeyHash, Order, OrderOption};
 
-/// Removes from an event what it says of the buyers of erased orders. True if that changed it.
+/// Removes the personal data of erased orders from an event. Returns true if the event changed.
 pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
     if erased.is_empty() {
         return false;
@@ -39,7 +39,8 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
     }
 }
 
-/// Removes the buyer and the key from an erased order, and from any order the link to an erased one. True if that changed it.
+/// Removes the buyer and the idempotency key from an erased order, and from any order its link to an erased one. Returns true if the
+/// order changed.
 pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
     if !needs_mask(order, erased) {
         return false;

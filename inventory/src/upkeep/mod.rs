@@ -30,18 +30,19 @@ pub use patch::*;
 
 use crate::{LogIndex, Millis, OrderRef, SkuId, Stamp};
 
-/// Outcome of a command of upkeep that was not refused. The serialized layout is frozen: never add a field.
+/// Outcome of a maintenance command that was not refused. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpkeepDone {
-    /// False if all was so before. Never for an erasure, which also makes the nodes clean their disks.
+    /// False if the state was already as requested. Always true for an erasure, which also makes the nodes scrub their disks.
     pub changed: bool,
-    /// Orders that it erased, without those that were erased before.
+    /// Number of orders that the command erased, not counting those erased earlier.
     pub orders: u32,
-    /// Places that it erased, without those that were erased before.
+    /// Number of places that the command erased, not counting those erased earlier.
     pub places: u32,
 }
 
-/// Why a command of upkeep was refused. It had no effect. The serialized layout is frozen: append variants, but never add a field.
+/// Why a maintenance command was refused. The command had no effect. The serialized layout is frozen: append variants, but never add a
+/// field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum UpkeepRefusal {
     /// The cluster's level does not have the command.
@@ -50,16 +51,17 @@ pub enum UpkeepRefusal {
     /// A parameter would be out of bounds.
     #[error("{} {}", .0.name(), .0)]
     Param(ParamFlaw),
-    /// The longest hold would fall. SKUs and lines rely on it, and a snapshot with a line above it cannot be read.
+    /// The command would lower the maximum hold time. SKUs and waiting lines rely on that maximum, and a snapshot with a line that
+    /// exceeds it cannot be read.
     #[error("max_hold_ttl_ms can only rise; it is {} now", .now.0)]
     HoldLowered {
-        /// Its current value.
+        /// The current maximum hold time.
         now: Millis,
     },
-    /// An order still has its key, so a retry or a late confirm may still come.
+    /// The state still remembers the idempotency key of one of the buyer's orders, so a retry or a late confirm may still arrive.
     #[error("the buyer has an order whose idempotency key is still remembered")]
     BuyerActive {
-        /// The order.
+        /// The order whose key is still remembered.
         order: OrderRef,
     },
     /// More than [`MoreParams::max_erased_orders`] would be erased.
@@ -68,7 +70,7 @@ pub enum UpkeepRefusal {
     /// The command is too long, or names an entry that is still to come.
     #[error("the command is too long, or names an entry that does not exist yet")]
     OutOfBounds,
-    /// The rows are no plan. [`Plan::new`](crate::Plan::new) says why.
+    /// The rows are not a valid seat plan. [`Plan::new`](crate::Plan::new) gives the reason.
     #[error("the plan is not valid")]
     BadPlan,
     /// All plans together would exceed [`MoreParams::max_plans_bytes`].
@@ -77,19 +79,19 @@ pub enum UpkeepRefusal {
     /// Units of an order were returned after the node had read it.
     #[error("an order of the buyer has changed meanwhile")]
     OrderChanged,
-    /// The plan to remove is not there.
+    /// The seat plan to remove does not exist.
     #[error("there is no such plan")]
     UnknownPlan,
-    /// A SKU that is neither removed nor retired has the plan to remove.
+    /// The seat plan cannot be removed, because a SKU that is neither removed nor retired uses it.
     #[error("a SKU has the plan")]
     PlanInUse {
-        /// The first such SKU.
+        /// The first SKU that uses the plan.
         sku: SkuId,
     },
     /// A removed or retired SKU had the plan, so history needs it to name seats.
     #[error("the plan has the names of the seats of old orders")]
     PlanHasNames {
-        /// The first such SKU.
+        /// The first removed or retired SKU that used the plan.
         sku: SkuId,
     },
     /// The history to drop has an order that the state still remembers.
@@ -108,10 +110,10 @@ pub struct HistoryBegin {
     pub dropped_at: Stamp,
 }
 
-/// An index and a stamp. The serialized layout is frozen: never add a field.
+/// A log index together with a cluster time. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryAt {
-    /// The index.
+    /// The index of a log entry.
     pub index: LogIndex,
     /// The cluster time.
     pub stamp: Stamp,

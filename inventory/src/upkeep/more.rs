@@ -1,21 +1,22 @@
 //! The parameters that were constants below [`Level::CHANGES`](crate::Level::CHANGES), and their changes.
 //!
-//! [`Params`](crate::Params) is written as it is, so they have a type of their own. No configuration has them. While they have their
-//! defaults, neither snapshots nor the digest name them.
+//! They have their own type because the serialized layout of [`Params`](crate::Params) is frozen. No configuration file sets them. As
+//! long as they have their defaults, snapshots and the digest omit them.
 
 use serde::{Deserialize, Serialize};
 
 use super::{DEFAULT_ERASED_ORDERS, UpkeepRefusal};
 use crate::{DEFAULT_MAPS_BYTES, DEFAULT_PLANS_BYTES};
 
-/// Further capacities. A lower one refuses what is new, and evicts nothing. The serialized layout is frozen: never add a field.
+/// The capacities for seat plans, seat maps and erased orders. Lowering one refuses new items but evicts nothing. The serialized layout
+/// is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoreParams {
     /// Most bytes of all plans together: their written bytes, and [`SEAT_BYTES`](crate::SEAT_BYTES) for each seat.
     pub max_plans_bytes: u64,
-    /// Most bytes of all maps together, at eight for each word of free or blocked bits.
+    /// Maximum size of all seat maps together, counting eight bytes for each word of free or blocked bits.
     pub max_maps_bytes: u64,
-    /// Most erased orders.
+    /// Maximum number of erased orders in the cluster.
     pub max_erased_orders: u64,
 }
 
@@ -47,7 +48,7 @@ impl MoreParams {
         more.check().map(|()| more).map_err(UpkeepRefusal::Param)
     }
 
-    /// None while all have their defaults.
+    /// Returns these parameters, or `None` if all have their defaults.
     pub(crate) fn if_changed(self) -> Option<Self> {
         (self != Self::default()).then_some(self)
     }

@@ -1,7 +1,7 @@
 //! A change of the parameters.
 //!
-//! Only these six, and the [`MoreParams`](crate::MoreParams), can change.
-//! Nodes keep copies of some others, clients rely on the times of keys, and `max_stock` means "no limit" in a sale.
+//! Only the six parameters here, and the [`MoreParams`](crate::MoreParams), can change. The others are fixed because nodes cache some
+//! of them, clients rely on the lifetimes of idempotency keys, and `max_stock` means "no limit" in a sale.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,17 +12,18 @@ use crate::{Millis, Params};
 /// Changes of [`Params`]. `None` keeps a value. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ParamsPatch {
-    /// See [`Params::max_orders`]. A lower capacity refuses what is new, and evicts nothing.
+    /// See [`Params::max_orders`]. Lowering it refuses new orders but evicts none.
     pub max_orders: Option<u64>,
     /// See [`Params::max_orders_per_buyer`].
     pub max_orders_per_buyer: Option<u32>,
     /// See [`Params::max_skus`].
     pub max_skus: Option<u32>,
-    /// See [`Params::cancel_window`]. An order that has lost its key is still forgotten at the end of the old window.
+    /// See [`Params::cancel_window`]. An order whose idempotency key has already expired is still forgotten at the end of the old
+    /// window.
     pub cancel_window: Option<Millis>,
     /// See [`Params::default_hold_ttl`]. Existing SKUs keep their hold times.
     pub default_hold_ttl: Option<Millis>,
-    /// See [`Params::max_hold_ttl`]. It only rises.
+    /// See [`Params::max_hold_ttl`]. It can only be raised.
     pub max_hold_ttl: Option<Millis>,
 }
 

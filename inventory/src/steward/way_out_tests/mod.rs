@@ -1,6 +1,8 @@
-//! Every change, at every step, with every set of lost members that leaves a majority: an operator who follows the advice gets out.
+//! Tests that an operator who follows the advice always recovers: for every change, at every step, and with every set of lost members
+//! that leaves a majority.
 //!
-//! `states` finds all member records that some commands lead to. `operator` loses members there, and does what the sentences say.
+//! `states` finds all member records that a few commands can lead to. `operator` loses members in each state, and does what the
+//! messages say.
 
 mod operator;
 mod states;
@@ -10,7 +12,7 @@ use self::states::{Reach, founded, join, taken};
 use super::{Objection, Step, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, NodeId, RecordChange};
 
-/// Tries every loss in every state. Returns how many there were, and in how many the level had to rise.
+/// Tries every loss of members in every state. Returns the number of cases, and in how many of them the level had to rise.
 fn all_get_out(reach: Reach, level: Level) -> (usize, usize) {
     let (mut tried, mut raised, mut stuck) = (0, 0, Vec::new());
     for (records, way) in reach.states(level) {
@@ -32,7 +34,7 @@ fn all_get_out(reach: Reach, level: Level) -> (usize, usize) {
     (tried, raised)
 }
 
-/// A build with `HOLDFAST_DEEPER` asks for one command more, which takes minutes.
+/// The search depth, in commands. A build with `HOLDFAST_DEEPER` searches one command deeper, which takes minutes.
 fn commands(usual: usize) -> usize {
     usual + usize::from(option_env!("HOLDFAST_DEEPER").is_some())
 }

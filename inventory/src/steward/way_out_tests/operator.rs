@@ -1,4 +1,4 @@
-//! An operator whose cluster has lost members for good, and who does only what the cluster says.
+//! A simulated operator whose cluster has lost members permanently, and who does only what the cluster's messages advise.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,12 +6,12 @@ use super::states::{LOST, WELL, join, short, steward, taken};
 use crate::steward::{Objection, Peer, Pending, Plan, Step, Steward, View, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, Moment, NodeId, RecordChange, Stay};
 
-/// An operator who is refused more often goes in circles.
+/// After more refusals than this, the advice is assumed to go in circles.
 const MOST_REFUSALS: usize = 24;
-/// More than any changes need.
+/// More steward steps than any combination of changes needs.
 const MOST_STEPS: usize = 100;
 
-/// What has gone wrong.
+/// The failure that the operator must recover from.
 #[derive(Clone, Debug)]
 pub(super) struct Trouble {
     pub(super) lost: Vec<NodeId>,
@@ -21,7 +21,7 @@ pub(super) struct Trouble {
 }
 
 impl Trouble {
-    /// All that leaves a majority of each set of voters. The first or the last voter that is left leads.
+    /// All failures that leave a majority of each set of voters. The first or the last surviving voter is the leader.
     pub(super) fn all_of(records: &MemberRecords) -> Vec<Self> {
         let present: Vec<NodeId> = records.iter().filter(|record| record.stay != Stay::Gone).map(|record| record.node).collect();
         let mut all = Vec::new();
@@ -46,11 +46,11 @@ fn has_majority(records: &MemberRecords, lost: &[NodeId]) -> bool {
 /// What the operator does first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Style {
-    /// Reads the list, and ends every wait.
+    /// Reads the member list, and follows the advice for every wait.
     Reads,
     /// Removes the lost members, the oldest first. Adds voters rather than do without a spare one.
     Removes,
-    /// Replaces them, the newest first.
+    /// Replaces the lost members, the newest first.
     Replaces,
 }
 
@@ -91,7 +91,7 @@ impl Operator {
         self.diary.iter().map(line).filter(|line| seen.insert(line.clone())).chain([format!("{:?}", self.records.membership())]).collect()
     }
 
-    /// Ends with members that all answer, and are as wanted.
+    /// Recovers the cluster. Succeeds if all remaining members respond and the membership matches the records.
     pub(super) fn get_out(&mut self, style: Style) -> GotOut {
         self.wants_spare = style == Style::Removes;
         let mut lost = self.trouble.lost.clone();
@@ -104,7 +104,7 @@ impl Operator {
             self.follow(if style == Style::Replaces { WayOut::Replace(node) } else { WayOut::Remove(node) })?;
         }
         self.end_waits()?;
-        // A replacement that was taken back has left its member.
+        // A reverted replacement leaves the lost member in the cluster, so remove that member now.
         for node in self.trouble.lost.clone() {
             self.follow(WayOut::Remove(node))?;
         }
@@ -119,7 +119,7 @@ impl Operator {
         }
     }
 
-    /// As the leader finds them. History that no member has counts as lost once all silent members shall go.
+    /// The members as the leader would see them. History that no member has counts as lost once all silent members are being removed.
     fn peers(&self, command: Option<&MemberCommand>) -> BTreeMap<NodeId, Peer> {
         let (members, lost) = (&self.records.membership().members, &self.trouble.lost);
         let is_awaited = self.trouble.has_gap && members.iter().any(|node| lost.contains(node) && !self.records.shall_go(*node));
@@ -136,7 +136,7 @@ impl Operator {
         steward().plan(Moment(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
     }
 
-    /// Lets the steward work until it has no step. Says whether it had one.
+    /// Lets the steward work until it has no further step. Returns whether it took any.
     fn wait(&mut self) -> Result<bool, &'static str> {
         for count in 0..MOST_STEPS {
             match self.plan().step {
@@ -162,7 +162,7 @@ impl Operator {
         }
     }
 
-    /// Checks that the sentence names the way.
+    /// Checks that the message for the operator contains the advice `way`.
     fn read(&mut self, sentence: &str, way: WayOut) -> GotOut {
         self.refusals += 1;
         let is_named = match way {
@@ -184,7 +184,7 @@ impl Operator {
             let command = match way {
                 WayOut::Wait => return if self.wait()? { Ok(()) } else { Err("waiting does not help") },
                 WayOut::Insist | WayOut::AskOtherwise => return Err("the refusal names no way out"),
-                // A step before has removed it.
+                // An earlier step has already removed the member.
                 WayOut::Demote(node) | WayOut::Promote(node) | WayOut::Replace(node) if !stays(node) => return Ok(()),
                 WayOut::Remove(node) => MemberCommand::Remove { node },
                 WayOut::Demote(node) => MemberCommand::Set { node, change: RecordChange::Vote(false) },
@@ -202,7 +202,7 @@ impl Operator {
             match objection.way_out() {
                 WayOut::Insist if std::mem::take(&mut self.wants_spare) => self.follow(WayOut::AddVoter)?,
                 WayOut::Insist => no_spare = true,
-                // That takes the member's vote too.
+                // The replacement also takes the member's vote, so the original command is no longer needed.
                 replace @ WayOut::Replace(_) => return self.follow(replace),
                 first => self.follow(first)?,
             }

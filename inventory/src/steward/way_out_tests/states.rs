@@ -1,7 +1,7 @@
-//! All member records that some commands lead to, with the steward's steps anywhere between them.
+//! Finds all member records that a few commands can lead to, with the steward's steps interleaved in every way.
 //!
-//! Only `apply` judges the commands: a leader may know too little, or run an older build. A step may be logged after commands that the steward
-//! had not seen when it decided.
+//! Only the rules of `apply` validate the commands, because a leader may know too little or run an older build. A step may be logged
+//! after commands that the steward had not seen when it chose the step.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -57,7 +57,7 @@ pub(super) struct Reach {
     pub(super) drains: bool,
 }
 
-/// A point of the search.
+/// A state in the breadth-first search.
 #[derive(Clone)]
 struct Point {
     records: MemberRecords,
@@ -74,7 +74,7 @@ impl Point {
 }
 
 impl Reach {
-    /// Each state with a way to it.
+    /// Returns each reachable state, with a sequence of commands and steps that leads to it.
     pub(super) fn states(self, level: Level) -> impl Iterator<Item = (MemberRecords, Vec<String>)> {
         let (mut found, mut seen) = (BTreeMap::new(), BTreeSet::new());
         let mut open = VecDeque::from([Point { records: founded(self.founders), decided: None, commands: 0, way: Vec::new() }]);
@@ -100,7 +100,7 @@ impl Reach {
     fn commands_on(self, records: &MemberRecords) -> Vec<MemberCommand> {
         let here = || records.iter().filter(|record| record.stay == Stay::Here);
         let mut commands = vec![join(records, false, None), join(records, true, None)];
-        // Founders that are as they began differ only in their ids.
+        // Unchanged founders differ only in their ids, so trying one of them is enough.
         let first = founded(self.founders);
         let is_untouched = |record: &MemberRecord| {
             first.get(record.node) == Some(record) && !records.shall_go(record.node) && records.membership().votes(record.node)
@@ -112,14 +112,14 @@ impl Reach {
             commands.push(MemberCommand::Set { node, change: RecordChange::Vote(!record.vote) });
             commands.extend((!record.vote).then(|| join(records, true, Some(node))));
             commands.extend(self.drains.then_some(MemberCommand::Set { node, change: RecordChange::Drained(!record.drained) }));
-            // A new node asks again, with another configuration.
+            // A joining node repeats its request with a different configuration.
             commands.extend(here().filter(|new| new.node.0 > self.founders).map(|new| admit(new.node, false, Some(node))));
         }
         commands
     }
 }
 
-/// The next steps of all leaders, while all members answer or one does not.
+/// The next steps that any possible leader would choose, with all members responding or with one silent.
 fn steps(records: &MemberRecords) -> Vec<Step> {
     let (membership, mut steps) = (records.membership(), Vec::new());
     for silent in membership.members.iter().map(Some).chain([None]) {
