@@ -98,7 +98,8 @@ pub enum Command<'a> {
     },
     /// Create, change, draw or end the waiting line of a SKU.
     Line(LineCommand),
-    /// Carry out an operator's command without an author. Every command from [`Level::SAFEGUARDS`] on has only this form and [`By`](Self::By).
+    /// Carry out an operator's command without an author. Every command from [`Level::SAFEGUARDS`] on has only this form and
+    /// [`By`](Self::By).
     Operate(Box<OperatorCommand>),
 }
 

@@ -38,7 +38,7 @@ impl Level {
     /// A SKU may have a [line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
     pub const LINES: Self = Self(4);
 
-    /// Every unfinished change of members can be taken back, and an operator can accept a gap in history that no node can fill.
+    /// Every unfinished membership change can be reverted, and an operator can accept a gap in history that no node can fill.
     pub const REPAIRS: Self = Self(5);
 
     /// An order keeps the id of its payment, and history records who ends an order. Nobody can bypass a waiting line or manipulate a
@@ -59,20 +59,25 @@ impl Level {
     /// A SKU may have a [plan](crate::Plan) of seats, and stops. Its orders get seats, and operators block some.
     pub const SEATS: Self = Self(10);
 
-    /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before an opening, a
-    /// late confirm must fit the presale of its own order. Operators change [the room](crate::MoreParams) for plans, maps and erased orders.
+    /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before a SKU
+    /// opens, a late confirm must fit the presale of its own order. Operators can change [the capacities](crate::MoreParams) for seat
+    /// plans, seat maps and erased orders.
     ///
-    /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. A party
-    /// that sits apart sits as close together as it can. Operators [set a stock](crate::SetStock) to a number, and remove plans.
+    /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. An
+    /// order that cannot get adjacent seats gets seats as close together as possible. Operators can [set a stock](crate::SetStock) to a
+    /// number, and remove plans.
     pub const CHANGES: Self = Self(11);
 
-    /// A replaced order [keeps a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for longer](crate::OrderOption::CartBegan),
-    /// and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units off. A place in a line follows an exchange.
+    /// A replaced order [records a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for
+    /// longer](crate::OrderOption::CartBegan), and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units
+    /// off. When a line's order is exchanged, the buyer's place refers to the new order.
     ///
-    /// Goods past their own closing time take no exchange, and buyers who wait only for such goods stop no direct order. A replacement's
-    /// refusal counts the units that it brings. A reported shortfall stops late confirms.
+    /// No order can be exchanged for goods that are past their own closing time, and buyers who wait only for such goods block no
+    /// direct order. The refusal of a replacement counts the units that the old order frees. A reported shortfall of stock stops late
+    /// confirms.
     ///
-    /// A SKU may have a line while presales are still to end. Their orders pass the line, and history names an order's presale.
+    /// A SKU may have a waiting line before its presales have ended. Presale orders bypass the line, and history records an order's
+    /// presale.
     pub const CHAINS: Self = Self(12);
 
     /// The newest level that this build knows.

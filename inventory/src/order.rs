@@ -1,6 +1,6 @@
 //! An order's content, which never changes, and its status, which does.
 //!
-//! [`Order`] is written as `OrderV1`: in order logs, in snapshots and between nodes.
+//! [`Order`] is serialized as `OrderV1`: in order logs, in snapshots and between nodes.
 
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
@@ -9,10 +9,10 @@ use crate::codec::written_as;
 use crate::plain::{Onto, Rest};
 use crate::{BuyerName, KeyHash, NodeId, OrderRef, SkuId, Stamp};
 
-/// One SKU and its number of units. The serialized layout is frozen: never add a field.
+/// One line of an order: a SKU and its number of units. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Line {
-    /// The SKU.
+    /// The SKU that is ordered.
     pub sku: SkuId,
     /// Number of units, 1 or more. Order lines with the same SKU have been merged earlier.
     pub units: u32,
@@ -91,9 +91,10 @@ impl Rest<'_> {
     }
 }
 
-/// The status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`, and by a late confirm `expired → confirmed`.
+/// The status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`, and by a late confirm
+/// `expired → confirmed`.
 ///
-/// Written as it is: append variants, never fields.
+/// The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Status {
     /// The order's units are reserved for the buyer until `until`.

@@ -82,7 +82,7 @@ pub enum Answer {
     },
     /// The request was refused, based on the state at `index`.
     Refused {
-        /// The reason.
+        /// Why the request was refused.
         refusal: Refusal,
         /// An applied log index at which the reason for the refusal holds.
         index: LogIndex,
@@ -115,7 +115,7 @@ pub enum Effect<W> {
     OpenSession(OpenSession),
     /// Ask the leader for units of one SKU. This replaces the node's previous refill request for that SKU.
     AskRefill {
-        /// The SKU.
+        /// The SKU of which the node needs units.
         sku: SkuId,
         /// Units that the node would like: enough for a short time at its current rate of sales.
         units: u64,

@@ -7,7 +7,7 @@ use crate::SkuId;
 /// Sales of one SKU at one node. Nodes send this struct to each other, so a new field requires a new message type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SkuDemand {
-    /// The SKU.
+    /// The SKU that these figures describe.
     pub sku: SkuId,
     /// Units admitted in the last second, smoothed.
     pub per_second: u64,

@@ -1,33 +1,33 @@
-//! The node-local protocol: admits orders from the slice in memory, sends them in batches, repeats what is lost, and continues after its
-//! session was closed. Sans-IO.
+//! The node-local protocol: admits orders from the slice in memory, sends them in batches, resends what is lost, and continues after
+//! its session was closed. Sans-IO.
 //!
-//! Promises:
+//! Guarantees:
 //!
-//! * Every waiter is answered exactly once, at the latest [`outcome_grace`](DeskConfig::outcome_grace) after its deadline.
-//! * An order answered as accepted was applied on this node.
-//! * A request is answered "without effect" only if none of its proposals can take effect any more.
-//! * "Sold out" needs a fresh proof, or apply's refusal of this very request.
+//! * Every waiting caller gets exactly one response, at the latest [`outcome_grace`](DeskConfig::outcome_grace) after its deadline.
+//! * An order that is reported as accepted was applied on this node.
+//! * A request is reported as "without effect" only if none of its proposals can take effect any more.
+//! * "Sold out" needs a recent read index, or a refusal of this very request by `apply`.
 //!
 //! *Architecture invariant:* the Desk never decides about stock. Its numbers are an estimate that keeps requests out of the log which
-//! would be refused; `apply` judges each request again. Only entries applied on this node end a batch or a session, never a message.
+//! would be refused; `apply` checks each request again. Only entries applied on this node end a batch or a session, never a message.
 //!
-//! The Desk reads no clock: the caller passes the time. What has to be sent or answered collects in the Desk until the caller takes it with
+//! The Desk reads no clock: the caller passes the time. Messages and responses are queued in the Desk until the caller takes them with
 //! [`Desk::take_effects`].
 //!
 //! | file | holds |
 //! |---|---|
-//! | `ask`, `records`, `config` | requests, answers and effects; what a Desk reads of the state; its configuration |
+//! | `ask`, `records`, `config` | requests, responses and effects; what a Desk reads of the state; its configuration |
 //! | `admit` | a new request: early refusals, bounds |
-//! | `place` | where a request goes: batch, queue of a SKU, lobby, or refused |
+//! | `place` | where a request goes: the next batch, the queue of a SKU, the wait for a session, or a refusal |
 //! | `sales` | orders in a sale or a presale |
 //! | `seats` | orders for seats |
 //! | `changes` | replacements, house seats, and cancels that keep units off sale |
 //! | `batch`, `gather` | when a batch is sent, and when it is proposed again; what it waits for |
-//! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their answers, in pieces |
+//! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their responses, in chunks |
 //! | `session` | opening and losing the session; snapshots |
 //! | `refill` | asking the leader for units, giving them back, drain |
 //! | `wake` | the timers |
-//! | `shelf`, `rate`, `proofs`, `keys`, `pending`, `flight` | its parts |
+//! | `shelf`, `rate`, `proofs`, `keys`, `pending`, `flight` | the Desk's data structures |
 
 // Clippy finds `shelf` too similar to `self`, but it is the name of the Desk's data for one SKU.
 #![allow(clippy::similar_names)]

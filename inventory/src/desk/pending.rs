@@ -10,7 +10,7 @@ pub(super) struct Pending<W> {
     pub(super) ask: Ask,
     /// The caller that waits for the response. `None` for the Desk's own returns, and after the response "outcome unknown" was sent.
     pub(super) waiter: Option<W>,
-    /// When the waiter must be answered, unless the request was proposed.
+    /// The time by which the caller must get a response, unless the request was proposed by then.
     pub(super) deadline: Moment,
     /// When the request first began to wait for units.
     pub(super) waits_since: Option<Moment>,

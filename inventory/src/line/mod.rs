@@ -1,17 +1,18 @@
 //! The waiting line of a SKU: buyers join once, and are served in the order of arrival or of a draw.
 //!
-//! A *ticket* is the number of joining. The *rank* is the turn, computed from the ticket, so a draw stores nothing for each place. The *front*
-//! is the first rank that has not had its turn. A served place gets an ordinary order.
+//! A *ticket* is a place's number in the order of joining. Its *rank* is its position in the serving order. The rank is computed from
+//! the ticket, so a draw stores nothing for each place. The *front* is the first rank whose turn has not come. A served place gets an
+//! ordinary order.
 //!
 //! All of this exists from [`Level::LINES`](crate::Level::LINES) on. The rules are in `state/lines`.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `command` | what operators and buyers ask |
-//! | `board`, `place` | what is read of a line, and of one place |
+//! | `command` | operators' commands and buyers' requests |
+//! | `board`, `place` | the readable state of a line, and of one place |
 //! | `fate` | the public record of a ticket |
-//! | `format` | the one spelling of a beacon's number |
-//! | `proof`, `shuffle` | from public data to the seed; from the seed to the order |
+//! | `format` | the one allowed spelling of a beacon's number |
+//! | `proof`, `shuffle` | deriving the seed from public data; deriving the serving order from the seed |
 //! | `limits` | the bounds |
 
 mod board;

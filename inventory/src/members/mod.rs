@@ -1,20 +1,21 @@
-//! Member records: what the cluster knows of each member id, and what its operators want of that member.
+//! Member records: what the cluster knows of each member id, and the state that operators want for that member.
 //!
-//! The membership of Raft says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward)
-//! makes the membership follow the records, one step at a time. So each act of an operator is one log entry, and the next leader can
-//! complete it.
+//! The Raft membership says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward)
+//! makes the membership follow the records, one step at a time. So each command of an operator is one log entry, and the next leader
+//! can complete the change.
 //!
-//! Promises:
+//! Guarantees:
 //!
 //! * An id belongs to one disk for ever, and a disk to one id. The record of a removed member is kept, so neither is used again.
-//! * One change of votes at a time: a second one is refused until the first is complete or taken back. Only removals
-//!   refuse no other change: they can't be taken back, and may wait for a dead member that the other change takes out.
-//! * From [`Level::REPAIRS`](crate::Level::REPAIRS) on, no other change of votes stands in the way of taking one back.
+//! * Only one vote changes at a time: a second change is refused until the first is complete or reverted. A pending removal is the
+//!   exception and blocks no other change. It cannot be reverted, and may be waiting for a dead member that the other change takes out.
+//! * From [`Level::REPAIRS`](crate::Level::REPAIRS) on, a change of votes can be reverted even while another one is pending.
 //! * The last voter keeps its vote.
-//! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its slices.
-//! * A repeated command has no further effect, so a caller without an answer may repeat it.
+//! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its
+//!   slices.
+//! * A repeated command has no further effect, so a caller that got no response may retry.
 //!
-//! Member records exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level has the first ones.
+//! Member records exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level carries the first ones.
 //!
 //! | file | holds |
 //! |---|---|

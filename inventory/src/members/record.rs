@@ -1,4 +1,4 @@
-//! The record of one member. A [`MemberRecord`] is written as `MemberRecordV1`.
+//! The record of one member. A [`MemberRecord`] is serialized as `MemberRecordV1`.
 
 use std::fmt;
 

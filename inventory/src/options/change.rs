@@ -36,7 +36,7 @@ impl Former {
         OrderOption::Former(former.into())
     }
 
-    /// The content and the options that a release or a cancel of the order would have.
+    /// The content and options that a request to release or cancel this order would carry.
     pub(crate) fn as_step(&self) -> (Content<'_>, OrderOptions) {
         let mut options: OrderOptions =
             self.forgotten.map(|(read_at, status)| OrderOption::Forgotten { read_at, status }).into_iter().collect();

@@ -20,7 +20,7 @@ pub use sku::*;
 
 use crate::Level;
 
-/// An enum whose variants are optional fields, and can be stored in an option list.
+/// An enum whose variants are optional fields, which an option list can store.
 pub trait Optional: Clone {
     /// The variant's serialized number, by which a list is sorted.
     fn rank(&self) -> u8;

@@ -22,8 +22,8 @@ pub const MAX_PAYMENT_BYTES: usize = 255;
 /// An optional field of a request. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OrderOption {
-    /// How long an order is held, at most [`Settings::longest_hold`](crate::Settings::longest_hold) of each of its SKUs. Zero: it is confirmed
-    /// at once. Never together with [`OrderRequest::confirm`](crate::OrderRequest::confirm).
+    /// How long an order is held, at most [`Settings::longest_hold`](crate::Settings::longest_hold) of each of its SKUs. Zero confirms
+    /// the order at once. Never used together with [`OrderRequest::confirm`](crate::OrderRequest::confirm).
     HoldTtl(Millis),
     /// The caller's own reference for an order, by which the order can be looked up.
     Reference(Arc<str>),

@@ -13,7 +13,7 @@ pub enum Planted {
     ForgetKeysInSnapshot,
     /// A returned unit also increases the stock.
     ReturnStockTwice,
-    /// The SKUs that an entry touched are listed in an order that differs between replicas, like that of a hash map.
+    /// The SKUs that an entry touched are listed in an order that differs between replicas, like the order of a hash map.
     HashOrder,
     /// A buyer gets one unit more than the limit.
     LimitOffByOne,
@@ -119,9 +119,9 @@ pub enum Planted {
     RestockWakesNobody,
     /// A place is called final although a held unit could serve it.
     FinalDespiteHolds,
-    /// A forgotten order is cancelled as it was read, although it may have been cancelled since.
+    /// A forgotten order is cancelled on the basis of a stale read, although it may have been cancelled since.
     IgnoreSlot,
-    /// The cancel of a remembered order is not recorded in the table that guards against a second cancel at any age.
+    /// The cancel of a remembered order does not write its cancel slot, so a stale cancel at any age can return the units again.
     SlotOnlyIfForgotten,
     /// The cancel of a forgotten order leaves no event.
     CancelWithoutEvent,

@@ -1,11 +1,11 @@
-//! Sales: one capacity, limit, opening and line over many SKUs.
+//! Sales: one capacity, buyer limit, opening time and waiting line shared by many SKUs.
 //!
-//! A *sale* is a SKU with other SKUs under it. All other SKUs are *goods*. The *path* of a SKU is itself and the sales above it. An order
-//! names goods only, and also takes its units from each sale on their paths. These *implied lines* are computed and never written. With them
-//! the order is a basket, which is judged all or nothing.
+//! A *sale* is a SKU with other SKUs under it. All other SKUs are *goods*. The *path* of a SKU is the SKU itself and the sales above
+//! it. An order names only goods, but also takes its units from each sale on their paths. These *implied lines* are computed and never
+//! stored. The order's own and implied lines are accepted or refused together.
 //!
-//! Goods enter or leave a sale only while no order has units of them, so units always return along the path that they came from. A sale and
-//! everything under it stay pooled: with slices, one order could wait for three refills in a row.
+//! Goods enter or leave a sale only while no order has units of them, so units always return along the path that they came from. A sale
+//! and everything under it stay pooled: with slices, one order could wait for three refills in a row.
 //!
 //! All of this exists from [`Level::SALES`](crate::Level::SALES) on. The rules are in `state/sales`.
 //!

@@ -1,11 +1,11 @@
-//! Seats: one map of bits for halls and trains.
+//! Seats: one kind of bitmap for both halls and trains.
 //!
 //! A *plan* lists rows of seats, best first. A SKU with a plan has a *map*, with one bit for each seat and leg. *Stops* are a train's
-//! stations, a *leg* lies between two, and a *journey* is a range of legs. A hall is a train with one leg and no stops. A path of SKUs has
-//! at most one map. The lines of an order that share a map are one *party*.
+//! stations, a *leg* lies between two neighbouring stops, and a *journey* is a range of legs. A hall is a train with one leg and no
+//! stops. A SKU and the sales above it have at most one map in all. The lines of an order that share a map are one *party*.
 //!
-//! `apply` picks the seats, so that buyers never race for the same best ones. Seats are options of requests and events, and a unit is always
-//! one ticket. So limits, sales and sums count as they do without seats.
+//! `apply` picks the seats, so that buyers never race for the same best ones. Seats are options of requests and events, and one unit is
+//! always one seat for one journey. So limits, sales and sums count as they do without seats.
 //!
 //! All of this exists from [`Level::SEATS`](crate::Level::SEATS) on. The rules are in `state/maps`.
 //!

@@ -1,4 +1,5 @@
-//! The id of a plan: the first half of the SHA-256 of its written rows and labels. It needs no secret, so a plan has the same id in every cluster.
+//! The id of a seat plan: the first half of the SHA-256 of its encoded rows and labels. The hash uses no secret, so a plan has the same
+//! id in every cluster.
 
 use std::fmt;
 use std::str::FromStr;

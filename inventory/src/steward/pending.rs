@@ -59,7 +59,7 @@ pub enum Wait {
     History {
         /// A member that lacks part of the history, or whose history is unknown.
         node: NodeId,
-        /// The percentage of the history that this member has; `None` if unknown, for example while it lags far in the log.
+        /// The percentage of the history that this member has; `None` if unknown, for example while the member lags far.
         percent: Option<u8>,
     },
     /// The change waits until the member has finished its orders.

@@ -1,4 +1,4 @@
-//! The upkeep of a cluster that lives for years: parameters that change, erased buyers, recorded backups, dropped history.
+//! Maintenance of a cluster that runs for years: changing parameters, erasing buyers, recording backups and dropping history.
 //!
 //! All of this exists from [`Level::YEARS`](crate::Level::YEARS) on. The rules are in `state/commands`.
 //!
