@@ -1,10 +1,11 @@
-//! The acts of operators, newest first.
+//! Lists the audit entries (the changes that operators asked for), newest first.
 //!
-//! The database has an empty item for each, under its place: among millions of orders there are few. A list continues before an entry, so it ends
-//! with all acts of its last one: a batch may have the returns of several operators.
+//! Audit entries are rare among millions of orders, so the database indexes each one by an empty item under its log position. The cursor
+//! of a list is a Raft log index. A list therefore includes all audit entries of the last Raft entry that it reaches: one batch may hold
+//! the returns of several operators.
 //!
-//! No act is left out, except in ranges that the caller knows to be lost: a list ends before a missing range,
-//! and only a list that would begin in one is not given.
+//! A list omits no audit entry, except in ranges that the caller knows to be lost. A list stops when it reaches a missing range, and a
+//! request that would begin inside a missing range gets no list.
 
 use std::io;
 
@@ -15,21 +16,22 @@ use super::keys::{act_key, place_of};
 use super::place::{END, FIRST, Missing, Place};
 use crate::limits::LIST_MAX;
 
-/// An act of an operator, as the log has it.
+/// An audit entry, as read from the order log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredAct {
-    /// The entry of its command. `before` of the next call.
+    /// Index of the Raft entry that holds the operator's command. Pass it as `before` to get the next page of the list.
     pub index: LogIndex,
-    /// Stamp of the entry.
+    /// Cluster time of that Raft entry.
     pub stamp: Stamp,
-    /// The act.
+    /// The audit entry: who asked for which change, and with what result.
     pub act: Act,
 }
 
 impl OrderCore {
     pub(crate) fn acts(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAct>>> {
         let mut end = before.map_or(END, |before| (before, 0));
-        // Read first: a page arrives before its range counts as found.
+        // Read the missing ranges before the pages. A fetched page is stored before its range stops being missing, so this order skips no
+        // page.
         let from = self.known_from(end, lost);
         let mut acts = Vec::new();
         while let Some((key, _)) = self.last_in(&act_key(from), &act_key(end))? {
@@ -43,7 +45,7 @@ impl OrderCore {
         Ok((!acts.is_empty() || from == self.begin()).then_some(acts))
     }
 
-    /// The place behind the last missing range before `end` that may still arrive.
+    /// The log position after the last missing range that lies before `end` and is not `lost`. Without such a range, the start of history.
     fn known_from(&self, end: Place, lost: &[Missing]) -> Place {
         let memtable = self.memtable();
         let missing = memtable.missing.iter().rev().find(|range| range.meets(FIRST, end) && !range.is_within(lost));

@@ -1,9 +1,10 @@
-//! Keeps what is found damaged in the order log.
+//! Preserves damaged parts of the order log for the operator to inspect.
 //!
-//! Opening the engine overwrites damage and all that it cut off, so the copy is made before. Until the start knows whether history was
-//! lost, its name tells the kind of damage. A start that crashes in between leaves that name, and the next one judges the same damage.
+//! When sled opens a damaged database, it overwrites the damage and everything that the damage cut off. So the database is copied first.
+//! Until the starting node knows whether history was lost, the name of the copy records the kind of damage. If the node crashes in
+//! between, the next start finds that name and assesses the same damage.
 //!
-//! Whatever is set aside stays until an operator removes it, and is an alarm so long.
+//! Files that were set aside stay until an operator removes them, and raise an alarm until then.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -21,17 +22,17 @@ const ORDERS: &str = "orders";
 /// The file in a set-aside directory that says what was dropped.
 const NOTE: &str = "why.txt";
 
-/// Damage in the file of the order log. It need not have lost anything.
+/// The kind of damage found in the order log's database file. Damage does not always lose history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OrderDamage {
-    /// The log keeps what was written before the damage.
+    /// The end of the database is cut off. Everything written before the damage is intact.
     Cut,
-    /// Any item may be missing, although the log does not say so.
+    /// Any item may be gone, although the order log records no missing range for it.
     Holes,
 }
 
 impl OrderDamage {
-    /// The name of the copy until the start has judged.
+    /// The directory name of the copy, until the starting node has decided whether history was lost.
     fn name(self) -> &'static str {
         match self {
             Self::Cut => "orders.suspect-cut",
@@ -51,7 +52,7 @@ impl DataDir {
             if earlier == OrderDamage::Holes || !self.orders_have_holes()? {
                 return Ok(Some(earlier));
             }
-            // The damage has grown since.
+            // The damage has grown from a cut to holes since the earlier start made the copy.
             let holes = self.path().join(OrderDamage::Holes.name());
             fs::rename(self.suspect(), &holes).and_then(|()| sync(self.path())).map_err(OpenError::io(holes))?;
             return Ok(Some(OrderDamage::Holes));
@@ -67,12 +68,12 @@ impl DataDir {
         Ok(Some(kind))
     }
 
-    /// The damage that a start has found and not judged yet.
+    /// The damage for which a start has made a copy, without deciding yet whether history was lost.
     fn unjudged(&self) -> Option<OrderDamage> {
         [OrderDamage::Holes, OrderDamage::Cut].into_iter().find(|kind| self.path().join(kind.name()).exists())
     }
 
-    /// The directory of the open database. The others are judged when they are opened, and so is a damaged catalog.
+    /// The directory of the database that is being written. Damage in the other layers or in the catalog is detected when they are opened.
     fn open_database(&self) -> PathBuf {
         let orders = self.path().join(ORDERS);
         database_path(&orders, CatalogV1::read(&orders).map_or(0, |catalog| catalog.open))
@@ -83,7 +84,8 @@ impl DataDir {
         self.path().join(self.unjudged().unwrap_or(OrderDamage::Holes).name())
     }
 
-    /// Whether opening the order log would leave [holes](OrderDamage::Holes) in it, or an unfinished start has. Changes nothing.
+    /// Whether opening the order log would leave [holes](OrderDamage::Holes) in it, or an interrupted start has already left some. Changes
+    /// nothing.
     pub fn orders_have_holes(&self) -> Result<bool, OpenError> {
         if self.unjudged() == Some(OrderDamage::Holes) {
             return Ok(true);
@@ -98,7 +100,8 @@ impl DataDir {
         fs::remove_dir_all(&suspect).map_err(OpenError::io(suspect))
     }
 
-    /// Moves the open database beside its copy, so that the next opening finds none. The order log must be closed.
+    /// Moves the damaged open database into the directory of its copy, so that the next opening starts an empty database. The order log
+    /// must be closed.
     pub fn discard_orders(&self) -> Result<(), OpenError> {
         let (orders, suspect) = (self.open_database(), self.suspect());
         let moved = fs::rename(&orders, free_name(&suspect.join(ORDERS))).and_then(|()| make_dir(&orders));
@@ -118,7 +121,7 @@ impl DataDir {
     }
 }
 
-/// Whether the start has still to judge damage in the open database of the order log `dir`.
+/// Whether the starting node has yet to decide what to do about damage in the open database of the order log `dir`.
 pub(super) fn is_unjudged(dir: &Path) -> bool {
     [OrderDamage::Holes, OrderDamage::Cut].into_iter().any(|kind| files::exists(&dir.with_file_name(kind.name())))
 }
@@ -151,13 +154,14 @@ pub fn set_aside_in(data: &Path) -> Vec<String> {
     found
 }
 
-/// The first name for a damaged `dir` that is not taken.
+/// The first unused name of the form `<dir>.damaged-N`.
 pub(super) fn free_name(dir: &Path) -> PathBuf {
     let name = |number: u32| dir.with_extension(format!("damaged-{number}"));
     (1..u32::MAX).map(name).find(|path| !files::exists(path)).unwrap_or_else(|| name(u32::MAX))
 }
 
-/// Copies the database. Of a large one only the segments from the damage on, at their offsets: the opening leaves the others as they are.
+/// Copies the database. If it is too large, only the segments from the damage on are copied, at their original offsets. That is enough,
+/// because opening the database does not change the earlier segments.
 fn copy(from: &Path, to: &Path, damage: &Damage) -> io::Result<()> {
     let room = ASIDE_COPY_BYTES.min(free_bytes(to).saturating_sub(SNAPSHOT_SPARE_BYTES)) / SEGMENT_BYTES;
     let (original, copy) = (File::open(from.join("db"))?, File::create(to.join("db"))?);

@@ -1,4 +1,4 @@
-//! Ranges of history that a snapshot skipped, and the blocks of pages from peers that fill them.
+//! Fills in missing history. A node that installs a snapshot skips a range of entries, and later fetches their pages from peers in blocks.
 
 use std::io;
 
@@ -14,16 +14,16 @@ use super::pages::{Puts, derive};
 use super::place::{Missing, Place, add_missing, after};
 use crate::limits::MISSING_RANGES;
 
-/// Pages of a range that one peer sends to another. Each page has its own checksum.
+/// Consecutive pages of history that one peer sends to another. Each page has its own checksum.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PageBlock {
-    /// Begin of the block.
+    /// The log position at which this block starts.
     pub from: Place,
-    /// Begin of the next block; none if the requested range is complete.
+    /// The log position at which the next block starts; none if this block completes the requested range.
     pub next: Option<Place>,
     /// Last entry of the requested range.
     pub through: LogIndex,
-    /// The pages, each with the place of its first event.
+    /// The encoded pages, each with the log position of its first event.
     pub pages: Vec<(Place, Bytes)>,
 }
 
@@ -33,8 +33,8 @@ impl PageBlock {
         self.next.unwrap_or((LogIndex(self.through.0.saturating_add(1)), 0))
     }
 
-    /// The items that its pages from `begin` on add, masked. Their statuses are stored beside those of later events: readers take the newest, and a
-    /// biography needs all.
+    /// The items to store for the block's pages from `begin` on, with erased texts masked. Their statuses are stored in addition to those
+    /// of later events: readers take the newest status, and an order's history needs all of them.
     fn puts(&self, begin: Place, erased: &ErasedOrders) -> io::Result<Puts> {
         let (mut puts, mut from) = (Puts::default(), self.from);
         for (place, value) in &self.pages {
@@ -78,7 +78,8 @@ impl Memtable {
         self.trim_missing();
     }
 
-    /// Divides a missing range before entry `at`. Returns whether it did: the number of ranges is bounded.
+    /// Splits a missing range in two before entry `at`. Returns false if `at` is outside the range, or the number of ranges is at its
+    /// limit.
     pub(crate) fn divide(&mut self, range: Missing, at: LogIndex) -> bool {
         let is_within = range.from < (at, 0) && at <= range.through;
         let Some(place) = self.missing.iter().position(|known| *known == range) else { return false };
@@ -91,7 +92,7 @@ impl Memtable {
         true
     }
 
-    /// Shrinks the missing range that begins at `from`: it begins at `end` now.
+    /// Records that `from..end` was fetched: the missing range that started at `from` now starts at `end`.
     fn found(&mut self, from: Place, end: Place) {
         self.missing_is_new = true;
         for range in self.missing.iter_mut().filter(|range| range.from == from) {
@@ -114,7 +115,7 @@ impl OrderCore {
 
     pub(crate) fn install(&self, block: &PageBlock) -> io::Result<()> {
         let (mut memtable, from) = loop {
-            // The peer may not have applied a drop yet.
+            // The block may contain history that this node has dropped, because the peer may not have applied the drop yet.
             let (erased, from) = (self.erased(), block.from.max(self.begin()));
             if block.from < from && block.end() <= from {
                 return Ok(());
@@ -126,13 +127,13 @@ impl OrderCore {
             let mut puts = block.puts(from, &erased)?;
             let keys = puts.take_keys();
             let mut memtable = self.wait_for_room()?;
-            // Otherwise a scrub for a new erasure may have begun, and would not see these pages.
+            // Mask again if an erasure arrived meanwhile: its scrub may already have started, and would miss these pages.
             if self.erased().version() == erased.version() && memtable.begin <= from.0 {
                 memtable.put_all(puts, keys);
                 break (memtable, from);
             }
         };
-        // Under the same lock: a database that is closed must have all pages of a block or none.
+        // Shrink the missing range under the same lock, so that a database that the sealer closes has all pages of the block or none.
         memtable.found(from, block.end());
         drop(memtable);
         self.filled.notify_one();

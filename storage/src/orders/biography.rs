@@ -1,9 +1,12 @@
-//! All events of one order.
+//! Reconstructs the history of one order: all of its events.
 //!
-//! Keys lead to its partial returns and its options. Of its changes of status, each round of the writer stores only the last. A change that
-//! was overwritten shows in the next one, which cannot follow from the status before: a held order is never cancelled. It is in the same
-//! round as that one, so a short search backwards finds it. A round of fetched pages may span a year; then a search forwards finds it, because a
-//! hold is short. Extensions of a hold leave no such trace, and are no events here, as in the feed.
+//! Index keys lead to the order's partial returns and options. Status changes are harder: of several changes in one write round, the
+//! writer stores only the last. An overwritten change is detected because the next stored status cannot follow from the previous one. For
+//! example, a held order is never cancelled without being confirmed first. The overwritten change is in the same round as the stored one,
+//! so a short backward search finds it. A round of pages fetched from a peer may span a year. In that case a forward search finds the
+//! change, because a hold is short.
+//!
+//! An overwritten extension of a hold cannot be detected. Extensions are therefore left out here, as they are in the change feed.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -20,10 +23,10 @@ use super::seats::without_seats;
 use super::statuses::{self, group_of};
 use crate::limits::BIOGRAPHY_SCAN;
 
-/// The events of an order.
+/// The history of one order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Biography {
-    /// Oldest first.
+    /// The order's events, oldest first.
     pub events: Vec<OrderEvent>,
     /// False if a change of status must have happened, and was not found.
     pub is_complete: bool,
@@ -32,30 +35,31 @@ pub struct Biography {
 /// One event of an order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrderEvent {
-    /// Where it is in history.
+    /// The log position of the event.
     pub place: Place,
-    /// Stamp of its entry.
+    /// Cluster time of the Raft entry that caused the event.
     pub stamp: Stamp,
     /// What happened.
     pub change: OrderChange,
-    /// The units that it is about: those that a reduction returned, otherwise those that the order had.
+    /// The order lines concerned: for a partial return the returned units, otherwise the units that the order had at that time.
     pub lines: Lines,
     /// The seats of those units.
     pub seats: Seats,
-    /// The other options that the order got by it.
+    /// The options other than seats that this event added to the order.
     pub options: OrderOptions,
-    /// The act directly behind it and its annotation, which may be about something else.
+    /// The audit entry that directly follows the event and its annotation, if there is one. It may concern something other than this
+    /// order.
     pub act: Option<Act>,
 }
 
 /// What happened to an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OrderChange {
-    /// It was accepted with this status, or got it.
+    /// The order was accepted with this status, or changed to it.
     Status(Status),
-    /// A part was returned.
+    /// Some of the order's units were returned.
     Reduced,
-    /// It got options and nothing else.
+    /// Options were added to the order, and nothing else changed.
     Amended,
 }
 
@@ -109,7 +113,8 @@ impl OrderCore {
         Ok(events.into_iter().find(|event| event.position == at.1).map(|event| (stamp, event.kind)))
     }
 
-    /// The places of all stored statuses. Reads memory first: the writer drops an item from memory only when the database has it.
+    /// The log positions of all stored status changes of an order. Reads the memtable first, because the writer removes an item from the
+    /// memtable only after the database has it.
     fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<Place>> {
         let unwritten = self.unwritten_statuses(group_of(order))?.into_iter().filter(|(of, _)| *of == order);
         let mut places: BTreeSet<Place> = unwritten.map(|(_, status)| status.at).collect();
@@ -117,7 +122,7 @@ impl OrderCore {
         Ok(places)
     }
 
-    /// Adds the changes that must lie between those at `places`. Returns whether it found all.
+    /// Finds the status changes that were overwritten between the stored ones, and adds them to `places`. Returns whether all were found.
     fn add_overwritten(&self, order: OrderRef, mut last: (Place, Status), places: &mut BTreeSet<Place>) -> io::Result<bool> {
         let (mut is_complete, mut backwards, mut forwards) = (true, BIOGRAPHY_SCAN, BIOGRAPHY_SCAN);
         while let Some(&place) = places.range(after(last.0)..).next() {
@@ -139,7 +144,7 @@ impl OrderCore {
         Ok(is_complete)
     }
 
-    /// The last change of the order's status in `from..to`. Each page that is read lowers `pages`.
+    /// The last change of the order's status in `from..to`. `pages` is the remaining budget of page reads.
     fn last_change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
         let mut end = to;
         while *pages > 0 && end > from {
@@ -170,7 +175,7 @@ impl OrderCore {
     }
 }
 
-/// The places at which a page changes the status of an order.
+/// The log positions of the events in `page` that change the status of `order`.
 fn changes_of(order: OrderRef, page: &Page) -> impl DoubleEndedIterator<Item = Place> {
     let changes = page.events.iter().filter(move |event| matches!(event.kind, EventKind::Changed { order: of, .. } if of == order));
     changes.map(|event| (page.first.0, event.position))

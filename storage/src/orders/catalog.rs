@@ -1,4 +1,4 @@
-//! The files in `orders/`, and the catalog that says which of them count.
+//! The files in `orders/`, and the catalog that says which of them are part of the order log.
 //!
 //! | name | is |
 //! |---|---|
@@ -7,8 +7,8 @@
 //! | `N/` | database N |
 //! | `N.volume` | volume N |
 //!
-//! Replacing the catalog is the one step that changes the layers. Files are durable before it names them, and are removed after it has
-//! dropped them. So after a power cut, whatever it does not name is left over.
+//! Replacing the catalog is the one step that changes the layers. Files are durable before the catalog names them, and are removed only
+//! after the catalog has dropped them. So after a power cut, any file that the catalog does not name is a leftover.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ use crate::disk::files;
 const CATALOG_KIND: u8 = 8;
 const VOLUME_SUFFIX: &str = ".volume";
 
-/// Written as it is: never add a field.
+/// The content of the file `catalog`. The serialized layout is frozen: never add a field.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CatalogV1 {
     /// The number of the open database.
@@ -41,13 +41,13 @@ pub(crate) struct CatalogV1 {
     pub(crate) begin: LogIndex,
 }
 
-/// See [`Closed`].
+/// The catalog's record of a [`Closed`] database.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ClosedV1 {
     pub(crate) number: u64,
     pub(crate) spans: Vec<Span>,
     pub(crate) sealed_bytes: u64,
-    /// The first error that reading it gave, and the ranges that it has lost.
+    /// If the database is damaged: the first read error, and the ranges of history that were lost.
     pub(crate) damage: Option<(String, Vec<Missing>)>,
 }
 
@@ -67,7 +67,8 @@ impl CatalogV1 {
         }
     }
 
-    /// The catalog of the order log in `dir`. `Damaged` also if it is lost: the files that it named must not pass for leftovers.
+    /// Reads the catalog of the order log in `dir`. A missing catalog is `Damaged` too if later layers exist, because their files would
+    /// otherwise be removed as leftovers.
     pub(crate) fn read(dir: &Path) -> Result<Self, OpenError> {
         let file = file_in(dir);
         let damaged = |reason: String| OpenError::Damaged { path: file.path().to_owned(), reason };
@@ -82,13 +83,13 @@ impl CatalogV1 {
         file_in(dir).write(&codec::encode(self))
     }
 
-    /// Sets the discarded layers aside, and removes the others that it does not name, durably.
+    /// Sets the discarded layers aside, and durably removes all other layers that this catalog does not name.
     pub(crate) fn remove_others(&self, dir: &Path) -> io::Result<()> {
         let mut named: Vec<u64> =
             self.closed.iter().map(|closed| closed.number).chain(self.volumes.iter().map(|(number, _)| *number)).collect();
         named.push(self.open);
         named.sort_unstable();
-        // A process that was killed may not have synced the name of this catalog.
+        // Make the catalog's rename durable before removing anything: a killed process may not have synced the directory.
         sync_dir(dir)?;
         for (number, why) in &self.discarded {
             if layer_files(dir)?.iter().any(|(layer, _)| layer == number) {
@@ -114,7 +115,7 @@ pub(crate) fn volume_path(dir: &Path, number: u64) -> PathBuf {
     dir.join(format!("{number}{VOLUME_SUFFIX}"))
 }
 
-/// The name of a layer within the data directory.
+/// The path of a layer's file, relative to the data directory.
 pub(crate) fn layer_name((number, is_volume): (u64, bool)) -> String {
     let dir = Path::new("orders");
     if is_volume { volume_path(dir, number) } else { database_path(dir, number).join("db") }.display().to_string()

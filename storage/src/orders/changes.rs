@@ -7,7 +7,8 @@ use holdfast_inventory::{OrderRef, StatusAt};
 use super::order_log::OrderLog;
 use super::status_reader::StatusReader;
 
-/// Looks up the current statuses of orders. Those of a group are as new as the first look-up in it.
+/// Looks up the current statuses of orders. The statuses of neighbouring orders (a group) are read together and cached, so they are as
+/// recent as the first look-up in that group.
 pub struct Changes {
     log: OrderLog,
     statuses: StatusReader,

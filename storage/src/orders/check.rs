@@ -19,19 +19,20 @@ use super::{marks, packs, statuses};
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
 
-/// Where the keys begin and end by which partial returns, options, references and acts are found.
+/// The key ranges of the indexes of partial returns, options, references and audit entries.
 const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_ACTS];
 
 /// The check of one database.
 struct Check<'a> {
     core: &'a OrderCore,
     items: &'a Items,
-    /// Where it claims to have its pages with all their keys. Other pages may be written in part after a crash.
+    /// The ranges for which the database claims to have all pages and their keys. Outside them, a crash may have left pages partly
+    /// written.
     written: Vec<Span>,
 }
 
 impl OrderCore {
-    /// `InvalidData` if a layer is damaged, or was when it was to be opened.
+    /// Checks every layer. Fails with `InvalidData` if a layer is damaged, or was set aside as damaged when the log was opened.
     pub(crate) fn check_all(&self) -> io::Result<()> {
         let (packer, layers) = (self.packer(), self.layers());
         if let Some(loss) = self.losses.first() {
@@ -48,8 +49,9 @@ impl OrderCore {
 }
 
 impl Check<'_> {
-    /// `InvalidData` if an item can't be read, a mark names a page without an order of its SKU, or a written page lacks a mark. The same
-    /// for the keys of partial returns, options, references and acts. A key may be in several forms, so all counts are of copies.
+    /// Fails with `InvalidData` if an item can't be read, a SKU mark names a page without an order of that SKU, or a written page lacks a
+    /// mark. The index keys of partial returns, options, references and audit entries are checked in the same way. A key may be stored in
+    /// several forms at once, so every count includes the duplicates.
     fn all(&self) -> io::Result<()> {
         packs::check(&self.items.engine)?;
         self.items.runs.check(&self.items.engine)?;
@@ -66,7 +68,7 @@ impl Check<'_> {
         statuses::check(self.items)
     }
 
-    /// The first place from `from` on at which a page or a list of marks begins.
+    /// The first log position at or after `from` at which a page or a list of SKU marks begins.
     fn first_page_or_list(&self, from: Place) -> io::Result<Option<Place>> {
         let page = self.items.first_in(&page_key(from), ALL_PAGES.1)?;
         let list = self.items.first_in(&mark_lists_from(from), ALL_MARK_LISTS.1)?;
@@ -75,7 +77,8 @@ impl Check<'_> {
         Ok(page.into_iter().chain(list).min())
     }
 
-    /// Checks the marks of a region. Gives the number of its single marks, and adds the other keys of its events to `indexed`.
+    /// Checks the SKU marks of one region. Returns the number of its single marks, and adds the number of its events' index keys to
+    /// `indexed`.
     fn check_region(&self, from: Place, end: Place, indexed: &mut u64) -> io::Result<u64> {
         let (mut marks_of_pages, mut next) = (Vec::new(), page_key(from));
         while let Some((key, value)) = self.items.first_in(&next, &page_key(end))? {
@@ -113,7 +116,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Checks that there are no keys of partial returns, options, references and acts besides the `known` ones.
+    /// Checks that there are no keys of partial returns, options, references and audit entries besides the `known` ones.
     fn check_index(&self, known: u64) -> io::Result<()> {
         let all = INDEXED.into_iter().map(|range| self.count(range, |_| Ok(true))).sum::<io::Result<u64>>()?;
         if all != known && all != known + self.masked_keys()? {
@@ -122,8 +125,9 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// The number of keys that follow from a stored page no more, because it is masked: it lacks a reference, or has only seats where it had
-    /// a payment too. A scrub masks pages, and after a crash a page may be written again when its order is erased.
+    /// Counts the index keys that can no longer be derived from their stored page, because the page was masked. A masked event has lost
+    /// its reference, or has only seats where it also had a payment. This happens after a scrub, and when a page is written again after a
+    /// crash and its order was erased in the meantime.
     fn masked_keys(&self) -> io::Result<u64> {
         let references = self.count(ALL_REFERENCES, |key| {
             let options = self.stored_event(after(place_of(key)?))?.and_then(|event| event.options());
@@ -144,7 +148,7 @@ impl Check<'_> {
         Ok(count)
     }
 
-    /// An event as it is stored.
+    /// Reads the event at `at` without masking erased texts.
     fn stored_event(&self, at: Place) -> io::Result<Option<EventKind>> {
         let Some((key, value)) = self.core.last_in(&page_key((at.0, 0)), &page_key(after(at)))? else { return Ok(None) };
         Ok(Page::read_raw(&key, &value)?.events.into_iter().find(|event| event.position == at.1).map(|event| event.kind))
@@ -155,14 +159,15 @@ impl Check<'_> {
     }
 }
 
-/// The place of a page, and the items that follow from its events.
+/// The log position of a page, and the items derived from its events.
 fn puts_of_page(key: &[u8], value: &[u8]) -> io::Result<(Place, Puts)> {
     let (page, mut puts) = (Page::read_raw(key, value)?, Puts::default());
     derive(page.first, page.stamp, &page.events, &mut puts);
     Ok((page.first, puts))
 }
 
-/// Whether it is the key of a partial return, an option, a reference or an act. Those of buyers may be written before their page.
+/// Whether `key` indexes a partial return, an option, a reference or an audit entry. The keys of buyers are not checked, because they may
+/// be written before their page.
 fn is_indexed(key: &[u8]) -> bool {
     INDEXED.iter().any(|(from, _)| key.starts_with(from))
 }

@@ -1,4 +1,4 @@
-//! What the order log's handles and its threads share: the layers, and the unwritten items over them.
+//! What the order log's handles and its threads share: the layers on disk, and the memtable of items that are not written yet.
 //!
 //! Locks are taken in this order: sealer, packer, memtable.
 
@@ -40,10 +40,10 @@ pub(crate) struct OrderCore {
     packer: Mutex<Packer>,
     pub(crate) poison: Arc<Poison>,
     pub(crate) watchdog: Watchdog,
-    /// The open database, for the watchdog.
+    /// Lets the watchdog ask the open database for its progress and its errors.
     watched: Arc<Mutex<EngineFault>>,
     memtable: Mutex<Memtable>,
-    /// The orders whose texts no reader gets.
+    /// The erased orders. Their texts are masked in every read.
     pub(crate) erased: RwLock<ErasedOrders>,
     /// Wakes the writer.
     pub(crate) filled: Bell,
@@ -52,9 +52,9 @@ pub(crate) struct OrderCore {
     /// Wakes the sealer when the log is closed.
     pub(crate) closing: Condvar,
     pub(crate) was_reset: bool,
-    /// What was wrong with the layers that the opening has set aside.
+    /// A description of each damaged layer that was set aside when the log was opened.
     pub(crate) losses: Vec<String>,
-    /// The first damage that a read found and that is of no single layer.
+    /// The first damage that a read found and that cannot be attributed to one layer.
     pub(crate) stray_damage: OnceLock<String>,
     /// Why the sealer's last step failed.
     seal_error: Mutex<Option<String>>,
@@ -96,7 +96,7 @@ impl OrderCore {
         Arc::clone(&self.layers.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Replaces the catalog, and then publishes the layers. The caller holds the packer.
+    /// Writes a new catalog, and then makes `layers` visible to readers. The caller must hold the packer's lock.
     pub(crate) fn replace_layers(&self, layers: Layers) -> io::Result<()> {
         self.poison_on_failure(CatalogV1::of(&layers).write(&self.dir))?;
         *locked(&self.watched) = layers.open.engine.fault();
@@ -113,7 +113,7 @@ impl OrderCore {
         written.inspect_err(|error| self.poison.raise("the order log could not be written", error))
     }
 
-    /// Ends long work when the log is closed.
+    /// Fails with `Interrupted` once the log is closed, so that long-running work stops early.
     pub(crate) fn refuse_if_closed(&self) -> io::Result<()> {
         if self.memtable().is_closed { Err(io::ErrorKind::Interrupted.into()) } else { Ok(()) }
     }
@@ -145,12 +145,12 @@ impl OrderCore {
         locked(&self.memtable)
     }
 
-    /// The writer writes nothing while another thread holds this.
+    /// Locks the packer. The writer's thread cannot write while another thread holds this lock.
     pub(crate) fn packer(&self) -> MutexGuard<'_, Packer> {
         locked(&self.packer)
     }
 
-    /// Begins again with only what the engine has.
+    /// Simulates a restart: discards everything in memory, and recovers from the database.
     #[cfg(test)]
     pub(crate) fn restarted(self) -> io::Result<Self> {
         drop(self.packer);
@@ -167,7 +167,7 @@ impl OrderCore {
         self.progress.wait_timeout(memtable, look).unwrap_or_else(PoisonError::into_inner).0
     }
 
-    /// Does the writer's work: in a simulation its task can't run while this thread waits.
+    /// Writes a round directly instead of waiting: in a simulation the writer's task can't run while this thread blocks.
     #[cfg(feature = "simulation")]
     pub(crate) fn wait_for_progress<'a>(&'a self, memtable: MutexGuard<'a, Memtable>) -> MutexGuard<'a, Memtable> {
         drop(memtable);
@@ -207,7 +207,7 @@ impl OrderCore {
         Ok(first_of([new, self.layers().first_in(from, to)?]))
     }
 
-    /// The page with the event at `place`, if there is one.
+    /// The page that contains the event at the log position `place`, if there is one.
     pub(crate) fn page_of(&self, place: Place) -> io::Result<Option<Page>> {
         let found = self.last_in(&page_key((place.0, 0)), &page_key(after(place)))?;
         found.map(|(key, value)| self.page(&key, &value)).transpose()

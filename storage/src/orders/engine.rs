@@ -1,16 +1,17 @@
-//! sled, used in a way that makes it durable. No other file names it.
+//! A wrapper that makes sled durable. No other file uses sled directly.
 //!
 //! * sled's `flush` is `sync_file_range` on Linux: it survives a killed process, but not a power cut. So every database keeps its own
 //!   handle of its file and calls `fdatasync` on it after each flush. `conf`, `db` and the directory are synced once at opening.
-//! * Values have about 4 KiB at most. sled stores a leaf of more than 128 KiB in a file that it never syncs, and a leaf has up to 17 values.
-//! * One thread writes.
+//! * Values have about 4 KiB at most. sled stores a leaf of more than 128 KiB in a file that it never syncs, and a leaf has up to 17
+//!   values.
+//! * Only one thread writes.
 //! * `flush_async` is never called, because it deadlocks sled's own pool.
 //! * Each batch is flushed. sled can deadlock when seven unfinished writes queue ahead of a truncation, and one batch queues about three.
 //!   That makes the deadlock rare, not impossible. All databases share sled's pool, so only a new process recovers from it.
 //! * After an opening, one of the first writes takes a time that grows with the square of the file's size. The watchdog allows for it.
 //! * A write error in that pool may never reach the thread that waits in `flush`. So the watchdog asks [`EngineFault`] for it.
 //!
-//! A commit costs twice that of a plain file, but no answer waits for it.
+//! A commit costs twice that of a plain file, but no response to a client waits for a commit here.
 
 use std::fs::{DirBuilder, File, Permissions};
 use std::io;
@@ -40,12 +41,12 @@ pub(crate) struct Engine {
     fault: EngineFault,
     file: File,
     syncer: Arc<dyn Syncer>,
-    /// Every batch so far. A crash leaves the first of them.
+    /// Every batch applied so far. Tests simulate a crash by replaying a prefix of them.
     #[cfg(test)]
     pub(crate) applied: std::sync::Mutex<Vec<Batch>>,
 }
 
-/// Closes the database. sled waits for its own threads then, so another thread does it, and the wait for that one is bounded.
+/// Closes the database when dropped. Closing waits for sled's own threads and may hang, so it runs on another thread, with a timeout.
 struct Closing(Option<Arc<sled::Db>>);
 
 impl Drop for Closing {
@@ -152,9 +153,11 @@ impl Engine {
         self.db.get(key).map_err(into_io)
     }
 
-    /// Keys from `from` on and before `to`, ascending; descending from the back. Backwards, sled guesses where the previous node ends, and
-    /// panics if keys with four bytes of 255 in a row prove the guess wrong. Integers in keys stay far below their largest, and hashes
-    /// contain these bytes once in some billion nodes.
+    /// Iterates over the items in `from..to` in ascending order of keys; the iterator can be reversed.
+    ///
+    /// In reverse, sled guesses where the previous tree node ends, and panics if keys with four consecutive bytes of 255 prove the guess
+    /// wrong. That is very unlikely here: integers in keys stay far below their maximum, and hashes contain these bytes once in some
+    /// billion nodes.
     pub(crate) fn range(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>> + use<> {
         self.db.range::<&[u8], _>(from..to).map(|item| item.map_err(into_io))
     }

@@ -1,10 +1,11 @@
 //! Hides the texts of erased orders.
 //!
-//! An erasure changes no stored page: sled would keep the old bytes anyway. So every page is masked when it is read, and only `check`
-//! sees it as it is stored. What is stored after an erasure is masked before, so that a scrubbed log stays clean.
+//! An erasure changes no stored page, because sled would keep the old bytes anyway. Instead every page is *masked* when it is read: the
+//! erased texts are removed from the decoded events. Only `check` sees a page as it is stored. Pages written after an erasure are masked
+//! before they are stored, so that a scrubbed log stays clean.
 //!
-//! The keys of references and of forgotten buyers have hashes of such texts. They lead to a masked order, which no list takes, until a scrub
-//! drops them.
+//! The index keys of references and of forgotten buyers contain hashes of erased texts, and stay until a scrub drops them. Until then they
+//! lead to a masked order, which matches no query.
 
 use std::borrow::Cow;
 use std::io;
@@ -25,17 +26,17 @@ use crate::planted::{self, Planted};
 /// The orders of one buyer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BuyerOrders {
-    /// Those that are not erased, oldest first.
+    /// The buyer's orders that are not erased, oldest first.
     pub orders: Vec<OrderRef>,
-    /// The lost ranges that may have had more, oldest first.
+    /// The lost ranges of history that may have held further orders of the buyer, oldest first.
     pub lost: Vec<Missing>,
 }
 
 impl OrderLog {
-    /// Masks these orders from now on, and [drops](super::retention) the history of those that are dropped. An older set than before changes
-    /// nothing. The log does not store the set: pass it again after each opening.
+    /// Masks the `erased` orders from now on, and [drops](super::retention) the history that the set declares dropped. A set older than
+    /// the current one changes nothing. The log does not store the set: pass it again after each opening.
     pub fn erase(&self, erased: &ErasedOrders) {
-        // First, so that no reader finds a dropped order and takes it for an erased one.
+        // Drop history before masking, so that no reader finds a dropped order and mistakes it for an erased one.
         self.core().memtable().begin_at(erased.dropped_before());
         self.core().filled.notify_one();
         let mut known = self.core().erased.write().unwrap_or_else(PoisonError::into_inner);
@@ -44,7 +45,8 @@ impl OrderLog {
         }
     }
 
-    /// Like [`erase`](Self::erase), with the set of a snapshot at `index`. A log that has never stored a page needs no scrub for it. Blocks.
+    /// Like [`erase`](Self::erase), with the erased set of a snapshot at `index`. A log without any page holds no erased text, so it is
+    /// recorded as scrubbed up to `index`. Blocks.
     pub fn erase_as_of(&self, erased: &ErasedOrders, index: LogIndex) -> io::Result<()> {
         self.erase(erased);
         let core = self.core();
@@ -64,8 +66,9 @@ impl OrderLog {
         Ok(())
     }
 
-    /// Begins to remove the texts of the `erased` orders from the files, unless that is done. They include those erased up to the entry `index`.
-    /// Returns at once; [`scrubbed_index`](Self::scrubbed_index) tells the end. Nothing happens below level 12.
+    /// Starts a background scrub that removes the texts of the `erased` orders from the files, unless they are already gone. `erased` must
+    /// include all orders erased up to the entry `index`. Returns at once; the scrub is complete when
+    /// [`scrubbed_index`](Self::scrubbed_index) reaches `index`. No scrub runs below level 12.
     pub fn request_scrub(&self, erased: &ErasedOrders, index: LogIndex) {
         self.erase(erased);
         let mut memtable = self.core().memtable();
@@ -77,14 +80,15 @@ impl OrderLog {
         self.core().memtable().scrubbed
     }
 
-    /// All orders of a buyer. None if history is missing that could have one, unless it is in `lost`. Before a lost range it reads all pages.
+    /// All orders of a buyer. None if a missing range could hold one of them, unless that range is in `lost`. A lost range breaks the
+    /// buyer's chain of orders, so all pages older than that range are scanned.
     pub fn orders_of(&self, chain: &BuyerChain, lost: &[Missing]) -> io::Result<Option<BuyerOrders>> {
         let mut query = Query { buyer: Some(chain.clone()), limit: LIST_MAX, lost: lost.to_vec(), ..Query::default() };
         let mut found = BuyerOrders::default();
         loop {
             let Some(page) = self.list(&query)? else { return Ok(None) };
             found.orders.extend(page.orders.iter().map(|stored| stored.order.at));
-            // Each page names all lost ranges behind its oldest order.
+            // Each page of the list names all lost ranges after its oldest order, so the last page names them all.
             found.lost = page.lost;
             query.before = page.next;
             if query.before.is_none() {
@@ -108,9 +112,9 @@ impl OrderCore {
     }
 }
 
-/// The events of an entry as they may be stored.
+/// The events of an entry with the erased texts removed, ready to be stored. Copies the events only if one of them changes.
 pub(crate) fn masked_events<'a>(events: &'a [Event], erased: &ErasedOrders) -> Cow<'a, [Event]> {
-    // Most events accept an order, and applying waits for this: those are judged without a copy.
+    // Most events accept an order, and applying the Raft log waits for this function. So these events are tested without cloning them.
     let changes = |event: &Event| match &event.kind {
         EventKind::Accepted { order, .. } => order.previous.into_iter().chain([order.at]).any(|order| erased.contains(order)),
         EventKind::Annotated { order, .. } | EventKind::Noted { order, .. } if !erased.contains(*order) => false,
@@ -123,14 +127,14 @@ pub(crate) fn masked_events<'a>(events: &'a [Event], erased: &ErasedOrders) -> C
     events
 }
 
-/// A page that was masked, and its value. Its key stays, and so do the positions of its events.
+/// Decodes and masks a page. Returns the page and its new encoded value. Masking changes neither the key nor the positions of the events.
 pub(crate) fn masked_page<'a>(key: &[u8], value: &'a [u8], erased: &ErasedOrders) -> io::Result<(Page, Cow<'a, [u8]>)> {
     let mut page = Page::read_raw(key, value)?;
     let value = if mask_all(&mut page.events, erased) { Cow::Owned(page.value()) } else { Cow::Borrowed(value) };
     Ok((page, value))
 }
 
-/// Returns whether it changed anything.
+/// Removes the erased texts from `events`. Returns whether any event changed.
 fn mask_all(events: &mut [Event], erased: &ErasedOrders) -> bool {
     let mut is_changed = false;
     if !erased.is_empty() {

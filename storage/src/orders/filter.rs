@@ -1,7 +1,10 @@
-//! Tells from memory that a run or a volume has no key with a hash: a Bloom filter whose eight bits of a hash lie in one block of 32 bytes.
+//! A blocked Bloom filter. It shows, without a disk read, that a run or a volume has no key with a given hash.
 //!
-//! The high half of the hash picks the block. Its lowest 40 bits pick one bit in each eighth of it, five bits for each. The filter is stored in
-//! pieces, and each begins with the length of the whole (4, little-endian). So pieces of a longer one from before a crash do no harm.
+//! Each hash sets eight bits within one block of 32 bytes. The high half of the hash picks the block. The lowest 40 bits of the hash pick
+//! one bit in each eighth of the block, using five bits for each.
+//!
+//! The filter is stored in pieces, and each piece begins with the length of the whole filter (4 bytes, little-endian). So a reader can
+//! ignore leftover pieces of a longer filter that was written before a crash.
 
 use std::io;
 
@@ -12,7 +15,7 @@ use crate::limits::{FILTER_BITS_PER_KEY, PACK_BYTES};
 
 const BLOCK_BYTES: usize = 32;
 
-/// At least one block.
+/// The bits of a Bloom filter: one or more whole blocks.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Filter(Box<[u8]>);
 
@@ -49,7 +52,7 @@ impl Filter {
         })
     }
 
-    /// The items that store it.
+    /// The database items that store this filter for the run `run`.
     pub(crate) fn puts(&self, run: u32) -> impl Iterator<Item = Put> {
         let whole = u32::try_from(self.0.len()).unwrap_or(u32::MAX).to_le_bytes();
         (0..).zip(self.0.chunks(PACK_BYTES)).map(move |(piece, bytes)| {

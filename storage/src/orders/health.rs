@@ -1,6 +1,7 @@
-//! Damage in history. A read that meets it fails, and the node goes on: the stock does not depend on history.
+//! Tracks damage in history. A read that finds damage fails, but the node keeps running, because the stock does not depend on history.
 //!
-//! The read marks the layer, and the [sealer](super::sealer) then writes that layer anew. Pages that it cannot read become a missing range.
+//! The failed read marks its layer as damaged, and the [sealer](super::sealer) then rewrites that layer. Pages that the sealer cannot read
+//! become a missing range.
 
 use std::io;
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -16,7 +17,7 @@ pub(crate) struct Health {
     lost: Mutex<Vec<Missing>>,
 }
 
-/// An error that has marked its layer.
+/// Wraps a read error for which a layer has already been marked as damaged.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 struct Marked(io::Error);
@@ -26,13 +27,13 @@ pub fn is_damage(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof) || Errno::from_io_error(error) == Some(Errno::IO)
 }
 
-/// Whether a layer was marked for this error.
+/// Whether a layer has already been marked as damaged because of this error.
 pub(crate) fn is_marked(error: &io::Error) -> bool {
     error.get_ref().is_some_and(<dyn std::error::Error + Send + Sync>::is::<Marked>)
 }
 
 impl Health {
-    /// Marks the layer if a read of it found damage.
+    /// Passes on the result of a read of this layer, and marks the layer as damaged if the error indicates damage.
     pub(crate) fn judge<T>(&self, read: io::Result<T>) -> io::Result<T> {
         read.map_err(|error| {
             if !is_damage(&error) {
@@ -64,7 +65,7 @@ impl Health {
     }
 }
 
-/// Says for an operator what is damaged in `name`, and which history that has cost.
+/// A message for operators that names the damaged file, the error, and the ranges of history that were lost.
 pub(crate) fn describe(name: &str, error: &str, lost: &[Missing]) -> String {
     let ranges: Vec<String> = lost.iter().map(|range| format!("{} to {}", range.from.0, range.through)).collect();
     let cost = if ranges.is_empty() { String::new() } else { format!(", and lost the history from index {}", ranges.join(" and from ")) };

@@ -33,7 +33,8 @@ impl OrderCore {
             let wanted = page.events.into_iter().filter(|event| (index, event.position) >= from);
             events.extend(wanted.map(|event| (index, page.stamp, event)));
         })?;
-        // The caller may have looked for missing ranges before this one was lost, and would take it for the end of history.
+        // Fail if the read stopped at a range that was just lost. The caller may have checked for missing ranges before the loss, and
+        // would mistake the stop for the end of history.
         let stop = reached.unwrap_or(from);
         let is_missing = self.memtable().gapless_until(stop).is_none();
         for (_, health) in self.layers().health().filter(|_| is_missing) {
@@ -50,8 +51,8 @@ impl OrderCore {
         Ok(reached.filter(|reached| *reached >= end).map(|_| events))
     }
 
-    /// Visits the pages from `from` on, masked by `erased`. Stops before a page that exceeds `max_bytes`, begins at `end` or later, or is missing, and gives
-    /// the place where it stopped; none if `from` itself is missing.
+    /// Visits the pages from `from` on, masked by `erased`. Stops before a page that would exceed `max_bytes`, begins at or after `end`,
+    /// or is missing. Returns the log position at which it stopped; none if `from` itself is missing.
     pub(crate) fn walk(
         &self,
         from: Place,

@@ -1,7 +1,8 @@
-//! All that the writer has written into one database, in whichever form: open keys, packs, runs, and plain items of the engine.
+//! Reads the items of one database, whichever form they are stored in: open keys, packs, runs, or plain items of the engine.
 //!
-//! A key moves only in that order, and leaves one form after it is in the next. So every read asks them in that order. An item may be in
-//! several forms, and the first copy wins. Each range lies within one letter.
+//! A key moves between forms only in that order, and leaves one form only after it is in the next. So every read searches the forms in
+//! that order, and misses no key. An item may be in several forms at once; the first copy found wins. All keys of a requested range must
+//! begin with the same letter.
 
 use std::io;
 
@@ -27,21 +28,22 @@ impl Items {
         Self { number, health: Health::default(), open: OpenKeys::default(), runs: Runs::default(), engine }
     }
 
-    /// The first item in `from..to`, outside the runs.
+    /// The first item in `from..to`. Runs are not searched.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let open = self.open.first_in(from, to).map(|key| (key, Slice::default()));
         let packed = if is_packed(from) { packs::first_in(&self.engine, from, to)? } else { None };
         Ok(first_of([open, packed, self.engine.range(from, to).next().transpose()?.map(owned)]))
     }
 
-    /// The last item in `from..to`, outside the runs.
+    /// The last item in `from..to`. Runs are not searched.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let open = self.open.last_in(from, to).map(|key| (key, Slice::default()));
         let packed = if is_packed(from) { packs::last_in(&self.engine, from, to)? } else { None };
         Ok(last_of([open, packed, self.engine.range(from, to).next_back().transpose()?.map(owned)]))
     }
 
-    /// Visits every copy of every item in `from..to`, in no order. A range of hashed keys has one hash, or the whole letter.
+    /// Visits every copy of every item in `from..to`, in no particular order. A range of hashed keys must cover either a single hash or
+    /// all keys of its letter.
     pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
         self.open.keys_in(from, to).iter().try_for_each(|key| visit(key, &[]))?;
         if is_packed(from) {
@@ -67,7 +69,7 @@ impl Items {
     }
 }
 
-/// Of equal keys the earlier one wins, here and in [`last_of`].
+/// The item with the smallest key. Among equal keys the one that comes first in `found` wins, as in [`last_of`].
 pub(crate) fn first_of<const N: usize>(found: [Option<Put>; N]) -> Option<Put> {
     found.into_iter().flatten().reduce(|best, next| if next.0 < best.0 { next } else { best })
 }

@@ -1,7 +1,8 @@
-//! Keys without values, in memory: a few sorted lists.
+//! An in-memory set of keys without values, kept as a few sorted lists.
 //!
-//! Each purchase adds three keys at random places. In a B-tree each of them would wait for memory several times. Here the keys of an entry
-//! are sorted as one list, and lists of a similar length are merged, which reads and writes memory in order. A look-up searches each list.
+//! Each purchase adds three keys that are far apart in the sort order. In a B-tree each insert would cause several cache misses. Here the
+//! keys of an entry are sorted into one list, and lists of similar length are merged, which accesses memory sequentially. A look-up
+//! searches every list.
 
 use std::cmp::Ordering;
 use std::ops::Deref;
@@ -9,18 +10,20 @@ use std::sync::Arc;
 
 use crate::limits::KEY_LISTS_MERGED;
 
-/// The longest key: that of a change of status to a hold.
+/// Length of the longest key, which is the key of a status change to held.
 const KEY_BYTES: usize = 41;
 
-/// A key of the order log that takes no allocation. Sorts like its bytes.
+/// A key of the order log, stored inline without an allocation. It sorts like its bytes.
 ///
-/// The bytes are padded with zeros, and the last one is their number.
+/// The key is padded with zeros, and the last byte of the array holds its length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Key([u8; KEY_BYTES + 1]);
 
 impl Key {
+    /// Concatenates `parts` into a key.
+    ///
     /// # Panics
-    /// If the parts are longer than any key.
+    /// If the parts together are longer than the longest key.
     #[inline]
     pub(crate) fn joined(parts: &[&[u8]]) -> Self {
         let mut key = Self([0; KEY_BYTES + 1]);
@@ -33,7 +36,7 @@ impl Key {
         key
     }
 
-    /// Lets `write` append bytes. It returns their number.
+    /// Passes the unused space to `write`, which appends bytes and returns how many it wrote.
     #[inline]
     #[allow(clippy::cast_possible_truncation, reason = "at most the room")]
     pub(crate) fn append(&mut self, write: impl FnOnce(&mut [u8]) -> usize) {
@@ -71,13 +74,13 @@ impl PartialOrd for Key {
     }
 }
 
-/// Ascending keys, each once. Clones share them.
+/// A sorted list of distinct keys. Clones share the memory.
 #[derive(Clone, Default)]
 pub(crate) struct KeyList(Arc<Vec<Key>>);
 
 impl KeyList {
     pub(crate) fn of(mut keys: Vec<Key>) -> Self {
-        // This sort finds the parts that ascend already, and only merges them.
+        // The stable sort detects stretches that are already sorted, and only merges them.
         keys.sort();
         keys.dedup();
         Self(Arc::new(keys))
@@ -130,7 +133,7 @@ impl KeySet {
         }
     }
 
-    /// The number of keys, with their copies.
+    /// The number of keys. A key that is in several lists is counted once for each.
     pub(crate) fn len(&self) -> usize {
         self.0.iter().map(|list| list.len()).sum()
     }
@@ -155,7 +158,7 @@ mod tests {
     use super::*;
 
     fn bytes() -> impl Strategy<Value = Vec<u8>> {
-        // Long equal beginnings, and zeros at the end, which only the length tells apart.
+        // Keys with long common prefixes, and with trailing zeros, so that some differ only in their length.
         (prop_oneof![0..2_usize, 14..17_usize, 29..39_usize], prop::collection::vec(0..3_u8, 0..4))
             .prop_map(|(equal, rest)| [vec![0; equal], rest].concat())
     }

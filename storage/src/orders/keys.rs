@@ -3,17 +3,17 @@
 //! | key | value |
 //! |---|---|
 //! | `E` index position | a page: the entry's stamp and its events from that position on |
-//! | `S` index position index position | statuses that changed since acceptance, of a group of orders that begins at the first place; the second place is the newest change among them |
-//! | `K` sku index position | empty: the page at this place accepts an order with this SKU |
-//! | `L` index position index position | a list of such marks, of pages of one region; the places are those of its first and last page |
-//! | `B` buyer index position | empty: a chain of this buyer's orders begins at this place, and the state has forgotten it |
-//! | `P` index position index position | empty: the event at the second place returned a part of the order at the first |
-//! | `N` index position index position | empty: the event at the second place added options to the order at the first |
-//! | `R` hash index position | empty: the order at this place has a reference with this hash |
-//! | `O` index position | empty: the event at this place is an act of an operator |
+//! | `S` index position index position | statuses that changed since acceptance, of a group of orders that begins at the first log position; the second log position is the newest change among them |
+//! | `K` sku index position | empty: the page at this log position accepts an order with this SKU |
+//! | `L` index position index position | a list of such marks, of pages of one region; the log positions are those of its first and last page |
+//! | `B` buyer index position | empty: a chain of this buyer's orders begins at this log position, and the state has forgotten it |
+//! | `P` index position index position | empty: the event at the second log position returned a part of the order at the first |
+//! | `N` index position index position | empty: the event at the second log position added options to the order at the first |
+//! | `R` hash index position | empty: the order at this log position has a reference with this hash |
+//! | `O` index position | empty: the event at this log position is an audit entry |
 //! | `M` `T` | last entry whose pages are all written |
 //! | `M` `G` | missing ranges |
-//! | `M` `S` | numbers of SKUs at their ends |
+//! | `M` `S` | the number of SKUs at the end of each missing range |
 //! | `M` `C` | the entry up to which no text of an erased order is in the database |
 //!
 //! From level 11 on, new items of the letters `E K N O P T U` are in packs, and none of `S` is written:
@@ -21,14 +21,15 @@
 //! | key | value |
 //! |---|---|
 //! | `p` key | a pack, whose last item has this key |
-//! | `T` index position index position status | empty: the event at the second place gave this status to the order at the first |
+//! | `T` index position index position status | empty: the event at the second log position gave this status to the order at the first |
 //! | `U` run key | empty: a key of `B` or `R`, in a run |
 //! | `F` run piece | a piece of the filter of a run |
 //! | `M` `I` | the pages whose keys are all stored, and the number of runs |
-//! | `M` `L` | from level 12 on: the ranges that other layers have lost, and that `MG` has taken in |
+//! | `M` `L` | from level 12 on: the ranges that other layers have lost, and that `MG` already includes |
 //!
-//! A round of plain items is written in the order of keys. A key that leads to a page has a letter behind `E`: else a crash could leave the key
-//! without its page. A key with a text of an order, or with a hash of one, must end with the place of that order, and `scrub` must drop it.
+//! A round of plain items is written in key order. So a key that points to a page must begin with a letter after `E`, or a crash could
+//! leave the key without its page. A key that contains a text of an order, or a hash of one, must end with the log position of that order,
+//! and `scrub` must drop it.
 
 use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, codec, reference_hash};
 use serde::Serialize;
@@ -51,31 +52,31 @@ pub(crate) const BEGIN_KEY: &[u8] = b"MB";
 pub(crate) const LOSSES_KEY: &[u8] = b"ML";
 pub(crate) const INDEXED_KEY: &[u8] = b"MI";
 
-/// Bytes before a key in a run.
+/// Length of the prefix (the letter `U` and the run's number) that a key gets in a run.
 pub(crate) const RUN_BYTES: usize = 5;
 
 const PLACE_BYTES: usize = 10;
-/// Length of a key with one place, such as a page has.
+/// Length of a key with one log position, such as the key of a page.
 const PAGE_KEY_BYTES: usize = 1 + PLACE_BYTES;
-/// Length of a key with two places, such as a list of marks has.
+/// Length of a key with two log positions, such as the key of a list of marks.
 const LIST_KEY_BYTES: usize = 1 + 2 * PLACE_BYTES;
 
-/// An item of the letter `M`.
+/// Encodes a metadata item, whose key begins with `M`.
 pub(crate) fn meta_item(key: &[u8], body: &impl Serialize) -> Put {
     (key.to_vec(), seal(key, &[&codec::encode(body)]).into())
 }
 
-/// Whether packs have items with the letter of this key.
+/// Whether keys that begin with this key's letter are stored in packs.
 pub(crate) fn is_packed(key: &[u8]) -> bool {
     matches!(key, [b'E' | b'K' | b'N' | b'O' | b'P' | b'T', ..])
 }
 
-/// Whether runs have them.
+/// Whether the key holds the hash of a buyer or a reference. Such keys are stored in runs.
 pub(crate) fn is_hashed(key: &[u8]) -> bool {
     matches!(key, [b'B' | b'R', ..])
 }
 
-/// Whether they are open keys before that.
+/// Whether the key waits in memory as an open key before it goes into a pack or a run.
 pub(crate) fn is_open(key: &[u8]) -> bool {
     is_hashed(key) || (is_packed(key) && !key.starts_with(ALL_PAGES.0))
 }
@@ -97,7 +98,7 @@ pub(crate) fn hash_in(key: &[u8]) -> Option<u64> {
     key.get(1..)?.first_chunk().copied().map(u64::from_be_bytes)
 }
 
-/// The key of one change of an order's status. The status is in it, so that equal keys cannot differ.
+/// The key of one change of an order's status. The new status is part of the key, so two items with the same key always mean the same.
 pub(crate) fn status_key(order: OrderRef, change: StatusV1) -> Key {
     let mut key = Key::joined(&[ALL_CHANGES.0, &bytes_of((order.index, order.position)), &bytes_of(change.at)]);
     key.append(|room| codec::encode_into(&change.status, room));
@@ -110,7 +111,7 @@ pub(crate) fn status_in(key: &[u8]) -> std::io::Result<(OrderRef, StatusV1)> {
     later_in(places).map(|(order, at)| (order, StatusV1 { at, status }))
 }
 
-/// Where the keys of a group's changes of status begin and end.
+/// The key range of the status changes of a group of orders.
 pub(crate) fn changes_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     [group, next_group(group)].map(|order| key(b'T', &[], (order.index, order.position))).into()
 }
@@ -124,7 +125,7 @@ pub(crate) fn statuses_key(group: OrderRef, newest: Place) -> Vec<u8> {
     with_place(&statuses_from(group), newest).to_vec()
 }
 
-/// Where the items of a group begin and end.
+/// The key range of the plain status items of a group of orders.
 pub(crate) fn statuses_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     (statuses_from(group), statuses_from(next_group(group)))
 }
@@ -137,49 +138,49 @@ fn next_group(group: OrderRef) -> OrderRef {
     }
 }
 
-/// Where all items begin and end.
+/// The key range of all items.
 pub(crate) const ALL_ITEMS: (&[u8], &[u8]) = (b"A", b"z");
 
-/// Where all heads of forgotten buyers' chains begin and end.
+/// The key range of the heads of the order chains of forgotten buyers.
 pub(crate) const ALL_BUYERS: (&[u8], &[u8]) = (b"B", b"C");
 
-/// Where all pages begin and end.
+/// The key range of all pages.
 pub(crate) const ALL_PAGES: (&[u8], &[u8]) = (b"E", b"F");
 
-/// Where all single marks begin and end.
+/// The key range of all SKU marks that are stored singly.
 pub(crate) const ALL_SINGLE_MARKS: (&[u8], &[u8]) = (b"K", b"L");
 
-/// Where all lists of marks begin and end.
+/// The key range of all lists of SKU marks.
 pub(crate) const ALL_MARK_LISTS: (&[u8], &[u8]) = (b"L", b"M");
 
-/// Where all items with statuses begin and end.
+/// The key range of all plain status items.
 pub(crate) const ALL_STATUSES: (&[u8], &[u8]) = (b"S", b"T");
 
-/// Where all keys of single changes of status begin and end.
+/// The key range of all single status changes.
 pub(crate) const ALL_CHANGES: (&[u8], &[u8]) = (b"T", b"U");
 
-/// Where the keys of all runs begin and end.
+/// The key range of all runs.
 pub(crate) const ALL_RUNS: (&[u8], &[u8]) = (b"U", b"V");
 
-/// Where the filters of all runs begin and end.
+/// The key range of the Bloom filters of all runs.
 pub(crate) const ALL_FILTERS: (&[u8], &[u8]) = (b"F", b"G");
 
-/// Where all packs begin and end.
+/// The key range of all packs.
 pub(crate) const ALL_PACKS: (&[u8], &[u8]) = (b"p", b"q");
 
-/// Where all partial returns begin and end.
+/// The key range of the index of partial returns.
 pub(crate) const ALL_REDUCTIONS: (&[u8], &[u8]) = (b"P", b"Q");
 
-/// Where all later options of orders begin and end.
+/// The key range of the index of options that were added to orders after their acceptance.
 pub(crate) const ALL_OPTIONS: (&[u8], &[u8]) = (b"N", b"O");
 
-/// Where all references begin and end.
+/// The key range of the index of references.
 pub(crate) const ALL_REFERENCES: (&[u8], &[u8]) = (b"R", b"S");
 
-/// Where all acts begin and end.
+/// The key range of the index of audit entries.
 pub(crate) const ALL_ACTS: (&[u8], &[u8]) = (b"O", b"P");
 
-/// The first order of the group in the key of an item with statuses.
+/// Decodes the key of a plain status item, and returns the first order of its group.
 pub(crate) fn group_in(key: &[u8]) -> std::io::Result<OrderRef> {
     match key.len() {
         LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]).map(|(index, position)| OrderRef { index, position }),
@@ -187,13 +188,13 @@ pub(crate) fn group_in(key: &[u8]) -> std::io::Result<OrderRef> {
     }
 }
 
-/// Whether it is the key of a single order's status. Directories of format version 1 have such items, and builds before the release raised
-/// the version without changing them.
+/// Whether `key` belongs to a status item of format version 1, which held the status of a single order. Builds before the first release
+/// raised the directory's version without converting these items.
 pub(crate) fn is_of_version_1(key: &[u8]) -> bool {
     key.len() == PAGE_KEY_BYTES
 }
 
-/// The key from which on the groups are stored that begin with `order` or a later one.
+/// The lower bound of the keys of the status groups that begin at or after `order`.
 fn statuses_from(order: OrderRef) -> Vec<u8> {
     key(b'S', &[], (order.index, order.position))
 }
@@ -211,7 +212,7 @@ pub(crate) fn later_key(kind: Later, order: OrderRef, at: Place) -> Key {
     Key::joined(&[&[kind as u8], &bytes_of((order.index, order.position)), &bytes_of(at)])
 }
 
-/// Where the later events of a group of orders begin and end.
+/// The key range of the later events of one kind for a group of orders.
 pub(crate) fn later_range(kind: Later, group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     (later_from(kind, group), later_from(kind, next_group(group)))
 }
@@ -220,7 +221,7 @@ fn later_from(kind: Later, order: OrderRef) -> Vec<u8> {
     key(kind as u8, &[], (order.index, order.position))
 }
 
-/// The order in the key of a later event, and the place of the event.
+/// Decodes the key of a later event into the order that it concerns and the log position of the event.
 pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
     match key.len() {
         LIST_KEY_BYTES => {
@@ -231,12 +232,12 @@ pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
     }
 }
 
-/// What the keys of the orders with this reference have before their place.
+/// The key prefix of the orders with this reference. The log position of an order completes the key.
 pub(crate) fn of_reference(text: &str) -> Key {
     Key::joined(&[ALL_REFERENCES.0, &reference_hash(text).to_be_bytes()])
 }
 
-/// The key of the event at `at`, which is an act of an operator.
+/// The index key of the audit entry at the log position `at`.
 pub(crate) fn act_key(at: Place) -> Key {
     with_place(ALL_ACTS.0, at)
 }
@@ -257,7 +258,7 @@ pub(crate) fn mark_list_key(first: Place, last: Place) -> Vec<u8> {
     with_place(&mark_lists_from(first), last).to_vec()
 }
 
-/// The place of a page.
+/// Decodes the key of a page into the log position of its first event.
 pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<Place> {
     match key.len() {
         PAGE_KEY_BYTES => place_of(key),
@@ -265,7 +266,7 @@ pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<Place> {
     }
 }
 
-/// The place of a list's first page.
+/// Decodes the key of a list of marks into the log position of its first page.
 pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<Place> {
     match key.len() {
         LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]),
@@ -273,12 +274,12 @@ pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<Place> {
     }
 }
 
-/// Where the lists of marks begin whose first page is at `first` or later.
+/// The lower bound of the keys of the lists of marks whose first page is at or after `first`.
 pub(crate) fn mark_lists_from(first: Place) -> Vec<u8> {
     key(b'L', &[], first)
 }
 
-/// What the keys of this buyer's forgotten chains have before their place.
+/// The key prefix of this buyer's forgotten chains. The log position of a chain's head completes the key.
 pub(crate) fn of_buyer(buyer: BuyerHash) -> Key {
     Key::joined(&[ALL_BUYERS.0, &buyer.0.to_be_bytes()])
 }
@@ -299,7 +300,7 @@ pub(crate) fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {
     bytes
 }
 
-/// The place at the end of a key.
+/// Decodes the log position at the end of a key.
 pub(crate) fn place_of(key: &[u8]) -> std::io::Result<Place> {
     let Some([i0, i1, i2, i3, i4, i5, i6, i7, p0, p1]) = key.last_chunk::<PLACE_BYTES>() else {
         return Err(damaged("a key of the order log is too short"));

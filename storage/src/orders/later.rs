@@ -1,6 +1,7 @@
-//! Later events that change what an order has: partial returns, and options.
+//! Finds the events that changed an order after its acceptance: partial returns, and added options.
 //!
-//! The database has an empty item for each, under the order's place and that of the event. So they are found without reading later history.
+//! The database indexes each such event by an empty item, whose key holds the log positions of the order and of the event. So the events
+//! are found without scanning later history.
 
 use std::io;
 
@@ -12,10 +13,11 @@ use super::place::Place;
 use super::statuses::group_of;
 use crate::disk::frame::damaged;
 
-/// Looks up the later events of one kind for orders in the order of history: those of a group are found together, at the first look-up.
+/// Looks up the later events of one kind. The events of a whole group of neighbouring orders are read at the first look-up and cached,
+/// which suits callers that walk through history in order.
 pub(crate) struct LaterReader {
     kind: Later,
-    /// The first order of the group, and the places of the events with their orders, ascending.
+    /// The cached group: its first order, and the log position of each event with the order that it concerns, ascending.
     group: Option<(OrderRef, Vec<(OrderRef, Place)>)>,
 }
 
@@ -24,7 +26,7 @@ impl LaterReader {
         Self { kind, group: None }
     }
 
-    /// The places of an order's events up to `until`, ascending.
+    /// The log positions of an order's events up to `until`, ascending.
     pub(crate) fn places(&mut self, core: &OrderCore, order: OrderRef, until: Place) -> io::Result<impl Iterator<Item = Place>> {
         let group = group_of(order);
         let events = match self.group.take() {
@@ -37,7 +39,8 @@ impl LaterReader {
 }
 
 impl OrderCore {
-    /// Reads memory first: the writer drops an item from memory only when the database has it.
+    /// The later events of a group of orders. Reads the memtable first, because the writer removes an item from the memtable only after
+    /// the database has it.
     fn later_events(&self, kind: Later, group: OrderRef) -> io::Result<Vec<(OrderRef, Place)>> {
         let (from, to) = later_range(kind, group);
         let mut events = Vec::new();
@@ -50,7 +53,8 @@ impl OrderCore {
         Ok(events)
     }
 
-    /// What `take` finds in the event to which a key leads, and the stamp of that event.
+    /// Reads the event that an index key points to, and returns what `take` extracts from it, with the event's timestamp. If the event is
+    /// absent or `take` returns none, history is damaged.
     pub(crate) fn event_at<T>(&self, at: Place, take: impl FnOnce(EventKind) -> Option<T>) -> io::Result<(T, Stamp)> {
         let misplaced = || damaged("a partial return, an option of an order or an act is not where its key says");
         let page = self.page_of(at)?.ok_or_else(misplaced)?;

@@ -1,10 +1,12 @@
-//! The written history, as readers see it: the open database, closed ones, and volumes. A value never changes; the sealer publishes a new one.
+//! The layers of written history: the open database, closed databases, and volumes. A `Layers` value is immutable; the sealer publishes a
+//! new one for each change.
 //!
-//! **Take the layers after reading the memtable.** An item leaves the memtable when the open database has it, and older layers may lack that
-//! database.
+//! **Get the layers after reading the memtable.** An item leaves the memtable once the open database has it, and a `Layers` value taken
+//! earlier may not include that database.
 //!
-//! **A layer that has lost pages stays** until peers have refilled them, or until the node stops, and fails the reads that meet its damage.
-//! Callers look for missing ranges *before* they read. Without the layer, one that looked just before the loss could overlook a cancel.
+//! **A layer that has lost pages stays** until the pages were fetched again from peers, or until the node stops. Reads that reach its
+//! damage fail. This is needed because callers check for missing ranges *before* they read. If the layer were removed, a caller that
+//! checked just before the loss could overlook a cancellation.
 
 use std::io;
 use std::sync::Arc;
@@ -22,15 +24,17 @@ use super::volume::Volume;
 pub(crate) struct Layers {
     /// The database that the writer writes.
     pub(crate) open: Arc<Items>,
-    /// Oldest first.
+    /// The databases that wait to be sealed, oldest first.
     pub(crate) closed: Vec<Closed>,
-    /// In the order of their spans, which do not overlap.
+    /// The volumes, sorted by their spans, which do not overlap.
     pub(crate) volumes: Vec<Arc<Volume>>,
-    /// Volumes that have lost pages. The catalog names them no more.
+    /// Volumes that have lost pages. They are no longer in the catalog.
     pub(crate) damaged: Vec<Arc<Volume>>,
-    /// The ranges that were lost since the last rotation. The open database records them as missing, but damage can cut its end off.
+    /// The ranges that were lost since the last rotation. The open database records them as missing too, but that record would vanish if
+    /// damage cut off the end of the database.
     pub(crate) lost: Vec<Missing>,
-    /// The damaged layers that were dropped last, each with what was wrong. Their files are set aside, and never removed.
+    /// The most recently dropped damaged layers, each with a description of the damage. Their files are set aside instead of being
+    /// removed.
     pub(crate) discarded: Vec<(u64, String)>,
     /// The layers that end before this entry were [dropped](super::retention).
     pub(crate) begin: LogIndex,
@@ -40,11 +44,12 @@ pub(crate) struct Layers {
 #[derive(Clone)]
 pub(crate) struct Closed {
     pub(crate) items: Arc<Items>,
-    /// What it has that no other layer has. Without any, it has lost pages, and the catalog names it no more.
+    /// The ranges of history that only this database holds. If empty, the catalog no longer names the database, and it stays only while
+    /// pages that it has lost are missing.
     pub(crate) spans: Vec<Span>,
-    /// Its size on disk.
+    /// The size of the database on disk.
     pub(crate) bytes: u64,
-    /// The size of the volumes that were made of it.
+    /// The total size of the volumes that have been made from this database so far.
     pub(crate) sealed_bytes: u64,
 }
 
@@ -75,13 +80,13 @@ impl Layers {
         self.volumes.iter().map(|volume| volume.span.clone()).chain(closed)
     }
 
-    /// The number of each layer, and whether it is a volume.
+    /// The health of each layer, with the layer's number and whether it is a volume.
     pub(crate) fn health(&self) -> impl Iterator<Item = ((u64, bool), &Health)> {
         let databases = self.databases().map(|items| ((items.number, false), &items.health));
         databases.chain(self.all_volumes().map(|volume| ((volume.number, true), &volume.health)))
     }
 
-    /// The first item in `from..to`, outside the runs. Each find narrows the range, so that later volumes are not read.
+    /// The first item in `from..to`; runs are not searched. Each hit narrows the range, so that later volumes are not read.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
@@ -95,7 +100,7 @@ impl Layers {
         Ok(found)
     }
 
-    /// The last item in `from..to`, outside the runs.
+    /// The last item in `from..to`. Runs are not searched.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
@@ -109,7 +114,8 @@ impl Layers {
         Ok(found)
     }
 
-    /// Visits every copy of every item in `from..to`, in no order. The range has one [topic](super::volume::topic_of) at most, and no hash.
+    /// Visits every copy of every item in `from..to`, in no particular order. The range must cover one [topic](super::volume::topic_of) at
+    /// most, and no hashed keys.
     pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
         for items in self.databases() {
             items.health.judge(items.each_in(from, to, &mut visit))?;

@@ -1,14 +1,13 @@
 //! Lists orders by SKU, by buyer, by reference or all, newest first, with bounded work per call.
 //!
-//! A buyer's orders are a linked list through the order log, and the state holds its head. An index by buyer would cost as much to write as
-//! the order itself. In return, listing reads one page for each order.
+//! A buyer's orders are a linked list through the order log, and the state holds its head. An index by buyer would cost as much to write
+//! as the order itself. In return, listing reads one page for each order.
 //!
-//! A list is complete or not given at all. There is no list, and the API answers `stale`, while a page is missing that could hold an order
-//! of it, a link of a buyer's chain, or a status. So after a snapshot skipped history, a node lists old orders only when it has fetched
-//! them.
+//! A list is either complete or refused. The API responds with `stale` while a page is missing that could hold an order of the list, a
+//! link of a buyer's chain, or a status. So after a snapshot skipped history, a node lists old orders only when it has fetched them.
 //!
-//! Ranges that the query names as lost are passed, and the page names them. A lost range breaks the chains of buyers, so their orders
-//! before it are found by reading all pages.
+//! Ranges that the query declares lost are skipped, and the result names them. A lost range breaks the linked lists (*chains*) of buyers,
+//! so a buyer's older orders are found by scanning all pages.
 
 use std::io;
 
@@ -28,7 +27,7 @@ use crate::limits::{LIST_MAX, LIST_SCAN, LIST_SCAN_MARKS};
 /// How to find a buyer's orders.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BuyerChain {
-    /// Hash of the buyer. It finds the chains whose heads the state has forgotten.
+    /// Hash of the buyer, used to find the chains of orders whose heads the replicated state has forgotten.
     pub hash: BuyerHash,
     /// The buyer's name. Orders of others are never listed, whatever the cursor is.
     pub name: String,
@@ -39,7 +38,7 @@ pub struct BuyerChain {
 /// Which orders to list. All given conditions must hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
-    /// Orders that were accepted with a line of one of these SKUs, which ascend; all if empty.
+    /// Only orders that were accepted with a line of one of these SKUs. Must be sorted. Empty means any SKU.
     pub skus: Vec<SkuId>,
     /// Orders of this buyer.
     pub buyer: Option<BuyerChain>,
@@ -47,22 +46,23 @@ pub struct Query {
     pub reference: Option<String>,
     /// Orders with one of these words as status (see [`Status::word`](holdfast_inventory::Status::word)); all if empty.
     pub statuses: Vec<&'static str>,
-    /// Orders before this one: the last page's [`ListPage::next`].
+    /// The cursor: only orders before this one. Pass the [`ListPage::next`] of the previous page.
     pub before: Option<OrderRef>,
     /// Most orders to return.
     pub limit: usize,
-    /// Missing ranges that will never arrive. `statuses` does not filter the orders before them: the log may lack their last change.
+    /// Missing ranges that will never arrive. The `statuses` filter is not applied to orders older than such a range, because their last
+    /// status change may have been lost in it.
     pub lost: Vec<Missing>,
 }
 
-/// Some orders, newest first.
+/// One page of a list of orders.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListPage {
-    /// The orders. There may be more even if these are fewer than the limit, or none.
+    /// The orders, newest first. More may follow even if this page is short or empty: check `next`.
     pub orders: Vec<StoredOrder>,
     /// Where the next page continues; none if no older orders are left.
     pub next: Option<OrderRef>,
-    /// The lost ranges that may have had orders of this page, or changes of them.
+    /// The lost ranges that may have held orders belonging on this page, or changes to its orders.
     pub lost: Vec<Missing>,
 }
 
@@ -94,13 +94,13 @@ impl Query {
     }
 }
 
-/// The missing ranges before the first page of a list was read. Pages that arrive later make no list wrong.
+/// The missing ranges, captured before a listing reads its first page. Pages that arrive later cannot make the list wrong.
 struct Holes {
-    /// The list has no order before this place.
+    /// No order of the list lies before this log position.
     begin: Place,
-    /// Ranges from there on that may still arrive.
+    /// The missing ranges after `begin` that may still be fetched.
     awaited: Vec<Missing>,
-    /// And those that will not, oldest first.
+    /// The missing ranges after `begin` that will never arrive, oldest first.
     lost: Vec<Missing>,
 }
 
@@ -112,15 +112,15 @@ impl Holes {
         Self { begin, awaited, lost }
     }
 
-    /// Fails unless every page of `from..to` is there.
+    /// Fails if an awaited range overlaps `from..to`.
     fn none_in(&self, from: Place, to: Place) -> Result<(), Stop> {
         if self.awaited.iter().any(|range| range.meets(from, to)) { Err(Stop::Missing) } else { Ok(()) }
     }
 }
 
-/// Why there is no list.
+/// Why a listing failed.
 enum Stop {
-    /// Pages that it needs are missing.
+    /// The list needs pages that are missing.
     Missing,
     Io(io::Error),
 }
@@ -145,7 +145,7 @@ impl OrderCore {
     }
 
     fn whole_list(&self, query: &Query, holes: &Holes) -> Result<ListPage, Stop> {
-        // `list_buyer` checks what it reads itself.
+        // `list_buyer` checks for missing ranges itself, so its range to check here is empty.
         let (page, read_to) = match (&query.buyer, &query.reference) {
             (Some(chain), _) => (self.list_buyer(query, chain, holes)?, FIRST),
             (None, Some(reference)) => (self.list_references(query, reference)?, query.end()),
@@ -157,7 +157,8 @@ impl OrderCore {
         Ok(ListPage { lost: holes.lost.iter().copied().filter(|range| range.meets(oldest, END)).collect(), ..page })
     }
 
-    /// Follows the buyer's chain down to the newest lost range, and reads all pages from there on.
+    /// Follows the buyer's chain back to the newest lost range. The chain is broken there, so older orders are found by scanning all
+    /// pages.
     fn list_buyer(&self, query: &Query, chain: &BuyerChain, holes: &Holes) -> Result<ListPage, Stop> {
         let Some(broken) = holes.lost.last().map(Missing::end) else { return self.list_chain(query, chain, holes, holes.begin) };
         let mut list = if query.end() > broken { self.list_chain(query, chain, holes, broken)? } else { ListPage::default() };
@@ -174,7 +175,7 @@ impl OrderCore {
         Ok(ListPage { next: older.next, ..list })
     }
 
-    /// Walks backwards through the pages with the marks of the SKUs, or through all.
+    /// Scans backwards through the pages that are marked for the query's SKUs, or through all pages if the query names no SKU.
     fn list_pages(&self, query: &Query) -> io::Result<ListPage> {
         let mut list = ListPage::default();
         let (begin, mut end, mut reader) = (self.begin(), query.end(), OrderReader::default());
@@ -218,7 +219,7 @@ impl OrderCore {
             (None, Some(head)) => Some(head),
             (None, None) => forgotten_chain(&mut forgotten, END, holes)?,
             (Some(before), _) => {
-                // A cursor from another list may name a place without an order.
+                // A cursor from another list may name a log position that holds no order.
                 let stored = self.order(before, END)?;
                 if stored.is_none() {
                     holes.none_in(place(before), after(place(before)))?;
@@ -256,7 +257,8 @@ fn older(
     }
 }
 
-/// Head of the latest forgotten chain before `end`. Any missing page from there on could name a later one.
+/// The head of the buyer's latest forgotten chain before `end`. Fails if a page between that head and `end` is missing, because that page
+/// could name a later chain.
 fn forgotten_chain(forgotten: &mut Hashed<'_>, end: Place, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
     let found = forgotten.before(end)?;
     holes.none_in(found.unwrap_or(FIRST), end)?;

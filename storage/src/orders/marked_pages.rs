@@ -18,9 +18,9 @@ use super::place::{END, Place};
 /// One step of a walk through a SKU's pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Marked {
-    /// The next page.
+    /// The log position of the next page.
     Page(Place),
-    /// Not known yet: there is no page from this place on.
+    /// The budget of reads is used up. No further page lies at or after this log position, but older ones may exist.
     NoneFrom(Place),
     /// There are no more pages.
     End,
@@ -28,23 +28,23 @@ pub(crate) enum Marked {
 
 /// Walks through the pages with orders of some SKUs, newest first.
 pub(crate) struct MarkedPages<'a> {
-    /// The same for the whole walk: sealing turns lists of marks into single ones.
+    /// Fixed for the whole walk. Sealing turns lists of marks into single marks, so a walk that switched layers could miss pages.
     layers: Arc<Layers>,
-    /// Ascending.
+    /// The wanted SKUs, sorted.
     skus: &'a [SkuId],
-    /// For each SKU that may have more, its single mark that was read last.
+    /// The single mark that was read last, for each SKU that may have older ones.
     singles: BinaryHeap<(Place, SkuId)>,
     /// Pages that were unwritten when the walk began, in order.
     unwritten: Vec<Place>,
-    /// All lists of this region and newer ones were read.
+    /// The lists of marks of this region and all newer regions have been read.
     region: u64,
     /// Pages from the lists of the last region read, in order.
     listed: Vec<Place>,
 }
 
 impl<'a> MarkedPages<'a> {
-    /// Begins a walk before `end`. It may miss pages that arrive later. Reads memory first: the writer drops an item from memory only when
-    /// the database has it.
+    /// Starts a walk backwards from `end`. The walk may miss pages that arrive later. Reads the memtable first, because the writer removes
+    /// an item from the memtable only after the database has it.
     pub(crate) fn of(core: &OrderCore, skus: &'a [SkuId], end: Place) -> Self {
         let memtable = core.memtable();
         let mut unwritten: Vec<Place> = memtable.active().marked(skus, end).collect();
@@ -74,8 +74,8 @@ impl<'a> MarkedPages<'a> {
         Ok(None)
     }
 
-    /// The newest page before `end`, which must not grow from call to call. Each list read lowers `lists`; no further region is begun at
-    /// zero.
+    /// The newest page before `end`, which must not increase from call to call. `lists` is the remaining budget of lists of marks to read.
+    /// Once it is zero, no further region is started.
     pub(crate) fn before(&mut self, end: Place, lists: &mut usize) -> io::Result<Marked> {
         let known = self.single_before(end)?.max(last_before(&self.unwritten, end));
         loop {

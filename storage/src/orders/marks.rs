@@ -1,12 +1,12 @@
-//! Which pages accept orders of a SKU, as the database stores it.
+//! The index from SKUs to the pages that accept orders of them.
 //!
-//! A mark says that a page has an order of a SKU. The marks of [`MARK_REGION`] neighbouring entries form a region. If a round of the writer
-//! has few marks of a region, it stores each as an item of its own; if it has many, it stores them as lists. In a sale of seats every order
-//! has a mark, and a new key in the middle of sled takes ten microseconds, ten times as long as the order.
+//! A *mark* says that a page has an order of a SKU. The marks of [`MARK_REGION`] neighbouring entries form a region. If a round of the
+//! writer has few marks of a region, it stores each as an item of its own; if it has many, it stores them as lists. In a sale of seats
+//! every order has a mark, and a new key in the middle of sled takes ten microseconds, ten times as long as the order.
 //!
-//! Single marks are found by their keys. Lists are read region by region, newest first. So it does not matter if a mark is stored twice, or
-//! together with others: after a crash a round is written again, and split differently. If there is another list with the same first and
-//! last page, a new list does not replace it: its marks are stored singly.
+//! Single marks are found by their keys. Lists are read region by region, newest first. So it does not matter if a mark is stored twice,
+//! or together with others: after a crash a round is written again, and split differently. A new list never replaces a different list with
+//! the same first and last page; the new marks are stored singly instead.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,15 +20,15 @@ use super::place::Place;
 use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::{MARK_BYTES, MARK_LIST_BYTES, MARK_LIST_PAGES, MARK_REGION, MAX_SINGLE_MARKS, MAX_VALUE_BYTES};
 
-/// For each page the SKUs of which it accepts orders, ascending.
+/// For each page, the sorted SKUs of the orders that the page accepts.
 pub(crate) type Marks = BTreeMap<Place, Vec<SkuId>>;
 
-/// A list's body.
+/// The stored body of a list of marks.
 #[derive(Serialize, Deserialize)]
 struct MarkListV1 {
     /// The pages in order: entry within the region, and position.
     pages: Vec<(u8, u16)>,
-    /// The marks by SKU and page: distance from the previous SKU, and index in `pages`.
+    /// The marks, sorted by SKU and page. Each is the difference from the previous SKU's id, and an index into `pages`.
     marks: Vec<(u32, u8)>,
 }
 
@@ -36,7 +36,7 @@ pub(crate) fn region_of(place: Place) -> u64 {
     place.0.0 / MARK_REGION
 }
 
-/// First place of a region.
+/// The first log position of a region.
 pub(crate) fn start_of(region: u64) -> Place {
     (LogIndex(region.saturating_mul(MARK_REGION)), 0)
 }
@@ -68,8 +68,8 @@ fn lists(mut pages: &[(&Place, &Vec<SkuId>)]) -> Vec<Put> {
             *bytes += MARK_BYTES * (1 + skus.len());
             Some(*bytes)
         });
-        // A page that does not fit beside another gets a list of its own. That always fits: a mark takes less room in it than an order's
-        // line in the page.
+        // A page that does not fit beside another gets a list of its own. That list always fits, because a mark takes less room than an
+        // order's line in the page.
         let mut count = weighed.take(MARK_LIST_PAGES).take_while(|bytes| *bytes <= MARK_LIST_BYTES).count().max(1);
         let mut put = list(&pages[..count]);
         while count > 1 && put.1.len() > MAX_VALUE_BYTES {
@@ -98,7 +98,8 @@ fn list(pages: &[(&Place, &Vec<SkuId>)]) -> Put {
     (key, value)
 }
 
-/// What to write for `marks`. If a round before a crash stored another list under the key of a new one, its marks are stored singly.
+/// The items to write for `marks`. If a round before a crash stored a different list under the key of a new list, the new list's marks are
+/// stored singly, so that the old list is not overwritten.
 pub(crate) fn to_store(engine: &Engine, marks: &Marks) -> io::Result<Vec<Put>> {
     let mut puts = Vec::new();
     for (key, value) in puts_of(marks) {

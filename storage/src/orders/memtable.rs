@@ -20,7 +20,7 @@ use crate::limits::{ORDER_GATHER_BYTES, ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
 #[derive(Default)]
 pub(crate) struct Table {
     pub(crate) items: BTreeMap<Vec<u8>, Slice>,
-    /// Each change of a status is among them.
+    /// The keys without a value. They include one key for each status change.
     pub(crate) keys: KeySet,
     pub(crate) marks: Marks,
 }
@@ -35,7 +35,7 @@ impl Table {
 /// Memory counted for a page with marks, besides the marks.
 const MARKED_BYTES: usize = size_of::<(Place, Vec<SkuId>)>() + 32;
 
-/// The unwritten items, and how far the log goes.
+/// The unwritten items, and the indexes up to which the order log is appended, written and durable.
 #[derive(Default)]
 pub(crate) struct Memtable {
     active: Table,
@@ -53,12 +53,12 @@ pub(crate) struct Memtable {
     pub(crate) begin: LogIndex,
     /// Ranges without pages, oldest first.
     pub(crate) missing: Vec<Missing>,
-    /// Whether `missing` has changed since the writer took it.
+    /// Whether `missing` has changed since the writer last took a copy of it to store.
     pub(crate) missing_is_new: bool,
     pub(crate) sku_counts: SkuCounts,
     /// No text of an order that was erased up to this entry is stored.
     pub(crate) scrubbed: LogIndex,
-    /// The same is to hold for this entry.
+    /// The entry up to which a scrub has been requested: `scrubbed` is to reach it.
     pub(crate) scrub_wanted: LogIndex,
     /// Entry up to which a caller waits for a sync.
     pub(crate) sync_wanted: Option<LogIndex>,
@@ -87,7 +87,8 @@ impl Memtable {
         self.active.items.insert(key, value);
     }
 
-    /// Adds what follows from events. The caller has [taken](Puts::take_keys) the `keys` out of it, which sorts them, before it locked this.
+    /// Adds the items derived from events. The caller [takes](Puts::take_keys) `keys` out of `puts` before it locks the memtable, so that
+    /// the keys are sorted outside the lock.
     pub(crate) fn put_all(&mut self, puts: Puts, keys: KeyList) {
         puts.pages.into_iter().for_each(|put| self.put(put));
         for (page, skus) in puts.marks {
@@ -113,14 +114,14 @@ impl Memtable {
         self.appended != self.written || self.missing_is_new || self.active_bytes > 0
     }
 
-    /// Whether a round is to begin, when the oldest unwritten entry has `waited` so long.
+    /// Whether the writer should start a round now, given that the oldest unwritten entry has been waiting for `waited`.
     pub(crate) fn is_due(&self, waited: Duration, form: &Form) -> bool {
         let waits_for_more = form.may_pack() && self.active_bytes < form.sizes.round_bytes && !self.missing_is_new;
         let has_waited = waited >= Duration::from_millis(if waits_for_more { form.sizes.round_ms } else { ORDER_GATHER_MS });
         self.is_sync_due() || (self.is_dirty() && (has_waited || self.is_closed || self.active_bytes > ORDER_GATHER_BYTES))
     }
 
-    /// Gives everything to the writer. Readers still find it here.
+    /// Hands all unwritten items to the writer for one round. Readers still find them in the memtable until the round is written.
     pub(crate) fn gather(&mut self) -> Gathered {
         let table = Arc::new(std::mem::take(&mut self.active));
         self.writing_bytes = std::mem::take(&mut self.active_bytes);
@@ -171,7 +172,8 @@ impl Memtable {
         self.key_ranges(from, to).flatten().copied().collect()
     }
 
-    /// A range lies within one letter, and a letter has either items or keys.
+    /// The keys without a value in `from..to`, list by list. All keys of a range begin with the same letter, and a letter is used either
+    /// for items with values or for keys without.
     fn key_ranges<'a>(&'a self, from: &[u8], to: &[u8]) -> impl Iterator<Item = &'a [Key]> {
         self.tables().filter(|_| !from.starts_with(ALL_PAGES.0)).flat_map(move |table| table.keys.ranges(from, to))
     }

@@ -4,27 +4,28 @@
 //! |---|---|
 //! | `order_log`, `changes` | the interface; current statuses of many orders |
 //! | `core`, `memtable`, `key_set` | what handles and the writer share; unwritten items; keys in memory |
-//! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; places in history |
+//! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; log positions |
 //! | `layers`, `catalog`, `recovery` | the databases and volumes that readers see; their files; opening them |
-//! | `items` | what is written into one database, in all its forms |
+//! | `items` | reading the items of one database, in any of their stored forms |
 //! | `volume`, `volume_writer` | an immutable file of history; writing and checking one |
-//! | `sealer`, `seal`, `health` | the thread that moves history into volumes; one copy; damage |
-//! | `packs`, `open_keys`, `runs`, `filter` | those of level 11: many items in one value; keys that wait for a pack; keys with a hash |
+//! | `sealer`, `seal`, `health` | the thread that moves history into volumes; copying pages into one volume; tracking damage |
+//! | `packs`, `open_keys`, `runs`, `filter` | the storage forms of level 11: many items in one value; keys that wait for a pack; hashed keys; their filters |
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
 //! | `order_reader`, `biography` | an order, put together from all that the log has of it; its events |
 //! | `status_reader`, `later`, `options`, `marked_pages` | looking up statuses, partial returns, options, and a SKU's pages |
 //! | `seats` | which events have the seats of an order |
 //! | `page_writer`, `packer`, `worker` | the thread that writes |
 //! | `history` | events in order |
-//! | `listing`, `references`, `acts` | lists of orders; the acts of operators |
+//! | `listing`, `references`, `acts` | lists of orders; audit entries |
 //! | `backfill`, `sku_counts` | pages fetched from a peer; which SKUs a missing range cannot have |
 //! | `erased`, `scrub_live`, `scrub` | masking erased orders; removing their texts while the node runs, and while it is stopped |
 //! | `retention` | dropping the oldest history |
-//! | `check`, `segments`, `aside` | a check of the whole history; one of the engine's file before it is opened; damaged databases |
+//! | `check`, `segments`, `aside` | a check of the whole history; a check of sled's file before it is opened; damaged databases |
 //!
 //! The order log is keyed by log position. A page holds events of one entry from a position on, and has at most 4 KiB unless one event is
 //! longer. An entry without events has no page. A range that a snapshot skipped is recorded as missing, so history is returned with a gap
-//! only if the caller names that gap.
+//! only if the caller names that gap. An *item* is a key with its value. The writer stores the items of many entries together, in one
+//! *round*. A *layer* is one database or one volume.
 
 pub(crate) mod acts;
 pub(crate) mod aside;

@@ -1,13 +1,15 @@
-//! The keys of written pages that are in no pack yet.
+//! The *open keys*: index keys of written pages, which wait in memory until they are packed.
 //!
-//! A payment's keys belong beside those of its order, which is minutes old. Packing each round's keys would rewrite a pack for nearly every
-//! key. So they wait here in order, until there are enough for most packs to be written once. A start derives them from the pages again.
+//! The keys of a payment sort next to those of its order, which is minutes old. Packing the keys of each round at once would therefore
+//! rewrite a pack for nearly every key. So the keys wait here, sorted, until there are enough of them for most packs to be written only
+//! once. After a restart they are derived from the pages again.
 
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::key_set::{Key, KeyList, KeySet};
 
-/// Only the writer changes them. It has a low priority and may be interrupted, so it works on a copy and holds the lock only to publish it.
+/// The open keys of one database. Only the writer changes them. The writer has a low priority and may be preempted, so it changes a copy
+/// and holds the lock only to publish that copy.
 #[derive(Default)]
 pub(crate) struct OpenKeys(RwLock<Arc<Sets>>);
 
@@ -28,7 +30,8 @@ impl OpenKeys {
         self.sets().open.len()
     }
 
-    /// Gives all keys to the writer, which has packed those that it froze before. Readers still find them here.
+    /// Freezes all open keys and returns them for packing. The writer must have packed the previously frozen keys. Readers still find the
+    /// frozen keys here.
     pub(crate) fn freeze(&self) -> KeyList {
         let keys = self.sets().open.sorted();
         self.change(|sets| {

@@ -1,7 +1,7 @@
-//! The options that history keeps of orders.
+//! Reads the options of orders from history.
 //!
-//! Those of the order's own request are in the event directly behind its acceptance. For each later event with options other than seats the
-//! database has an empty item, under the order's place and that of the event.
+//! The options of the order's own request are in the *annotation*: the event directly after the acceptance. Each later event with options
+//! other than seats is indexed by an empty item, whose key holds the log positions of the order and of the event.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,21 +15,21 @@ use super::pages::Page;
 use super::place::{Place, after};
 use crate::limits::ANNOTATED_PAGES;
 
-/// Looks up the options behind many events, and keeps the pages that it has read last.
+/// Looks up the options that are attached to events, and caches recently read pages.
 pub struct Annotations {
     log: OrderLog,
     pages: BTreeMap<Place, Page>,
 }
 
 impl OrderLog {
-    /// Looks up the options behind many events.
+    /// Returns a reader for looking up the options that are attached to many events.
     pub fn annotations(&self) -> Annotations {
         Annotations { log: self.clone(), pages: BTreeMap::new() }
     }
 }
 
 impl Annotations {
-    /// The options that an order got with the event at `place`. None while a page is missing that may have them.
+    /// The options that an order got with the event at the log position `place`. None while a page that may hold them is missing.
     pub fn behind(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {
         let options = self.read(place);
         self.log.judge(options)
@@ -53,13 +53,15 @@ impl Annotations {
 }
 
 impl OrderCore {
-    /// The options behind the event at `at` in the list of `page`. They may begin another page; none if that page is missing.
+    /// The options in the annotation that follows event number `at` of `page`. The annotation may be the first event of the next page; the
+    /// result is none if that page is missing.
     pub(crate) fn options_behind(&self, page: &Page, at: usize) -> io::Result<Option<OrderOptions>> {
         if let Some(next) = page.events.get(at + 1) {
             return Ok(Some(next.kind.annotation()));
         }
         let next = after((page.first.0, page.events[at].position));
-        // Asked first: a page arrives before its range counts as found.
+        // Check the missing ranges before reading. A fetched page is stored before its range stops being missing, so this order skips no
+        // page.
         if self.memtable().missing.iter().any(|range| range.meets(next, after(next))) {
             return Ok(None);
         }
@@ -69,7 +71,7 @@ impl OrderCore {
     }
 }
 
-/// Whether the event at `place` is directly behind the acceptance of `order`.
+/// Whether the event at `place` is directly after the acceptance of `order`.
 pub(crate) fn follows_acceptance(order: OrderRef, place: Place) -> bool {
     after((order.index, order.position)) == place
 }

@@ -1,4 +1,4 @@
-//! The interface of the order log: appends the events of every applied entry, and finds orders by place, SKU and buyer.
+//! The interface of the order log: appends the events of every applied entry, and finds orders by log position, SKU and buyer.
 //!
 //! An entry is encoded into memory and readable at once. The writer's thread gathers entries and writes them in small batches. Nothing is
 //! synced until a caller needs it ([`OrderLog::sync_through`]): until then the Raft log has the entries.
@@ -45,7 +45,7 @@ impl OrderLog {
         Ok(Self { handle: Arc::new(Handle { core, workers }) })
     }
 
-    /// A log without a writer, for tests that take its steps themselves.
+    /// A log without background threads, for tests that run the writer's steps themselves.
     #[cfg(test)]
     pub(crate) fn of(core: &Arc<OrderCore>) -> Self {
         Self { handle: Arc::new(Handle { core: Arc::clone(core), workers: Vec::new() }) }
@@ -108,7 +108,8 @@ impl OrderLog {
         self.handle.core.memtable().appended
     }
 
-    /// Last entry of which the log has anything. After a crash within a round, pages lie beyond the [last appended](Self::appended_index).
+    /// The last entry of which the log has any page. After a crash in the middle of a round, this may be later than the [last
+    /// appended](Self::appended_index) entry.
     pub fn reached_index(&self) -> io::Result<Option<LogIndex>> {
         let last = self.judge(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
         Ok(last.map(|(key, _)| place_of(&key)).transpose()?.map(|(index, _)| index).max(self.appended_index()))
@@ -119,7 +120,8 @@ impl OrderLog {
         self.handle.core.was_reset
     }
 
-    /// One order with its latest status; none if it is not in the log, in a missing range, or dropped. Check [`begin`](Self::begin) afterwards.
+    /// One order with its latest status; none if it is not in the log, in a missing range, or dropped. To recognize a dropped order, check
+    /// [`begin`](Self::begin) afterwards.
     pub fn order(&self, order: OrderRef) -> io::Result<Option<StoredOrder>> {
         self.order_at(order, END)
     }
@@ -135,14 +137,15 @@ impl OrderLog {
         self.read(|core| core.list(query))
     }
 
-    /// Acts of operators before the entry `before`, newest first. There may be more even if these are fewer than `limit`, unless there are
-    /// none. None if the history right before `before` is missing: it could have acts. The ranges `lost` are passed.
+    /// Lists the audit entries before the Raft entry `before`, newest first. More may follow even if fewer than `limit` are returned; only
+    /// an empty result marks the end. None if the history directly before `before` is missing, because it could hold audit entries. The
+    /// ranges in `lost` are skipped.
     pub fn acts(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAct>>> {
         self.read(|core| core.acts(before, limit, lost))
     }
 
-    /// Events from the place `from` on, in order, up to `max_bytes` of pages, but at least one page if there is one. Stops before a missing
-    /// range. Skips dropped history: check [`begin`](Self::begin) afterwards.
+    /// Events from the log position `from` on, in order, up to `max_bytes` of pages, but at least one page if there is one. Stops before a
+    /// missing range. Skips dropped history: check [`begin`](Self::begin) afterwards.
     pub fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
         self.read(|core| core.events(from, max_bytes))
     }
@@ -171,7 +174,8 @@ impl OrderLog {
         self.sync_through(index)
     }
 
-    /// Notes that `skus` SKUs had been created up to the entry `at`. Lists of later SKUs then do not wait for ranges that are missing now.
+    /// Notes that `skus` SKUs had been created up to the entry `at`. A SKU created later has no orders in the ranges that are missing now,
+    /// so its lists need not wait for those ranges.
     pub fn count_skus(&self, at: LogIndex, skus: u32) {
         self.handle.core.memtable().count_skus(at, skus);
         self.handle.core.filled.notify_one();
@@ -200,19 +204,19 @@ impl OrderLog {
         self.read(|core| core.pages(from, through, max_bytes, erased))
     }
 
-    /// Adds a peer's block of pages at the begin of a [`missing`](Self::missing) range, which shrinks. The block is checked before any of
+    /// Adds a peer's block of pages at the start of a [`missing`](Self::missing) range, which shrinks. The block is checked before any of
     /// it is kept. `InvalidInput` if it fits no missing range, `InvalidData` if it is damaged.
     pub fn install(&self, block: &PageBlock) -> io::Result<()> {
         self.handle.core.install(block)
     }
 
-    /// Divides a [`missing`](Self::missing) range before entry `at`, from which on a peer has it. Returns whether it did: the number of ranges
-    /// is bounded.
+    /// Splits a [`missing`](Self::missing) range in two before entry `at`, for a peer that has only the part from `at` on. Returns whether
+    /// the range was split, which fails if the number of ranges is at its limit.
     pub fn divide(&self, range: Missing, at: LogIndex) -> bool {
         self.handle.core.memtable().divide(range, at)
     }
 
-    /// Poisons the store if a read failed, unless it met [damage](is_damage).
+    /// Passes on the result of a read. Any error other than [damage](is_damage) poisons the store.
     pub(crate) fn judge<T>(&self, read: io::Result<T>) -> io::Result<T> {
         match &read {
             Err(error) if !is_damage(error) => self.handle.core.poison.raise("the order log could not be read", error),
@@ -253,7 +257,7 @@ impl OrderLog {
         self.handle.core.poison.on_raise(alarm);
     }
 
-    /// Bytes on disk, for the gauge.
+    /// Bytes that the order log takes on disk, for the metrics.
     pub fn size_on_disk(&self) -> io::Result<u64> {
         self.handle.core.layers().size_on_disk()
     }
@@ -320,7 +324,7 @@ mod tests {
         let dir = root.path().join("orders");
         let engine = Engine::open(&dir, Arc::new(DataSync)).unwrap();
         let mut batch = Batch::default();
-        // A letter and one place, where today's keys have two.
+        // The key has a letter and one log position, whereas current status keys have two positions.
         batch.put(b"S\0\0\0\0\0\0\0\x07\0\x01", b"a status".into());
         engine.apply(batch).unwrap();
         engine.sync().unwrap();

@@ -16,23 +16,24 @@ use super::status_reader::StatusReader;
 /// An order as the log has it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredOrder {
-    /// Its content, with the lines that are left after partial returns. The last return keeps what it returned: it ends the order.
+    /// The order, with the lines that are left after partial returns. A return of all remaining units ends the order, and leaves the lines
+    /// as they were.
     pub order: Order,
-    /// Its latest status in the log.
+    /// The order's latest status in the log.
     pub status: StatusAt,
-    /// Stamp of its latest event: of this status, or of a later partial return or option.
+    /// Cluster time of the order's latest event: the status change, or a later partial return or added option.
     pub changed: Stamp,
-    /// Its status at acceptance.
+    /// The status with which the order was accepted.
     pub accepted_status: Status,
     /// The lines that were accepted.
     pub accepted_lines: Lines,
     /// The seats of those lines.
     pub accepted_seats: Seats,
-    /// The options that it has kept of its request and of its steps. Their seats are those of the lines that are left.
+    /// The options from the order's request and from later changes. The seats in them are those of the lines that are left.
     pub options: OrderOptions,
 }
 
-/// Reads orders. In the order of history it looks up the later events of neighbouring orders together.
+/// Reads orders. It caches the later events of neighbouring orders, so reading orders in the order of history is cheap.
 pub(crate) struct OrderReader {
     statuses: StatusReader,
     reductions: LaterReader,
@@ -50,8 +51,8 @@ impl Default for OrderReader {
 }
 
 impl OrderReader {
-    /// The order that the event at `at` in the list of `page` accepted, with its lines and options after the event at `until`. None for other
-    /// events, and while the page of its first options is missing.
+    /// Reads the order that event number `at` of `page` accepted, with its lines and options as of the log position `until`. None if that
+    /// event accepts no order, or while the page with the order's initial options is missing.
     pub(crate) fn read(&mut self, core: &OrderCore, page: &Page, at: usize, until: Place) -> io::Result<Option<StoredOrder>> {
         let Some(Event { kind: EventKind::Accepted { order, status }, .. }) = page.events.get(at) else { return Ok(None) };
         let Some(mut options) = core.options_behind(page, at)? else { return Ok(None) };

@@ -1,13 +1,16 @@
-//! Writes rounds as packs, and packs the open keys between rounds. Below level 11 the writer stores plain items, and those stay as they are.
+//! Writes rounds as packs, and packs the open keys between rounds. Below level 11 the writer stores plain items, and those stay as they
+//! are.
 //!
-//! Batches survive a crash in order, so this order needs no sync:
+//! Batches survive a crash in the order in which they were applied, so these steps need no sync between them:
 //!
-//! 1. The directory's identity has the level, so that older builds refuse it. Applying the level is not enough.
-//! 2. `MI` is stored, as a copy of `MT` and `MG`: these pages have all their keys in the engine.
+//! 1. The directory's identity records the level, so that older builds refuse the directory. It is not enough that the entry that raised
+//!    the level was applied.
+//! 2. `MI` is stored, as a copy of `MT` and `MG`: `MI` names the pages whose keys are all in the database.
 //! 3. A round stores its pages, then its lists of marks, then `MT` and `MG`. Its other keys become [open keys](super::open_keys).
-//! 4. A full set of those is frozen and packed. Then come the filter of its run, and `MI` as of the last round *before it was frozen*.
+//! 4. A full set of open keys is frozen and packed. Then the filter of its run is stored, and then `MI` as of the last round *before the
+//!    set was frozen*.
 //!
-//! A start derives the keys of the pages behind `MI` and in its gaps. Packing a key twice does no harm.
+//! At startup, the keys of the pages after `MI` and in its gaps are derived again. Packing a key twice does no harm.
 
 use std::io;
 use std::ops::Bound::{Excluded, Included};
@@ -45,7 +48,7 @@ pub(crate) struct Form {
 pub(crate) struct Packer {
     /// The open database.
     pub(crate) items: Arc<Items>,
-    /// Whether the database has `MI`.
+    /// Whether the database has the item `MI`, which means that rounds are written as packs.
     has_begun: bool,
     pub(crate) written: Reach,
     /// Bytes of the pages whose keys are open and not frozen.
@@ -53,7 +56,7 @@ pub(crate) struct Packer {
     frozen: Option<Frozen>,
 }
 
-/// The pages up to an entry, except some ranges. With the number of runs it is the body of `MI`.
+/// An extent of history: all pages up to an entry, except some ranges. The item `MI` stores one, together with the number of runs.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Reach {
     pub(crate) through: Option<LogIndex>,
@@ -96,7 +99,7 @@ impl Form {
 }
 
 impl Reach {
-    /// The first place behind it.
+    /// The first log position after this extent.
     pub(crate) fn end(&self) -> Place {
         self.through.map_or(FIRST, |last| (LogIndex(last.0.saturating_add(1)), 0))
     }
@@ -130,7 +133,7 @@ impl Packer {
         Ok(packer)
     }
 
-    /// Makes an empty database go on behind the history `written`, durably. It also gets the items `kept`.
+    /// Durably initializes an empty database so that it continues after the history `written`. Also stores the items `kept` in it.
     pub(crate) fn found(items: Arc<Items>, written: Reach, kept: impl IntoIterator<Item = Put>) -> io::Result<Self> {
         let reach = [meta_item(MISSING_KEY, &written.missing), meta_item(INDEXED_KEY, &(&written, items.runs.count()))];
         put_all(&items.engine, kept.into_iter().chain(reach).chain(written.through.map(|through| meta_item(THROUGH_KEY, &through))))?;
@@ -155,7 +158,7 @@ impl Packer {
         Ok(read_meta(&self.items.engine, LOSSES_KEY)?.unwrap_or_default())
     }
 
-    /// Whether the next round is written as packs. Takes step 2 if that is new.
+    /// Whether the next round is written as packs. The first time that packs are allowed, this takes step 2 of the module's list.
     pub(crate) fn begin(&mut self, core: &OrderCore) -> io::Result<bool> {
         if !self.has_begun && core.form.may_pack() {
             store_mark(&self.items, &self.written, 0)?;
@@ -164,7 +167,7 @@ impl Packer {
         Ok(self.has_begun)
     }
 
-    /// Step 3, but for `MT` and `MG`.
+    /// Writes a round: step 3 of the module's list, except for `MT` and `MG`, which the caller stores.
     pub(crate) fn write(&mut self, core: &OrderCore, table: &Table) -> io::Result<()> {
         let (items, mut puts) = (&*self.items, marks::to_store(&self.items.engine, &table.marks)?);
         let mut pages =
@@ -185,8 +188,8 @@ impl Packer {
         Ok(())
     }
 
-    /// Notes a round that is complete, and freezes the open keys if they are enough. A second full set waits for the first, and with it
-    /// the next round: that bounds memory and the work of a start.
+    /// Records that a round is complete, and freezes the open keys if there are enough of them. If the previous frozen set is not packed
+    /// yet, it is packed first, which delays the next round. That bounds memory use and the work at startup.
     pub(crate) fn written(&mut self, core: &OrderCore, round: &Gathered) -> io::Result<()> {
         self.written.through = round.through;
         if let Some(missing) = &round.missing {
@@ -203,7 +206,7 @@ impl Packer {
         Ok(())
     }
 
-    /// Does a part of step 4. Returns whether more is left.
+    /// Packs one slice of the frozen keys (step 4 of the module's list). Returns whether work is left.
     pub(crate) fn pack_slice(&mut self, core: &OrderCore) -> io::Result<bool> {
         let Some(frozen) = &mut self.frozen else { return Ok(false) };
         let watched = core.watchdog.watch();
@@ -222,14 +225,14 @@ impl Packer {
     }
 }
 
-/// Hashed keys go into the run that does not count yet.
+/// Stores `keys` in packs. Hashed keys go into the next run, which readers do not use until it is complete.
 fn pack(core: &OrderCore, items: &Items, keys: &[Key]) -> io::Result<()> {
     let run = items.runs.count();
     let keys = KeyList::of(keys.iter().map(|key| if is_hashed(key) { run_key(run, key) } else { *key }).collect());
     packs::insert(&items.engine, keys.iter().map(|key| (&key[..], &[][..])), core.form.sizes.pack_bytes)
 }
 
-/// Ends the packing of a frozen set. One without hashed keys makes no run.
+/// Finishes packing a frozen set: stores the filter of its run, and `MI`. A set without hashed keys makes no run.
 fn finish(items: &Items, reach: &Reach) -> io::Result<()> {
     let run = items.runs.count();
     let hashes = hashes_of(&items.engine, run)?;
@@ -247,7 +250,8 @@ fn store_mark(items: &Items, reach: &Reach, runs: u32) -> io::Result<()> {
     put_all(&items.engine, [meta_item(INDEXED_KEY, &(reach, runs))])
 }
 
-/// Opens the keys of the pages in a range, except the marks that a list has. Returns the bytes of the pages.
+/// Derives the keys of the pages in a range and adds them to the open keys, except for SKU marks that are already stored in a list.
+/// Returns the total size of the pages.
 fn derive_keys(items: &Items, (from, to): (Place, Place)) -> io::Result<usize> {
     let (mut bytes, mut region, mut listed) = (0, None, Vec::<(Place, SkuId)>::new());
     items.each_in(&page_key(from), &page_key(to), |key, value| {

@@ -1,11 +1,12 @@
-//! Many neighbouring items in one value of the engine. sled's time and memory go by its items, not by their bytes.
+//! A *pack* stores many neighbouring items in one database value, because sled's time and memory grow with the number of its items and not
+//! with their size.
 //!
-//! A pack has ascending items of one letter, and is stored under `p` and the key of its *last* item. A new item joins the first pack of its
-//! letter whose key is not below its own, or begins a new one. A pack that is too full is cut in one batch, and its last piece keeps the key.
-//! So packs never overlap and none is ever deleted, in whichever order items arrive.
+//! A pack holds sorted items whose keys begin with the same letter, and is stored under `p` and the key of its *last* item. A new item
+//! joins the first pack of its letter whose key is not below its own, or begins a new one. A pack that is too full is split within one
+//! batch, and its last piece keeps the key. So packs never overlap and none is ever deleted, in whichever order items arrive.
 //!
-//! Body, for each item: how many bytes its key shares with the one before (1); the length of the rest, plus 128 if it has a value (1); that
-//! rest; then, if it has a value, its length (4, little-endian) and the value.
+//! Body, for each item: how many bytes its key shares with the one before (1); the length of the rest, plus 128 if it has a value (1);
+//! that rest; then, if it has a value, its length (4, little-endian) and the value.
 
 use std::io;
 
@@ -22,7 +23,7 @@ const ITEM_BYTES: usize = 6;
 /// A key and its value.
 pub(crate) type Item<'a> = (&'a [u8], &'a [u8]);
 
-/// What has packs: a database, or a volume.
+/// A store that holds packs: a database or a volume.
 pub(crate) trait Packs {
     /// The packs whose keys are in `from..to`, ascending, with their values.
     fn packs(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>>;
@@ -34,11 +35,11 @@ impl Packs for Engine {
     }
 }
 
-/// Makes packs of ascending items. Keys are shorter than 128 bytes.
+/// Builds packs from items that are pushed in ascending order. Keys must be shorter than 128 bytes.
 pub(crate) struct Cutter {
-    /// A pack is longer only if it has a single item.
+    /// The size limit of a pack. Only a pack with a single item may exceed it.
     pack_bytes: usize,
-    /// Begins with room for the frame.
+    /// The pack being built. Its first bytes are reserved for the frame.
     value: Vec<u8>,
     last: Vec<u8>,
     /// The packs that are complete, in order.
@@ -86,7 +87,8 @@ fn bytes_of((key, value): Item<'_>) -> usize {
     ITEM_BYTES + key.len() + value.len()
 }
 
-/// Visits the items of a pack in order. Fails if they do not ascend within one letter, or end elsewhere than the pack's key says.
+/// Visits the items of a pack in order. Fails if their keys do not ascend, do not all begin with the same letter, or end with a key other
+/// than the one in the pack's key.
 pub(crate) fn unpack(pack: &[u8], value: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
     let (mut body, mut key) = (unseal(pack, value)?, Vec::with_capacity(HAS_VALUE.into()));
     while !body.is_empty() {
@@ -117,7 +119,8 @@ fn take_item<'a>(body: &mut &'a [u8]) -> Option<(usize, &'a [u8], &'a [u8])> {
     Some(((*shared).into(), rest, value))
 }
 
-/// Adds ascending items. One with the key of a packed item replaces it. Each batch leaves the packs whole.
+/// Inserts items, which must be sorted, into the packs. An item replaces a packed item with the same key. The packs are consistent after
+/// every batch, so a crash between batches is harmless.
 pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>, pack_bytes: usize) -> io::Result<()> {
     let (mut items, mut batch) = (items.peekable(), Batch::default());
     while let Some(&(first, _)) = items.peek() {
@@ -127,7 +130,7 @@ pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>,
             bytes += bytes_of(item);
             new.push(item);
         }
-        // Pieces leave room, so that the next item does not cut them again.
+        // When a pack is split, its pieces are not filled completely, so that the next item does not split them again.
         let (with_room, whole) = (pack_bytes + pack_bytes / 14, bytes + old.as_ref().map_or(FRAME_BYTES, |(_, value)| value.len()));
         let mut pieces = merged(old.as_ref(), new, if whole <= with_room { with_room } else { pack_bytes })?;
         if planted::is(Planted::CutInTwoBatches) {
@@ -137,7 +140,7 @@ pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>,
         for (key, value) in pieces {
             batch.put(&key, value);
         }
-        // A seek must find the pieces if the next item joins one of them.
+        // Apply the batch early if the next item joins one of these pieces, because its seek must find them in the database.
         if batch.bytes() >= ORDER_BATCH_BYTES || items.peek().is_none_or(joins) {
             engine.apply(std::mem::take(&mut batch))?;
         }
@@ -166,7 +169,8 @@ fn seek(store: &impl Packs, from: &[u8]) -> io::Result<Option<(Slice, Slice)>> {
     store.packs(&pack_key(from), &pack_key(&[from[0] + 1])).next().transpose()
 }
 
-/// Visits the items in `from..to`, in order. Each pack gets a new seek: sled's iterator keeps a leaf, and misses a piece that is cut into it.
+/// Visits the items in `from..to`, in order. Seeks anew for each pack, because sled's iterator caches a leaf and would miss a piece that a
+/// concurrent split adds to that leaf.
 pub(crate) fn each_in(store: &impl Packs, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
     let all = planted::is(Planted::StaleLeaf).then(|| (pack_key(from), pack_key(&[from[0] + 1])));
     let mut stale = all.as_ref().map(|(from, to)| store.packs(from, to));
@@ -193,7 +197,7 @@ pub(crate) fn first_in(store: &impl Packs, from: &[u8], to: &[u8]) -> io::Result
     Ok(first)
 }
 
-/// The last item in `from..to`. It is in the pack that reaches over `to`, or ends the one before.
+/// The last item in `from..to`. It is either in the pack that spans `to`, or the last item of the previous pack.
 pub(crate) fn last_in(store: &impl Packs, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
     let last_of = |pack: Option<(Slice, Slice)>| {
         let mut last = (Vec::new(), Vec::new());
@@ -248,7 +252,7 @@ pub(crate) mod tests {
     }
 
     fn value() -> impl Strategy<Value = Vec<u8>> {
-        // Three of the longest are more than one cut takes.
+        // Three of the longest values exceed the bytes that are merged into a pack in one step.
         (prop_oneof![9 => Just(0), 9 => 1..30_usize, 1 => Just(PACK_CUT_BYTES / 2)], any::<u8>())
             .prop_map(|(bytes, byte)| vec![byte; bytes])
     }

@@ -1,8 +1,13 @@
 //! The one thread that writes the order log.
 //!
-//! Order of a round: pages, marks and statuses in small batches, plain or by the [`packer`](super::packer); the index that they reach and the missing ranges, in one batch;
-//! then a sync, if a caller waits for one. After a crash, entries after the stored index may be there in part. They are applied again and
-//! write the same pages; their marks and statuses may then be split into other items.
+//! A round has three steps:
+//!
+//! 1. Pages, SKU marks and statuses are written in small batches, as plain items or by the [`packer`](super::packer).
+//! 2. The index of the last entry and the missing ranges are written in one batch.
+//! 3. The database is synced, if a caller waits for that.
+//!
+//! After a crash, entries after the stored index may be partly written. They are applied again and write the same pages, but their marks
+//! and statuses may then be split into different items.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -54,7 +59,8 @@ fn run(core: &OrderCore) -> io::Result<()> {
 
 /// Writes the unwritten items, and wakes the threads that wait for it.
 pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
-    // The packer first: the sealer adds missing ranges while it holds it, and a round must not store older ones afterwards.
+    // Lock the packer before gathering. The sealer adds missing ranges while it holds that lock, and a round must not overwrite them with
+    // an older copy.
     let mut packer = core.packer();
     let (gathered, items) = (core.memtable().gather(), Arc::clone(&packer.items));
     let (gathered, engine) = (&gathered, &items.engine);
@@ -78,7 +84,7 @@ pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
     packer.written(core, gathered)
 }
 
-/// Merges an item of statuses with the one of its key that a round before a crash stored, if there is one.
+/// Merges a status item with the item that is already stored under its key, if any. A round before a crash may have stored one.
 fn with_stored(engine: &Engine, (key, value): Put) -> io::Result<Put> {
     let value = match engine.get(&key)? {
         Some(stored) => statuses::merged(&key, &stored, &value)?,
@@ -151,7 +157,7 @@ mod tests {
         );
     }
 
-    /// The same with the marks of a sale of seats: the marks of both rounds are found.
+    /// Like the previous test, for the SKU marks of a sale of seats: the marks of both rounds must be found.
     #[test]
     fn a_list_of_marks_does_not_take_the_place_of_another() {
         let dir = tempfile::tempdir().unwrap();

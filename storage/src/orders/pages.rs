@@ -45,7 +45,7 @@ impl Page {
         }
     }
 
-    /// The value to store under its key.
+    /// Encodes the page as the value to store in the database.
     pub(crate) fn value(&self) -> Vec<u8> {
         let mut draft = Draft::new(self.first.0, self.stamp);
         self.events.iter().for_each(|event| draft.push(event));
@@ -53,7 +53,7 @@ impl Page {
         draft.value
     }
 
-    /// Where its list has the event at `place`.
+    /// The index in `events` of the event at the log position `place`.
     pub(crate) fn number_of(&self, place: Place) -> Option<usize> {
         self.events.binary_search_by_key(&place, |event| (self.first.0, event.position)).ok()
     }
@@ -63,16 +63,16 @@ impl Page {
 #[derive(Default)]
 pub(crate) struct Puts {
     pub(crate) pages: Vec<Put>,
-    /// What is found by a key of its own: heads of buyers' chains that the state forgot, partial returns, options, references, acts.
+    /// The index keys: for the heads of buyers' chains that the state forgot, partial returns, options, references and audit entries.
     pub(crate) keys: Vec<Key>,
-    /// For each page the SKUs, ascending, of which it accepts orders.
+    /// For each page, the sorted SKUs of the orders that the page accepts.
     pub(crate) marks: Vec<(Place, Vec<SkuId>)>,
     /// Statuses that changed, in order.
     pub(crate) statuses: Vec<(OrderRef, StatusV1)>,
 }
 
 impl Puts {
-    /// Takes the keys, with those of the statuses.
+    /// Removes and returns all index keys, sorted, including one key for each status change.
     pub(crate) fn take_keys(&mut self) -> KeyList {
         let mut keys = std::mem::take(&mut self.keys);
         keys.reserve_exact(self.statuses.len());
@@ -110,7 +110,7 @@ struct Draft {
     index: LogIndex,
     stamp: Stamp,
     begin: usize,
-    /// Begins with room for the frame; then the stamp and the events.
+    /// The encoded page: space reserved for the frame, then the timestamp and the events.
     value: Vec<u8>,
 }
 
@@ -131,8 +131,8 @@ impl Draft {
         self.value[at..at + 4].copy_from_slice(&length.to_le_bytes());
     }
 
-    /// Adds the page of the first `bytes`, which hold the events from `begin` to the end of `events`, if there are any. The bytes after
-    /// them begin the next page.
+    /// Completes a page from the first `bytes` of the value, and adds it to `puts`. Those bytes hold `events[begin..]`; if that is empty,
+    /// nothing is added. The remaining bytes start the next page.
     fn finish(&mut self, bytes: usize, events: &[Event], puts: &mut Puts) {
         let Some(first) = events.get(self.begin) else { return };
         let place = (self.index, first.position);

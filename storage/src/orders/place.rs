@@ -1,22 +1,22 @@
-//! Places in the history of orders, and ranges of it that this node misses.
+//! Log positions in the history of orders, and the ranges of history that this node lacks.
 
 use holdfast_inventory::{Gap, LogIndex};
 use serde::{Deserialize, Serialize};
 
 use crate::limits::MISSING_RANGES;
 
-/// The place of an event in history: its entry, and its position within the entry.
+/// The log position of an event: the index of its Raft entry, and its position within that entry.
 pub type Place = (LogIndex, u16);
 
-/// The places from `start` on and before `end`.
+/// A half-open range of log positions.
 pub(crate) type Span = std::ops::Range<Place>;
 
-/// Before all places.
+/// The smallest log position.
 pub(crate) const FIRST: Place = (LogIndex(0), 0);
-/// Behind all places.
+/// A log position after every event.
 pub(crate) const END: Place = (LogIndex(u64::MAX), u16::MAX);
 
-/// The place after `place`.
+/// The log position that directly follows `place`.
 pub(crate) fn after(place: Place) -> Place {
     place.1.checked_add(1).map_or((LogIndex(place.0.0.saturating_add(1)), 0), |position| (place.0, position))
 }
@@ -24,45 +24,45 @@ pub(crate) fn after(place: Place) -> Place {
 /// A range of history that this node lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Missing {
-    /// First missing place.
+    /// The first missing log position.
     pub from: Place,
-    /// Last missing entry. All of it is missing.
+    /// The last missing entry. The range extends to the end of this entry.
     pub through: LogIndex,
 }
 
 impl Missing {
-    /// The entries of which anything is missing.
+    /// The entries that are wholly or partly missing.
     pub fn entries(&self) -> Gap {
         Gap { from: self.from.0, through: self.through }
     }
 
-    /// The first place behind the range.
+    /// The first log position after the range.
     pub fn end(&self) -> Place {
         (LogIndex(self.through.0.saturating_add(1)), 0)
     }
 
-    /// The whole entries that a span touches. The span is not empty.
+    /// The range of whole entries that `span` touches. `span` must not be empty.
     pub(crate) fn around(span: &Span) -> Self {
         Self { from: (span.start.0, 0), through: LogIndex(span.end.0.0 - u64::from(span.end.1 == 0)) }
     }
 
-    /// Its part up to the entry `last`, if it has one.
+    /// The part of this range up to and including the entry `last`; none if the range starts later.
     pub(crate) fn up_to(&self, last: LogIndex) -> Option<Self> {
         (self.from.0 <= last).then_some(Self { through: self.through.min(last), ..*self })
     }
 
-    /// Whether one of `ranges` has all of this one. A range shrinks while it is fetched.
+    /// Whether one of `ranges` contains this range. Testing for equality would not do, because a range shrinks while it is fetched.
     pub(crate) fn is_within(&self, ranges: &[Self]) -> bool {
         ranges.iter().any(|range| range.from <= self.from && self.through <= range.through)
     }
 
-    /// Whether any place from `from` on and before `to` is missing.
+    /// Whether this range overlaps `from..to`.
     pub fn meets(&self, from: Place, to: Place) -> bool {
         self.from < to && from <= (self.through, u16::MAX)
     }
 }
 
-/// The parts of a span that none of `others` has, in order. None of them is empty.
+/// Subtracts `others` from `span`. Returns the non-empty parts that remain, in order.
 pub(crate) fn without(span: Span, others: impl IntoIterator<Item = Span>) -> Vec<Span> {
     let mut parts = Vec::from_iter(Some(span).filter(|span| !span.is_empty()));
     for other in others {
@@ -72,7 +72,8 @@ pub(crate) fn without(span: Span, others: impl IntoIterator<Item = Span>) -> Vec
     parts
 }
 
-/// Adds a range to ordered ones, and merges it with those that it overlaps. If they are too many then, the two nearest become one.
+/// Inserts a range into a sorted list, and merges it with the ranges that it overlaps. If the list is then over its limit, the two closest
+/// ranges are merged.
 pub(crate) fn add_missing(missing: &mut Vec<Missing>, mut new: Missing) {
     for range in missing.extract_if(.., |range| range.meets(new.from, new.end())).collect::<Vec<_>>() {
         new = Missing { from: new.from.min(range.from), through: new.through.max(range.through) };

@@ -22,14 +22,14 @@ use crate::disk::files;
 use crate::disk::frame::{damaged, unseal};
 use crate::{OpenError, Syncer};
 
-/// An order log as a start finds it.
+/// The state of the order log after it was opened.
 pub(crate) struct Recovered {
     pub(crate) layers: Layers,
     pub(crate) memtable: Memtable,
     pub(crate) packer: Packer,
-    /// Whether the open database was damaged, and is new.
+    /// Whether the open database was damaged and has been replaced by an empty one.
     pub(crate) was_reset: bool,
-    /// What was wrong with the other layers that are gone.
+    /// A description of each other layer that was set aside as damaged.
     pub(crate) losses: Vec<String>,
 }
 
@@ -40,7 +40,7 @@ struct Loss {
     why: String,
 }
 
-/// Opens the order log in `dir`, or creates it. One of version 1 is refused and stays as it is.
+/// Opens the order log in `dir`, or creates it. An order log of format version 1 is refused and left unchanged.
 pub(crate) fn open(dir: &Path, syncer: &Arc<dyn Syncer>) -> Result<Recovered, OpenError> {
     let (catalog, is_new) = match CatalogV1::read(dir) {
         Err(error @ OpenError::Damaged { .. }) => set_aside(dir, dir, &error).map(|()| (CatalogV1::default(), true))?,
@@ -56,7 +56,7 @@ pub(crate) fn open(dir: &Path, syncer: &Arc<dyn Syncer>) -> Result<Recovered, Op
         opened => (opened.map_err(OpenError::io(&path))?, is_new),
     };
     let status = packer.items.engine.range(ALL_STATUSES.0, ALL_STATUSES.1).next().transpose();
-    // Damage there is found by the first read that needs the item.
+    // A read error is ignored here: the first read that needs the item will report the damage.
     if status.is_ok_and(|status| status.is_some_and(|(key, _)| is_of_version_1(&key))) {
         return Err(OpenError::Version { path: dir.to_owned(), version: 1 });
     }
@@ -105,7 +105,8 @@ impl Recovered {
         left.remove_others(dir)
     }
 
-    /// An open database that ends before another layer has replaced a lost one. All that the other layers lack is missing then.
+    /// Handles an open database that ends before another layer does, which means that it is the replacement of a lost database. It is set
+    /// to continue after the other layers, and all history that they lack is recorded as missing.
     fn begin_behind_other_layers(&mut self) -> io::Result<()> {
         let last = self.layers.spans().map(|span| Missing::around(&span)).max_by_key(|range| range.through);
         let Some(last) = last.filter(|last| self.memtable.written < Some(last.through)) else { return Ok(()) };
@@ -120,7 +121,8 @@ impl Recovered {
 }
 
 impl Loss {
-    /// Returns the error itself if it is no damage, such as a lack of memory or of permission.
+    /// Describes the loss of a layer. An error that does not indicate damage, such as a lack of memory or of permission, is returned
+    /// instead.
     fn of(layer: (u64, bool), spans: &[Span], error: io::Error) -> io::Result<Self> {
         if !is_damage(&error) && error.kind() != io::ErrorKind::NotFound {
             return Err(error);
@@ -130,7 +132,8 @@ impl Loss {
     }
 }
 
-/// Opens a closed database. The engine would pass over damage in silence, and the sealer would take the holes for entries without events.
+/// Opens a closed database, after checking its file. sled would skip damage silently, and the sealer would mistake the resulting holes for
+/// entries without events.
 fn closed(dir: &Path, named: &ClosedV1, syncer: &Arc<dyn Syncer>) -> io::Result<Closed> {
     let path = database_path(dir, named.number);
     if !cfg!(feature = "simulation") && segments::find_damage(&path)?.is_some_and(|damage| damage.leaves_holes) {
@@ -154,7 +157,7 @@ fn closed(dir: &Path, named: &ClosedV1, syncer: &Arc<dyn Syncer>) -> io::Result<
     })
 }
 
-/// Reads how far a database goes, and derives its open keys. `InvalidData` if it is damaged.
+/// Reads a database's metadata, such as its last entry and its missing ranges, and derives its open keys. `InvalidData` if it is damaged.
 pub(crate) fn database(engine: Engine, number: u64) -> io::Result<(Memtable, Packer)> {
     // Opening has synced the file, so what is read here is durable.
     let mut memtable = Memtable::recovered(read_meta(&engine, THROUGH_KEY)?, read_meta(&engine, MISSING_KEY)?.unwrap_or_default());
@@ -162,7 +165,7 @@ pub(crate) fn database(engine: Engine, number: u64) -> io::Result<(Memtable, Pac
     memtable.scrubbed = read_meta(&engine, SCRUBBED_KEY)?.unwrap_or_default();
     memtable.begin = read_meta(&engine, BEGIN_KEY)?.unwrap_or_default();
     let items = Arc::new(Items::new(engine, number));
-    // It reads many pages, and a damaged one can make the engine panic.
+    // Recovery reads many pages, and a damaged page can make sled panic.
     let packer = catch_unwind(AssertUnwindSafe(|| Packer::recover(items, &memtable))).map_err(|_| damaged("reading it panicked"))??;
     Ok((memtable, packer))
 }
@@ -172,7 +175,7 @@ pub(crate) fn read_meta<T: serde::de::DeserializeOwned>(engine: &Engine, key: &[
     codec::decode(unseal(key, &value)?).map(Some).map_err(|error| damaged(&error.to_string()))
 }
 
-/// Renames `part`, which is the order log `dir` or a database in it. It is kept for inspection.
+/// Renames the damaged `part` to keep it for inspection. `part` is either the whole order log `dir` or one database in it.
 fn set_aside(dir: &Path, part: &Path, error: &dyn std::fmt::Display) -> Result<(), OpenError> {
     let aside = aside::free_name(dir);
     tracing::error!(%error, path = %aside.display(), "the order log is damaged; it was set aside, and its pages are fetched from a peer");

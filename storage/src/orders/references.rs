@@ -1,7 +1,7 @@
-//! Lists orders by the reference that their buyer's side noted on them.
+//! Lists orders by the reference that the shop or the buyer attached to them.
 //!
-//! The database has an empty item for each reference, under a hash of the text and the order's place. Other references may have the same
-//! hash, so the text is compared when the order is read.
+//! The database has an empty item for each reference, under a hash of the text and the order's log position. Other references may have the
+//! same hash, so the text is compared when the order is read.
 
 use std::io;
 
@@ -13,8 +13,8 @@ use super::runs::Hashed;
 use crate::limits::LIST_SCAN;
 
 impl OrderCore {
-    /// Walks backwards through the orders with a reference of this hash. One whose page has not arrived is left out: the caller looks for
-    /// missing ranges.
+    /// Walks backwards through the orders whose reference has the same hash as `reference`. An order whose page has not arrived is left
+    /// out, so the caller must check for missing ranges.
     pub(crate) fn list_references(&self, query: &Query, reference: &str) -> io::Result<ListPage> {
         let mut places = Hashed::new(self, of_reference(reference));
         let (mut list, mut end) = (ListPage::default(), query.end());

@@ -1,14 +1,15 @@
 //! Drops the history before an entry, from level 12 on.
 //!
-//! 1. The entry becomes the *begin* of the log, in memory. Readers get nothing older from now on, and nothing older counts as missing. The
-//!    writer stores the begin as `MB` before it stores the shortened missing ranges.
-//! 2. The sealer replaces the catalog with one that has the begin and lacks the older layers, and removes their files. This needs no free space.
+//! 1. The entry becomes the *begin* of the log (its first retained entry), at first only in memory. Readers get nothing older from now on,
+//!    and nothing older counts as missing. The writer stores the begin as `MB` before it stores the shortened missing ranges.
+//! 2. The sealer replaces the catalog with one that has the begin and lacks the older layers, and removes their files. This needs no free
+//!    space.
 //! 3. The sealer cuts the older pages off the layer that contains the begin.
 //!
-//! A start takes the later of the two stored begins. So a log never takes deleted history for entries without events.
+//! At startup the later of the two stored begins applies. So the log never mistakes deleted history for entries without events.
 //!
-//! **Read the begin again after a read.** It rises before any page is deleted. If it has risen, the read may have seen an order without its
-//! cancel, and its result does not count.
+//! **Read the begin again after a read.** The begin rises before any page is deleted. If it has risen, the read may have seen an order
+//! without its cancellation, and its result must be discarded.
 
 use std::io;
 
@@ -49,12 +50,12 @@ impl OrderLog {
         })
     }
 
-    /// The bytes of the volumes that end before the entry `index`. A drop frees at least these.
+    /// The bytes of the volumes that end before the entry `index`. Dropping the history before `index` frees at least this much.
     pub fn bytes_before(&self, index: LogIndex) -> u64 {
         self.core().layers().volumes.iter().filter(|volume| volume.span.end <= (index, 0)).map(|volume| volume.bytes).sum()
     }
 
-    /// Runs a read that touches nothing before the begin, and repeats it if history was dropped meanwhile.
+    /// Runs `read`, and repeats it if history was dropped meanwhile. `read` must not touch anything before the first retained entry.
     pub(crate) fn read<T>(&self, read: impl Fn(&OrderCore) -> io::Result<T>) -> io::Result<T> {
         loop {
             let (begin, result) = (self.core().begin(), read(self.core()));
@@ -73,7 +74,7 @@ impl OrderCore {
 }
 
 impl Memtable {
-    /// Step 1. The begin only rises.
+    /// Makes `index` the first retained entry (step 1 of the module's list). An index below the current one is ignored.
     pub(crate) fn begin_at(&mut self, index: LogIndex) {
         if index > self.begin {
             self.begin = index;
@@ -94,14 +95,15 @@ impl Memtable {
 }
 
 impl Layers {
-    /// Whether the open database has dropped pages. They go when it is sealed.
+    /// Whether the open database still holds pages of dropped history. They are removed when that database is sealed.
     pub(crate) fn has_dropped_pages_in_open(&self) -> bool {
         self.begin > LogIndex(0) && self.open.first_in(ALL_PAGES.0, &page_key((self.begin, 0))).is_ok_and(|page| page.is_some())
     }
 }
 
 impl Sealer {
-    /// Step 2, if the begin has risen. Returns whether it has.
+    /// Removes the layers before the first retained entry (step 2 of the module's list), if that entry has advanced. Returns whether it
+    /// did.
     pub(crate) fn drop_layers(&mut self, core: &OrderCore, layers: &Layers) -> io::Result<bool> {
         let begin = core.begin();
         if layers.begin >= begin.0 || aside::is_unjudged(&core.dir) {
@@ -115,7 +117,8 @@ impl Sealer {
 }
 
 impl Closed {
-    /// Dropped pages count as sealed. So a drop makes room for sealing a database that was too large for the disk.
+    /// Removes the history before `begin` from the spans to be sealed. The dropped pages are counted as already sealed, which lowers the
+    /// free space that sealing requires. So dropping history lets the sealer handle a database that was too large for the disk.
     fn cut_before(&mut self, core: &OrderCore, begin: Place) -> io::Result<()> {
         let dropped: Vec<_> = self.spans.iter().map(|span| span.start..span.end.min(begin)).filter(|span| !span.is_empty()).collect();
         self.spans = self.spans.iter().flat_map(|span| without(span.clone(), [FIRST..begin])).collect();
