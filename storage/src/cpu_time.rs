@@ -1,4 +1,5 @@
-//! Counts the processor time of work that only one thread at a time can do. The log's writer is the lowest layer with such work.
+//! Measures the processor time of serial work: work that only one thread at a time can do. It is in this crate because the Raft log's
+//! writer is the lowest layer with such work.
 //!
 //! Elapsed time would include the waits for a core and for the disk. A thread's own clock does not, but reading it is a system call, which
 //! can cost as much as admitting an order. So short pieces of work are sampled: one in `n` is timed, at random, and counts `n` times. `n`
@@ -19,9 +20,10 @@ pub static ORDER_LOG_TIME: CpuTime = CpuTime::zero();
 #[derive(Debug)]
 pub struct CpuTime {
     total_ns: AtomicU64,
-    /// Moving average of the timed pieces.
+    /// Moving average of the duration of the sampled pieces of work.
     usual_ns: AtomicU64,
-    /// State of a linear congruential generator. A fixed stride could always meet the same step of a cycle.
+    /// State of the linear congruential generator that picks the samples. A fixed stride could always sample the same step of periodic
+    /// work.
     random: AtomicU64,
 }
 
@@ -34,7 +36,7 @@ pub struct Timed<'a> {
 }
 
 impl CpuTime {
-    /// No time yet.
+    /// A counter that has measured no time yet.
     pub const fn zero() -> Self {
         Self { total_ns: AtomicU64::new(0), usual_ns: AtomicU64::new(CPU_SAMPLE_EVERY_NS), random: AtomicU64::new(0) }
     }
@@ -46,14 +48,14 @@ impl CpuTime {
         self.random.store(random, Relaxed);
         let weight = (CPU_SAMPLE_EVERY_NS / self.usual_ns.load(Relaxed).max(1)).clamp(1, CPU_SAMPLE_PIECES);
         (random >> 32).is_multiple_of(weight).then(|| {
-            // Two readings in a row show what the clock itself costs. One before them warms the caches: a cold one would hide half of a
-            // short piece.
+            // Two consecutive readings measure the cost of reading the clock. An extra reading before them warms the caches, because the
+            // cost of a cold reading would hide half of a short piece of work.
             let (_, first, second) = (thread_ns(), thread_ns(), thread_ns());
             Timed { time: self, weight, from_ns: second + second.saturating_sub(first) }
         })
     }
 
-    /// The estimated sum of all pieces.
+    /// The estimated total processor time of all pieces of work, sampled or not.
     pub fn total(&self) -> Duration {
         Duration::from_nanos(self.total_ns.load(Relaxed))
     }

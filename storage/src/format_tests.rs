@@ -82,7 +82,7 @@ fn events() -> Vec<Event> {
     ]
 }
 
-/// What clusters of a raised level write besides.
+/// The additional events that only clusters at a raised level write.
 fn events_of_shops() -> Vec<Event> {
     let order = OrderRef { index: LogIndex(258), position: 0 };
     let lines = |units| [Line { sku: SkuId(3), units }].into_iter().collect();
@@ -95,7 +95,7 @@ fn events_of_shops() -> Vec<Event> {
     ]
 }
 
-/// What clusters write whose operators have names.
+/// The audit entries that a cluster writes when its operators have names.
 fn events_of_operators() -> Vec<Event> {
     let deed = Deed::new("sku adjust", "tee", "-5, broken");
     let act = Act { who: Who::new("anna.1"), deed, result: ActResult::Done };
@@ -245,7 +245,7 @@ fn this_build_writes_and_reads_the_committed_packs() {
     assert!(entries.into_iter().all(|(index, events)| log.events_of(LogIndex(index)).unwrap() == Some(events)));
 }
 
-/// The same entries in a volume behind a gap, and the catalog that names it.
+/// The same entries in a volume after a gap, and the catalog that names it.
 #[test]
 fn this_build_writes_and_reads_the_committed_volume() {
     let (dir, form) = (tempfile::tempdir().unwrap(), Form::default());

@@ -1,4 +1,4 @@
-//! What must hold for arbitrary bytes from a disk or a peer: see `fuzz/` at the top.
+//! Fuzz targets: properties that must hold for arbitrary bytes from a disk or a peer. See `fuzz/` at the root of the repository.
 //!
 //! Bytes with a checksum get a correct one first. Otherwise only the checksums would be tested.
 
@@ -32,7 +32,7 @@ use crate::snapshots::reader::SnapshotReader;
 use crate::{ClusterId, DataDir, DiskId, KnownMembers, OpenMode, Roster};
 use crate::{OwnStarts, PeerStart};
 
-/// Everything that this crate reads.
+/// One fuzz target for each format that this crate reads.
 pub const TARGETS: &[Target] = &[
     Target { name: "log_group", check: log_group, seeds: log_groups },
     Target { name: "log_segment", check: log_segment, seeds: || vec![header(3, 7).to_vec()] },
@@ -204,8 +204,8 @@ fn statuses() -> Vec<Vec<u8>> {
     vec![codec::encode(&vec![(0_u8, status), (9, status)])]
 }
 
-/// A file is refused, or gives the body that was written. A body is refused, or is an identity, members, own starts or peers' starts that read back
-/// as they are written.
+/// A small file must be refused or return the body that was written. A body must be refused, or decode to an identity, members, own starts
+/// or peers' starts that survive encoding and decoding unchanged.
 fn small_file(body: &[u8]) {
     let file = DurableFile::new("small".into(), 1);
     drop(file.check(body));

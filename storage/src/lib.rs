@@ -8,12 +8,12 @@
 //! * After a failed write or sync the store is *poisoned*: every later call fails, and nothing is retried. A write that does not return
 //!   within [`limits::STALL_LIMIT_MS`] counts as failed.
 //!
-//! One thread writes each log, and each sync is an `fdatasync`. All calls block, except those documented to return at once; an async caller
-//! uses a blocking thread.
+//! One thread writes each log, and each sync is an `fdatasync`. All calls block, except those documented to return at once; an async
+//! caller uses a blocking thread.
 //!
 //! *Architecture invariant:* only `orders/engine.rs` names `sled`. Nothing here knows Raft's types (heads, votes and entries are opaque
-//! bytes), the network, or a clock. The folders build on `disk`, `platform` and `limits`, and `directory` on the stores, not the other way
-//! round.
+//! bytes), the network, or a clock. The folders build on `disk`, `platform` and `limits`, and `directory` builds on the stores, not the
+//! other way round.
 //!
 //! Map:
 //!
@@ -27,7 +27,7 @@
 //! | `platform` | the calls that only Linux has, and what other systems do instead |
 //! | `cpu_time` | processor time of serial work, here and in the crates above |
 //! | `limits` | every bound by name |
-//! | `planted` | bugs that tests plant; empty without its feature |
+//! | `planted` | deliberate bugs that tests switch on; empty without its feature |
 //! | `fuzz`, `simulated` | checks of arbitrary bytes; disks in memory; in no build of the product |
 
 #![cfg_attr(feature = "simulation", allow(dead_code, unused_imports, reason = "a simulation starts no threads"))]

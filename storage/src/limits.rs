@@ -1,8 +1,9 @@
 //! Every bound of the crate, by name.
 
-/// Serial work is timed about once in so many nanoseconds of it, so that the clock adds next to nothing to it, also on a quiet node.
+/// Serial work is sampled about once per this many nanoseconds of work, so that reading the clock adds almost no cost, even on a quiet
+/// node.
 pub const CPU_SAMPLE_EVERY_NS: u64 = 4_000_000;
-/// At least one in so many pieces of serial work is timed.
+/// On average, at least one in this many pieces of serial work is timed.
 pub const CPU_SAMPLE_PIECES: u64 = 256;
 
 /// Longest value in a sled database. sled stores larger ones in files that it never syncs.
@@ -20,13 +21,13 @@ pub const LOG_QUEUE_BYTES: usize = 64 << 20;
 /// Appends to the Raft log block above this many unwritten jobs.
 pub const LOG_QUEUE_JOBS: usize = 4_096;
 
-/// Recent log records kept in memory for reading, besides the unwritten ones.
+/// Bytes of recent log records that are kept in memory for reading, in addition to the unwritten records.
 pub const LOG_TAIL_BYTES: usize = 16 << 20;
 
 /// Memory counted for a log record besides its head and payload.
 pub const RECORD_OVERHEAD_BYTES: usize = 64;
 
-/// A disk writes a sector whole or not at all. Groups of the log begin at multiples of it.
+/// Size of a disk sector, which a disk writes completely or not at all. Each group of Raft log records begins at a multiple of this size.
 pub const LOG_SECTOR_BYTES: usize = 512;
 
 /// Size of a log's first segment. Each next one is twice as large, so that a new node starts without writing many zeros.
@@ -35,7 +36,7 @@ pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 /// Largest segment, unless one append is larger.
 pub const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
-/// A new segment is filled with zeros in pieces of this size, each synced unless the log waits for the segment.
+/// A new segment is filled with zeros in pieces of this size, and each piece is synced, unless the log is already waiting for the segment.
 pub const LOG_ZEROS_BYTES: usize = 1 << 20;
 
 /// Purged segments of full size that are kept for reuse; others are removed.
@@ -50,9 +51,9 @@ pub const BACKGROUND_NICE: i32 = 10;
 /// Memory for sled's cached pages, per database.
 pub const ENGINE_CACHE_BYTES: u64 = 32 << 20;
 
-/// Interval at which sled's own thread collects garbage and syncs its file. This does not delay the Raft log on the same disk: at 400 orders a
-/// second, the log's syncs took 1.4 ms (p50) and 7 ms (p99) during such a sync, and 1.6 and 9 ms otherwise. Most of the data is on the disk by
-/// then, because sled also waits for each of its own writes.
+/// Interval at which sled's own thread collects garbage and syncs its file. This does not delay the Raft log on the same disk: at 400
+/// orders a second, the log's syncs took 1.4 ms (p50) and 7 ms (p99) during such a sync, and 1.6 and 9 ms otherwise. Most of the data is
+/// on the disk by then, because sled also waits for each of its own writes.
 pub const ENGINE_FLUSH_EVERY_MS: u64 = 1_000;
 
 /// Target size of an order page, its frame included.
@@ -71,16 +72,20 @@ pub const ORDER_GATHER_MS: u64 = 200;
 /// Bytes of one batch of the order log. sled takes longer for each key of a larger one.
 pub const ORDER_BATCH_BYTES: usize = 64 << 10;
 
-/// Bytes to which a new pack is filled. Later items may add a fourteenth, which stays within [`MAX_VALUE_BYTES`].
+/// Size to which a new pack (a database value that holds many items) is filled. Later items may add a fourteenth of this size, which stays
+/// within [`MAX_VALUE_BYTES`].
 pub const PACK_BYTES: usize = 3_800;
 
-/// Bytes of new items from which on a pack is cut before more join it. All its pieces go into one batch.
+/// Once this many bytes of new items are merged into one pack, the pack is split before more join it. All pieces of a split go into one
+/// batch, so this bounds the batch.
 pub const PACK_CUT_BYTES: usize = 256 << 10;
 
-/// So many sorted lists of keys of a similar length are merged into one. With more, a key is copied less often and a look-up takes longer.
+/// This many sorted lists of keys of a similar length are merged into one. With a higher number, a key is copied less often and a look-up
+/// takes longer.
 pub const KEY_LISTS_MERGED: usize = 4;
 
-/// Memory for each key of a forgotten buyer or of a reference. One look-up in 2,500 then reads a pack of a run in vain.
+/// Bits of Bloom filter for each key of a forgotten buyer or of a reference. At this size, one look-up in 2,500 is a false positive and
+/// reads a pack needlessly.
 pub const FILTER_BITS_PER_KEY: usize = 20;
 
 /// When the order log makes packs and volumes, and of which size.
@@ -88,15 +93,16 @@ pub const FILTER_BITS_PER_KEY: usize = 20;
 pub struct Packing {
     /// Bytes to which a new pack is filled.
     pub pack_bytes: usize,
-    /// A round waits for this many bytes, because its last pack never grows.
+    /// The writer delays a round until this many bytes are unwritten, because the last pack of a round is never filled up later.
     pub round_bytes: usize,
-    /// A round waits for them at most this long. The Raft log has the entries meanwhile.
+    /// Longest time for which a round is delayed to reach `round_bytes`. The Raft log keeps the entries durable meanwhile.
     pub round_ms: u64,
-    /// The open keys are frozen when they are this many, at 42 bytes each. There are at most two sets.
+    /// The open keys (index keys in memory, at 42 bytes each) are frozen for packing when there are this many. At most two such sets
+    /// exist.
     pub set_keys: usize,
-    /// They are also frozen when their pages have this many bytes: a start reads those.
+    /// The open keys are also frozen when their pages reach this many bytes, because a restart has to read those pages again.
     pub set_page_bytes: usize,
-    /// Keys that are packed between two looks for a round.
+    /// The number of keys that the writer packs before it checks again whether a round is due.
     pub slice_keys: usize,
     /// The open database is closed at this size on disk, and no volume has more bytes of pages.
     pub volume_bytes: u64,
@@ -106,7 +112,7 @@ pub struct Packing {
     pub merged_bytes: u64,
 }
 
-/// The sizes of this build. Those for tests are small, so that short runs meet every step.
+/// The sizes that this build uses. Test builds use small sizes, so that short runs exercise every step.
 pub const PACKING: Packing = if cfg!(feature = "simulation") {
     Packing {
         pack_bytes: 300,
@@ -145,10 +151,10 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
     }
 };
 
-/// While so many databases wait to be sealed, the open one grows instead of being closed.
+/// While this many databases wait to be sealed, the open one grows instead of being closed.
 pub const CLOSED_DATABASES: usize = 2;
 
-/// The size of the volumes of a database, in percent of its own, that the sealer wants room for.
+/// The free space that sealing a database requires for its volumes, in percent of the database's size.
 pub const SEALED_PERCENT: u64 = 75;
 
 /// Bytes of a volume that are written between two syncs.
@@ -160,16 +166,19 @@ pub const SEAL_LOOK_MS: u64 = 1_000;
 /// Pause of the sealer after a step that failed.
 pub const SEAL_RETRY_MS: u64 = 10_000;
 
-/// Neighbouring positions of an entry whose orders' statuses are stored together. A look-up reads all statuses of its group.
+/// The number of neighbouring positions in an entry that form a group, whose orders' statuses are stored together. A look-up reads all
+/// statuses of its group.
 pub const STATUS_GROUP: u16 = 32;
 
-/// Plain items of statuses that the writer looks up between two batches.
+/// The number of plain status items that the writer merges with the stored ones before it writes them.
 pub const STATUSES_AT_ONCE: usize = 1_024;
 
-/// Neighbouring entries whose marks of SKUs are stored together if there are many.
+/// The number of consecutive entries in a region. The SKU marks of a region (its index from SKUs to pages) are stored together if there
+/// are many.
 pub const MARK_REGION: u64 = 64;
 
-/// A round of the order log's writer stores up to this many marks of a region as single items, and more of them as lists.
+/// A round of the order log's writer stores up to this many SKU marks of a region as single items. If there are more, it stores them as
+/// lists.
 pub const MAX_SINGLE_MARKS: usize = 128;
 
 /// Target size of a list of marks.
@@ -184,11 +193,11 @@ pub const MARK_BYTES: usize = 4;
 /// Most pages, or orders of one buyer, that one listing call reads.
 pub const LIST_SCAN: usize = 512;
 
-/// A listing call begins no further region after this many lists of marks; it reads at least one region.
+/// A listing call starts no further region once it has read this many lists of SKU marks. It always reads at least one region.
 pub const LIST_SCAN_MARKS: usize = 512;
 
-/// Most pages in which one call searches for overwritten changes of an order's status, from each end: the full pages of the largest round of
-/// the writer.
+/// Most pages that one call searches, from each end, for overwritten changes of an order's status. This is the number of full pages in the
+/// writer's largest round.
 pub const BIOGRAPHY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
 
 /// Most orders that one listing call returns.
@@ -197,17 +206,18 @@ pub const LIST_MAX: usize = 1_000;
 /// Most bytes of a damaged order log that a start copies before it opens the log.
 pub const ASIDE_COPY_BYTES: u64 = 256 << 20;
 
-/// Below level 12 a scrub needs room for a copy of the order log, which can be larger than the original: this many percent of it.
+/// Below level 12, the free space that a scrub needs for its copy of the order log, in percent of the original. The copy can be the larger
+/// one.
 pub const SCRUB_COPY_PERCENT: u64 = 125;
 
-/// Free bytes that it needs besides that.
+/// Free bytes that a scrub needs in addition to the space for its copy.
 pub const SCRUB_SPARE_BYTES: u64 = 64 << 20;
 
 /// Most ranges of missing pages; further ones are merged into wider ranges.
 pub const MISSING_RANGES: usize = 64;
 
-/// Free bytes that a snapshot from a peer leaves on the disk: a node stops if its logs find no room. A segment of the Raft log fits, and some
-/// batches of the order log.
+/// Bytes that must stay free on the disk when a snapshot is received from a peer, because a node stops if its logs run out of space. This
+/// is enough for one segment of the Raft log and some batches of the order log.
 pub const SNAPSHOT_SPARE_BYTES: u64 = LOG_SEGMENT_BYTES + (8 << 20);
 
 /// Snapshots kept on disk.
@@ -216,13 +226,13 @@ pub const SNAPSHOTS_KEPT: usize = 2;
 /// Longest chunk in a snapshot file.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1 << 20;
 
-/// Writes past the page cache are multiples of this, in the file and in memory. It is the sector of most disks, or several of them.
+/// Alignment of direct I/O, in the file and in memory. It is a multiple of the sector size of most disks.
 pub const DIRECT_BLOCK_BYTES: usize = 4_096;
 
 /// Bytes of a snapshot that are written or read at once.
 pub const DIRECT_BUFFER_BYTES: usize = 1 << 20;
 
-/// Bytes of a snapshot written past the page cache between two syncs. Some file systems accept such writes and use the cache anyway.
+/// Bytes of a snapshot written with direct I/O between two syncs. Some file systems accept such writes and use the cache anyway.
 pub const DIRECT_SYNC_BYTES: usize = 64 << 20;
 
 /// Bytes of a snapshot written through the page cache between two syncs.
@@ -231,39 +241,41 @@ pub const SNAPSHOT_SYNC_BYTES: usize = 4 << 20;
 /// Most of its own starts that a disk remembers.
 pub const STARTS_KEPT: usize = 4_096;
 
-/// A readmission raises the number of a disk's next start to a multiple of this. No copy is started that often.
+/// A readmission raises a disk's next incarnation to a multiple of this number. No copy of a disk is started that often, so the readmitted
+/// disk overtakes every copy.
 pub const READMISSION_LEAP: u64 = 1_000_000;
 
 /// Longest body of a small durable file (identity, starts, peers).
 pub const DURABLE_FILE_BYTES: usize = 1 << 20;
 
-/// Longest wait for a database that this process has just closed.
+/// Longest wait for the lock of a database that this process has just closed.
 pub const ENGINE_LOCK_WAIT_MS: u64 = 5_000;
 
-/// Longest opening of a database, and as much again for each GiB of it. On quiet cores a GiB takes about a second.
+/// Timeout for opening a database. The same time is added for each GiB of its size. On idle cores a GiB takes about a second.
 pub const ENGINE_OPEN_MS: u64 = 120_000;
 
-/// Time that one write may take longer in a database of 1 GiB. It grows with the square of the size: on quiet cores sled's scan of its
-/// segments took 32 s with 25 GiB, and this allows ten times as much.
+/// Extra time that the watchdog allows one write in a database of 1 GiB, for sled's scan of its segments. The allowance grows with the
+/// square of the size. On idle cores the scan took 32 s with 25 GiB, and this allows ten times as much.
 pub const ENGINE_SCAN_MS: u64 = 500;
 
 /// A write or sync that takes longer than this counts as failed. Kernels wait 30 s for a disk's command, then reset the disk and try again:
 /// this leaves time for that, and the other nodes sell meanwhile.
 pub const STALL_LIMIT_MS: u64 = 60_000;
 
-/// Checks of a running write within [`STALL_LIMIT_MS`].
+/// How often the watchdog checks a running write within [`STALL_LIMIT_MS`].
 pub const STALL_CHECKS: u32 = 30;
 
-/// Checks after which a stalled write is logged: four seconds.
+/// The number of watchdog checks after which a stalled write is logged. This amounts to four seconds.
 pub const STALL_LOGGED_CHECKS: u32 = 2;
 
-/// Checks within which a small file must be synced to show that the disk works: ten seconds.
+/// The number of watchdog checks within which a small probe file must be synced to show that the disk works. This amounts to ten seconds.
 pub const STALL_PROBE_CHECKS: u32 = 5;
 
-/// Interval at which a thread that waits for a store's writer checks whether the store has failed. A writer that hangs wakes nobody.
+/// Interval at which a thread that waits for a store's writer checks whether the store has failed. Polling is needed because a writer that
+/// hangs cannot wake the waiting threads.
 pub const POISON_CHECK_MS: u64 = 500;
 
-/// Distance between the marks that count the bytes of log behind an index.
+/// Bytes of Raft log between two samples of its running size. The samples estimate how many bytes of log follow an index.
 pub const LOG_MARK_BYTES: u64 = 1 << 20;
 
 /// Longest vote, purge marker or committed mark.
@@ -275,5 +287,5 @@ pub const MAX_FRAMED_BYTES: usize = 1 << 20;
 /// Longest metadata of a snapshot.
 pub const SNAPSHOT_META_BYTES: usize = 64 << 10;
 
-/// Most pages that a reader of the options of many events keeps.
+/// Most pages that a reader of the options of events caches.
 pub const ANNOTATED_PAGES: usize = 64;

@@ -1,11 +1,12 @@
-//! Bugs of this crate that tests plant, one at a time, to show that they are caught.
+//! Deliberate bugs (mutants) that tests switch on, one at a time, to show that the tests catch them.
 //!
 //! This works like [`holdfast_inventory::planted`], but for the whole process, because the stores have threads of their own. Without the
 //! feature `planted-bugs` every check for a bug is a constant `false`.
 //!
-//! No bug omits the sync of a small file (identity, peers): the file system makes up for it when the file is renamed over another.
+//! No bug omits the sync of a small file (identity, peers): no test could catch it, because the file system flushes a file that is renamed
+//! over another.
 
-/// A bug, named for what it does.
+/// A deliberate bug that a test can switch on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Planted {
     /// The writer does not sync groups of the Raft log.
@@ -28,7 +29,7 @@ pub enum Planted {
     SnapshotNameNotSynced,
     /// The Raft log keeps its spare segments, with their old entries, when it is renewed.
     KeepSpareSegment,
-    /// A scrub replaces the order log with its copy before that is synced.
+    /// A scrub replaces the order log with its copy before the copy is synced.
     ExchangeBeforeSync,
     /// Frozen keys are dropped before all are packed.
     SetDroppedEarly,
@@ -56,7 +57,7 @@ pub enum Planted {
     PacksLookEmpty,
     /// The catalog names a volume that is not synced.
     VolumeNotSynced,
-    /// A closed database gets the missing ranges among its spans.
+    /// The spans of a closed database include its missing ranges.
     SealCrossesGap,
     /// The filter of a volume lacks the older orders that it changes.
     FilterOmitsOlder,
@@ -70,7 +71,7 @@ pub enum Planted {
     ScrubbedBeforeRemoval,
     /// A scrub reseals only the first volume.
     ScrubSkipsLaterVolumes,
-    /// A read counts although history was dropped while it ran.
+    /// The result of a read is returned although history was dropped while the read ran.
     BeginReadTooEarly,
     /// Dropped history stays among the missing ranges, so peers are asked for it.
     DroppedStaysMissing,

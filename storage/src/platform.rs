@@ -25,7 +25,8 @@ mod linux {
     use super::is_not_direct;
     use crate::limits::BACKGROUND_NICE;
 
-    /// Opens a file past the page cache, if its file system can. Also gives whether it did.
+    /// Opens a file for direct I/O, which bypasses the page cache, if the file system supports that. Also returns whether the file is
+    /// direct.
     pub(crate) fn open_direct(options: &OpenOptions, path: &Path) -> io::Result<(File, bool)> {
         match options.clone().custom_flags(OFlags::DIRECT.bits().cast_signed()).open(path) {
             Err(error) if is_not_direct(&error) => Ok((options.open(path)?, false)),

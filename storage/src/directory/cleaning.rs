@@ -1,6 +1,6 @@
-//! How far the Raft log and the snapshots are free of erased texts, and since when a part of the directory has some.
+//! The file `cleaning`: up to which entry the Raft log and the snapshots are free of erased texts, and since when a scrub has been due.
 //!
-//! The file exists only after an erasure. The order log has its own mark, which a scrub writes with the pages.
+//! The file exists only after an erasure. The order log records its own progress, which a scrub writes together with the pages.
 
 use holdfast_inventory::{LogIndex, Stamp, codec};
 use serde::{Deserialize, Serialize};
@@ -11,19 +11,19 @@ use crate::disk::durable_file::{DurableFile, VERSION_WITH_LEVEL};
 
 const CLEANING_KIND: u8 = 6;
 
-/// What a node has noted of erasures. Its layout is a disk format.
+/// A node's progress in removing erased texts from its files. The serialized layout is frozen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CleaningNote {
     /// Raft log and snapshots have no text that was erased up to this entry.
     pub log: LogIndex,
-    /// The first erasure behind `log`.
+    /// The index and timestamp of the first erasure after `log`.
     pub log_due: Option<(LogIndex, Stamp)>,
-    /// The first erasure for which the order log was not scrubbed when this was written.
+    /// The index and timestamp of the first erasure for which the order log had not been scrubbed when this note was written.
     pub orders_due: Option<(LogIndex, Stamp)>,
 }
 
 impl DataDir {
-    /// The note. One that cannot be read counts as none, which only costs one more cleaning.
+    /// Reads the cleaning note. An unreadable note is treated as empty, which only costs one more cleaning.
     pub fn cleaning(&self) -> CleaningNote {
         let body = self.cleaning_file().read_versioned().ok().flatten();
         body.and_then(|(_, body)| codec::decode(&body).ok()).unwrap_or_default()

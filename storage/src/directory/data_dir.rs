@@ -1,4 +1,6 @@
-//! A node's data directory: `lock identity starts peers members cleaning succession log.made log/ orders/ snapshots/`, accessible to its user only.
+//! A node's data directory, accessible only to the node's user.
+//!
+//! It contains `lock identity starts peers members cleaning succession log.made log/ orders/ snapshots/`.
 
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
@@ -33,9 +35,9 @@ const PARTS: [&str; 3] = ["log", "orders", "snapshots"];
 /// Whether to create a missing directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenMode {
-    /// Create it.
+    /// Create the directory if it does not exist.
     Create,
-    /// Refuse it.
+    /// Fail if the directory does not exist.
     Existing,
 }
 
@@ -45,14 +47,14 @@ pub struct DataDir {
     path: PathBuf,
     lock: Arc<DirLock>,
     disk: Disk,
-    /// Shared with the order log.
+    /// Which storage formats the order log may write. Shared with the order log, so that a raised level takes effect there.
     form: Form,
-    /// Whether it is a [copy](Self::copy) for inspection, in which history stays where it is.
+    /// Whether this directory is a [copy](Self::copy) for inspection. The history in a copy is never sealed into volumes.
     pub(super) is_copy: bool,
 }
 
 impl DataDir {
-    /// Opens and locks the directory. Refuses one with files that are not a node's. Completes or takes back a scrub that was interrupted.
+    /// Opens and locks the directory. Refuses one with files that are not a node's. Completes or rolls back a scrub that was interrupted.
     pub fn open(path: &Path, mode: OpenMode) -> Result<Self, OpenError> {
         if !files::exists(path) {
             if mode == OpenMode::Existing {
@@ -70,19 +72,19 @@ impl DataDir {
         Ok(dir)
     }
 
-    /// Uses `disk` for the stores opened from now on. A test can make that one fail or hang.
+    /// Uses `disk` for the stores opened from now on. Tests pass a disk that fails or hangs.
     #[must_use]
     pub fn on_disk(self, disk: Disk) -> Self {
         Self { disk, ..self }
     }
 
-    /// Path of the directory.
+    /// The path with which the directory was opened.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Begins a start of `node` on this directory. Its incarnation is one higher than the last, and synced before this returns. An empty
-    /// directory gets its disk id and its owner here.
+    /// Records a new start of `node` on this directory: increments the incarnation, and syncs it before returning. An empty directory is
+    /// given a disk id here, and belongs to `node` from then on.
     pub fn start(&self, node: NodeId) -> Result<Identity, OpenError> {
         let before = self.read_identity()?;
         if let Some(owner) = before.as_ref().map(|stored| stored.identity.node).filter(|owner| *owner != node) {
@@ -125,7 +127,8 @@ impl DataDir {
         Ok(())
     }
 
-    /// Records that the cluster uses `level`, synced before this returns. Builds that do not know it refuse the directory from then on.
+    /// Records that the cluster uses `level`, synced before this returns. Builds that do not know that level refuse the directory from
+    /// then on.
     pub fn raise_level(&self, level: Level) -> Result<(), OpenError> {
         if let Some(stored) = self.read_identity()?.filter(|stored| stored.level < level) {
             self.write_identity(&IdentityV2 { level, ..stored }).map_err(OpenError::io(self.identity_file().path()))?;
@@ -134,7 +137,8 @@ impl DataDir {
         Ok(())
     }
 
-    /// The identity must have this level, durably.
+    /// Lets the order log use the formats of `level`. The identity file must already record that level durably, so that older builds
+    /// refuse the directory.
     fn allow_form_of(&self, level: Level) {
         if level >= Level::CHANGES || planted::is(Planted::PackBeforeIdentity) {
             self.form.allow_packs();
@@ -144,7 +148,7 @@ impl DataDir {
         }
     }
 
-    /// The known starts of the other members.
+    /// Opens the record of the latest known start of each other member.
     pub fn peers(&self, identity: &Identity) -> Result<Peers, OpenError> {
         Peers::open(DurableFile::new(self.path.join("peers"), PEERS_KIND), identity.cluster.as_ref())
     }
@@ -174,15 +178,15 @@ impl DataDir {
         OrderLog::open(&self.path.join("orders"), &self.disk, self.form.clone(), Arc::clone(&self.lock))
     }
 
-    /// Removes from the order log all texts of its [erased](OrderLog::erase) orders, which must be those of the entry `index`,
-    /// and removes what was set aside as damaged. `orders` must be its last handle. `StorageFull` if there is no room for the copy. An
-    /// error or a power cut loses no history.
+    /// Removes the texts of all [erased](OrderLog::erase) orders from the order log, and removes the files that were set aside as damaged.
+    /// The log's erased set must be the one as of the entry `index`, and `orders` must be the log's last handle. Fails with `StorageFull`
+    /// if there is no room for a copy of the log. Neither an error nor a power cut loses history.
     pub fn scrub_orders(&self, orders: OrderLog, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<ScrubbedOrders> {
         // If the copy cannot be removed now, the next opening does it.
         scrub::scrub(&self.path, &self.disk.syncer, orders, index, progress).inspect_err(|_| drop(scrub::finish(&self.path)))
     }
 
-    /// Opens the snapshots and checks the newest whole. Damaged ones are set aside.
+    /// Opens the snapshots and verifies the whole of the newest one. Damaged ones are set aside.
     pub fn snapshots(&self) -> Result<Snapshots, OpenError> {
         self.snapshots_read(|_| Ok(())).map(|(snapshots, _)| snapshots)
     }
@@ -229,8 +233,8 @@ impl DataDir {
         Ok(())
     }
 
-    /// The log holds what this node promised. If it is missing, the node must not silently begin a new one. A peer has the
-    /// content of the other parts.
+    /// Fails if a member's Raft log is missing. The log holds the node's votes and acknowledged entries, so the node must not silently
+    /// start a new one. The other parts of the directory can be fetched from a peer.
     fn refuse_member_without_log(&self) -> Result<(), OpenError> {
         let path = self.path.join("log");
         if self.is_member()? && !files::exists(&path) {

@@ -30,32 +30,32 @@ impl std::str::FromStr for ClusterId {
 /// The founders of a cluster, each with its disk. Later members are in its member records.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Roster {
-    /// The cluster.
+    /// The id of the cluster.
     pub cluster: ClusterId,
-    /// Its founders.
+    /// The disk of each founder, by node id.
     pub members: BTreeMap<NodeId, DiskId>,
 }
 
-/// The identity of this disk in this start.
+/// The identity of a data directory during one run of the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// Id of the directory.
+    /// The random id that the directory got at its first start.
     pub disk: DiskId,
     /// The node that the directory belongs to.
     pub node: NodeId,
-    /// Number of this start, from 1. It is durable before any peer learns of it.
+    /// The number of this start, counted from 1. It is durable before any peer learns of it.
     pub incarnation: Incarnation,
     /// A random number for each start. It distinguishes two copies of one directory.
     pub start_nonce: u64,
-    /// This start and those before it.
+    /// The record of this start and of the disk's earlier starts.
     pub starts: OwnStarts,
     /// The cluster; none until the directory was bootstrapped or joined.
     pub cluster: Option<Roster>,
-    /// The level that the cluster had when the directory last recorded it. Builds that do not know it refuse the directory.
+    /// The level that the cluster had when the directory last recorded it. Builds that do not know that level refuse the directory.
     pub level: Level,
 }
 
-/// Content of the file `identity` below any raised level. Its layout is a disk format.
+/// Content of the file `identity` while the cluster has never raised its level. The serialized layout is frozen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct IdentityV1 {
     pub(crate) disk: DiskId,

@@ -1,7 +1,8 @@
 //! The members as this node last knew them, from [`Level::MEMBERS`](holdfast_inventory::Level::MEMBERS) on.
 //!
-//! The state has them too, but a starting node needs addresses, and must know whom to refuse, before it has a state. The file may be behind:
-//! a member that it does not name is believed (see [`Peers`](crate::Peers)).
+//! The replicated state has the members too. But before a starting node has loaded that state, it needs the addresses of its peers and
+//! must know which nodes to refuse. The file may be out of date, so a member that it does not name is accepted (see
+//! [`Peers`](crate::Peers)).
 
 use std::collections::BTreeMap;
 
@@ -14,21 +15,21 @@ use crate::disk::durable_file::{DurableFile, VERSION_WITH_LEVEL};
 
 const MEMBERS_KIND: u8 = 4;
 
-/// The members after some entry. Its layout is a disk format.
+/// The cluster's members as of one log entry. The serialized layout is frozen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownMembers {
-    /// The last entry that changed them, or a later one.
+    /// The last entry that changed the members, or a later one.
     pub at: LogIndex,
-    /// Their records.
+    /// The member records as of that entry.
     pub records: MemberRecords,
-    /// Peer addresses in the membership of Raft, for founders that never moved.
+    /// The peer addresses from Raft's membership, used for founders whose address has never changed.
     pub peers: BTreeMap<NodeId, String>,
-    /// The addresses of this node that the others know.
+    /// This node's addresses, as the other members know them.
     pub own: Addresses,
 }
 
 impl DataDir {
-    /// The members as last recorded; none below the level.
+    /// The members as last recorded. None if they were never recorded, as in a cluster whose level has no member records.
     pub fn members(&self) -> Result<Option<KnownMembers>, OpenError> {
         let file = self.members_file();
         let Some((_, body)) = file.read_versioned()? else { return Ok(None) };

@@ -1,11 +1,11 @@
 //! The starts of this disk. They distinguish the disk from older copies of it.
 //!
-//! A peer remembers the latest start that it has seen. If that one is not listed here, this directory is a copy from before that start: the
-//! disk was used elsewhere since, and made promises there that this copy does not know. Counting starts would not be enough, because a copy
-//! may have been started more often than the disk.
+//! A peer remembers the latest start that it has seen. If that start is not listed here, this directory is a copy from before that start:
+//! the disk was used elsewhere since, and made promises there that this copy does not know. Counting starts would not be enough, because a
+//! copy may have been started more often than the disk.
 //!
-//! An operator can *readmit* a disk that the peers refuse. Its list is emptied, so that every earlier start counts as its own, and its count
-//! leaps past that of any copy. Peers of every release accept such a start.
+//! An operator can *readmit* a disk that the peers refuse. The disk's list of starts is emptied, so that every earlier start counts as its
+//! own, and its incarnation jumps past that of any copy. Peers of every release accept such a start.
 
 use holdfast_inventory::{Incarnation, codec};
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ struct StartV1 {
     nonce: u64,
 }
 
-/// The starts of a disk, at most [`STARTS_KEPT`], oldest first. Its layout is a disk format.
+/// The starts of a disk, at most [`STARTS_KEPT`], oldest first. The serialized layout is frozen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnStarts(Vec<StartV1>);
 
@@ -31,7 +31,7 @@ pub fn is_readmission(start: Incarnation) -> bool {
     start.0 > 0 && start.0.is_multiple_of(READMISSION_LEAP)
 }
 
-/// The count that makes the next start a readmission.
+/// The incarnation to store so that the next start counts as a readmission.
 fn before_readmission(last: Incarnation) -> Incarnation {
     Incarnation((last.0 + 1).next_multiple_of(READMISSION_LEAP) - 1)
 }
@@ -44,7 +44,7 @@ impl OwnStarts {
         self.0.drain(..forgotten);
     }
 
-    /// The starts before the latest one. The only one stays, because an empty list has every start.
+    /// All starts except the latest. A single start is kept, because an empty list would claim every start as its own.
     fn without_latest(&self) -> Self {
         Self(self.0.iter().copied().take(self.0.len().saturating_sub(1).max(1)).collect())
     }
@@ -69,8 +69,8 @@ impl DataDir {
         Ok(starts)
     }
 
-    /// Removes this start from the disk's list. No peer may have recorded it. Otherwise an older copy that is refused again and again would
-    /// push out the starts that expose it.
+    /// Removes the current start from the disk's list. Call it only if no peer has recorded this start. Without this, an older copy of a
+    /// disk that restarts and is refused again and again would push out of its list the starts that reveal it as a copy.
     pub fn forget_start(&self, identity: &Identity) -> Result<(), OpenError> {
         self.write_starts(&identity.starts.without_latest())
     }
@@ -79,7 +79,8 @@ impl DataDir {
     pub fn readmit(&self) -> Result<(), OpenError> {
         let mut stored = self.read_identity()?.ok_or_else(|| OpenError::NoData(self.path().to_owned()))?;
         stored.identity.incarnation = before_readmission(stored.identity.incarnation);
-        // The count first: after a power cut in between, the list still makes the peers refuse the disk.
+        // Write the incarnation first. After a power cut between the two writes, the old list of starts still makes the peers refuse the
+        // disk.
         self.write_identity(&stored).map_err(OpenError::io(self.identity_file().path()))?;
         self.write_starts(&OwnStarts::default())
     }

@@ -1,8 +1,8 @@
 //! The latest known start of each member. It distinguishes a member's disk from an older copy of it.
 //!
-//! **An unknown member is believed**, and its disk is written down. A node that was away may have to elect a leader that joined meanwhile, and
-//! only then gets the entry that admitted it. This is safe: a disk gets the cluster's id only by a committed entry that admits it,
-//! and neither ids nor disks of removed members are used again.
+//! **An unknown member is accepted**, and its disk is recorded. A node that was away may have to elect a leader that joined meanwhile, and
+//! only then gets the entry that admitted it. This is safe: a disk gets the cluster's id only by a committed entry that admits it, and
+//! neither ids nor disks of removed members are used again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,10 +15,10 @@ use thiserror::Error;
 use crate::disk::durable_file::DurableFile;
 use crate::{DiskId, OpenError, Roster};
 
-/// Why a peer's hello is refused.
+/// Why a peer's handshake (its hello message) is refused.
 #[derive(Debug, Error)]
 pub enum AdmitError {
-    /// A later start of that disk is known, or another copy had the same start.
+    /// The peer runs on an older copy of its disk: a later start of that disk is known, or another copy had the same incarnation.
     #[error("node {node} runs on an older copy of its data directory: it may not vote again")]
     OlderCopy {
         /// The refused node.
@@ -41,14 +41,14 @@ pub enum AdmitError {
     Io(#[from] io::Error),
 }
 
-/// A start of a peer. Its layout is a disk format.
+/// One start of a peer's process. The serialized layout is frozen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeerStart {
-    /// The peer's disk.
+    /// The id of the peer's data directory.
     pub disk: DiskId,
-    /// Number of the start.
+    /// The number of this start among the starts of that disk.
     pub incarnation: Incarnation,
-    /// Random number of the start.
+    /// A random number chosen at the start. It distinguishes two copies of a disk that have the same incarnation.
     pub nonce: u64,
 }
 
@@ -56,8 +56,8 @@ pub struct PeerStart {
 #[derive(Debug)]
 pub struct Peers {
     file: DurableFile,
-    /// Never held during a write: threads that only read it must not wait for a disk. Two followers often connect for the first time in an
-    /// election, when disks are slow.
+    /// This lock is never held during a write, so that readers do not wait for the disk. That matters because two followers often connect
+    /// for the first time during an election, when disks are slow.
     known: Mutex<Known>,
     /// Held while a start is checked and made durable, so that two hellos of one member are checked one after the other.
     recording: Mutex<()>,
@@ -65,7 +65,7 @@ pub struct Peers {
 
 #[derive(Debug, Default)]
 struct Known {
-    /// With those that were removed.
+    /// The disk of each member, including removed members.
     members: BTreeMap<NodeId, DiskId>,
     removed: BTreeSet<NodeId>,
     starts: BTreeMap<NodeId, PeerStart>,
@@ -81,12 +81,12 @@ impl Peers {
         Ok(Self { file, known: Mutex::new(Known { members, removed: BTreeSet::new(), starts }), recording: Mutex::default() })
     }
 
-    /// Takes over the members of a roster that has just become durable.
+    /// Uses the members of `roster` from now on. Call it once the roster is durable.
     pub fn set_roster(&self, roster: &Roster) {
         self.lock().members.clone_from(&roster.members);
     }
 
-    /// Judges by these member records from now on, instead of the roster of founders.
+    /// Checks peers against these member records from now on, instead of against the roster of founders.
     pub fn set_records(&self, records: &MemberRecords) {
         let mut known = self.lock();
         known.members = records.iter().map(|record| (record.node, record.disk)).collect();
@@ -98,12 +98,12 @@ impl Peers {
         self.lock().removed.contains(&node)
     }
 
-    /// Whether the cluster knows `node`, and with another disk than this one.
+    /// Whether the cluster knows `node` with a disk other than `disk`.
     pub fn knows_other_disk(&self, node: NodeId, disk: DiskId) -> bool {
         self.lock().members.get(&node).is_some_and(|known| *known != disk)
     }
 
-    /// The latest known start of `node`. The true disk of that node has it among its own starts.
+    /// The latest known start of `node`. The node's real disk lists this start among its own, whereas an older copy does not.
     pub fn latest_start(&self, node: NodeId) -> Option<PeerStart> {
         self.lock().starts.get(&node).copied()
     }
@@ -144,7 +144,7 @@ impl Peers {
 }
 
 impl Known {
-    /// Whether `disk` is or may be that of `node`. Before this node has a roster, nobody's is.
+    /// Whether `disk` is, or may be, the disk of `node`. Always false until this node has a roster.
     fn is_disk_of(&self, node: NodeId, disk: DiskId) -> bool {
         match self.members.get(&node) {
             Some(known) => *known == disk,
@@ -153,7 +153,8 @@ impl Known {
         }
     }
 
-    /// Whether exactly this start is known; false for a later one.
+    /// Checks a peer's start. Returns true if exactly this start is recorded, false if it is a new and acceptable one, and an error
+    /// otherwise.
     fn judge(&self, node: NodeId, now: PeerStart) -> Result<bool, AdmitError> {
         if self.removed.contains(&node) {
             return Err(AdmitError::Removed { node });

@@ -11,24 +11,24 @@ use crate::{ClusterId, OpenError};
 
 const SUCCESSION_KIND: u8 = 7;
 
-/// What a node knows of the clusters before and after its own. Its layout is a format of disk and wire.
+/// What a node knows of the clusters before and after its own. It is stored and sent to peers, so the serialized layout is frozen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Succession {
-    /// The cluster that must stop selling when it meets this one.
+    /// The cluster that this one replaces. That cluster must stop selling when it comes into contact with this one.
     pub supersedes: Option<ClusterId>,
-    /// The cluster that has told this one to stop.
+    /// The cluster that has replaced this one, and has told it to stop selling.
     pub superseded_by: Option<ClusterId>,
 }
 
 impl DataDir {
-    /// What was last written; nothing by default.
+    /// Reads the file `succession`. Without the file, both fields are none.
     pub fn succession(&self) -> Result<Succession, OpenError> {
         let file = self.succession_file();
         let Some(body) = file.read()? else { return Ok(Succession::default()) };
         codec::decode(&body).map_err(|error| OpenError::Damaged { path: file.path().to_owned(), reason: error.to_string() })
     }
 
-    /// Replaces it, synced before this returns.
+    /// Replaces the file `succession`, synced before this returns.
     pub fn set_succession(&self, succession: Succession) -> Result<(), OpenError> {
         let file = self.succession_file();
         file.write(&codec::encode(&succession)).map_err(OpenError::io(file.path()))

@@ -5,17 +5,17 @@
 
 macro_rules! points {
     ($($point:ident => $name:literal,)+) => {
-        /// A point; in the order in which an entry passes them.
+        /// A crash point. The variants are in the order in which an entry passes them.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Point {
             $(#[doc = $name] $point,)+
         }
 
         impl Point {
-            /// Every point.
+            /// All crash points, in the order in which an entry passes them.
             pub const ALL: &[Point] = &[$(Point::$point,)+];
 
-            /// The name by which a test arms it.
+            /// The name by which a test arms this crash point.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Point::$point => $name,)+
@@ -63,7 +63,7 @@ mod switch {
     /// The armed point, and how often it may still be passed.
     static ARMED: Mutex<Option<(String, u64)>> = Mutex::new(None);
 
-    /// Follows `file` from now on. It holds `<point> <times>`, or nothing.
+    /// Starts a thread that polls `file` and arms the crash point named in it. The file holds `<point> <times>`, or nothing.
     pub fn obey(file: PathBuf) -> std::io::Result<()> {
         std::thread::Builder::new().name("abort-points".into()).spawn(move || {
             let mut known = String::new();
@@ -98,7 +98,7 @@ mod switch {
 
 #[cfg(not(feature = "abort-points"))]
 mod switch {
-    /// Does nothing.
+    /// Does nothing, because this build has no crash points.
     pub const fn point(_: super::Point) {}
 }
 

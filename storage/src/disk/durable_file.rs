@@ -1,7 +1,7 @@
 //! A small file that is replaced as a whole: after a power cut it has the old content or the new.
 //!
-//! Its version is that of the whole directory. A change of any format in the directory raises it, so that a build refuses a directory that
-//! it can't read before it changes anything.
+//! The version in the file's header is the format version of the whole data directory. A change of any format in the directory raises that
+//! version, so that a build refuses a directory that it can't read before it changes anything.
 //!
 //! Layout: `HF`, kind, version, body length (u32 LE), CRC-32 of kind, version and body (u32 LE), body.
 
@@ -16,7 +16,8 @@ use crate::limits::DURABLE_FILE_BYTES;
 const MAGIC: [u8; 2] = *b"HF";
 /// Version of a directory that 0.1.0 can open.
 pub(crate) const VERSION: u8 = 4;
-/// Version of the file `identity` once the cluster has raised its [`Level`](holdfast_inventory::Level): 0.1.0 refuses the directory by it.
+/// Version of the file `identity` once the cluster has raised its [`Level`](holdfast_inventory::Level): this version makes release 0.1.0
+/// refuse the directory.
 pub(crate) const VERSION_WITH_LEVEL: u8 = 5;
 const HEADER_BYTES: usize = 12;
 
@@ -68,7 +69,7 @@ impl DurableFile {
         self.path.parent().map_or(Ok(()), sync_dir)
     }
 
-    /// The file's bytes for a body.
+    /// The complete content of the file for `body`: the header, followed by the body.
     pub(crate) fn seal(&self, version: u8, body: &[u8]) -> io::Result<Vec<u8>> {
         let length = u32::try_from(body.len()).ok().filter(|_| body.len() <= DURABLE_FILE_BYTES);
         let length = length.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the file's body is over its length limit"))?;

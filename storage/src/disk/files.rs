@@ -33,7 +33,7 @@ pub(crate) fn is_file(path: &Path) -> bool {
     path.is_file()
 }
 
-/// Free bytes of the file system that holds `path`; the most that there can be if it does not say.
+/// Free bytes of the file system that holds `path`; `u64::MAX` if the file system does not report them.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn free_bytes(path: &Path) -> u64 {
     rustix::fs::statvfs(path).map_or(u64::MAX, |stat| stat.f_bavail.saturating_mul(stat.f_frsize))
@@ -45,13 +45,13 @@ pub(crate) fn free_bytes(_: &Path) -> u64 {
     u64::MAX
 }
 
-/// Creates a file, readable by its owner alone, or empties it. Also gives whether writes bypass the page cache.
+/// Creates a file, readable by its owner alone, or empties it. Also returns whether writes bypass the page cache.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn create_direct(path: &Path) -> io::Result<(File, bool)> {
     platform::open_direct(OpenOptions::new().create(true).write(true).truncate(true).mode(0o600), path)
 }
 
-/// Opens a file for reading. Also gives whether reads bypass the page cache.
+/// Opens a file for reading. Also returns whether reads bypass the page cache.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn open_direct(path: &Path) -> io::Result<(File, bool)> {
     platform::open_direct(OpenOptions::new().read(true), path)

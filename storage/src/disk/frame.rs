@@ -30,7 +30,7 @@ pub(crate) fn close(key: &[u8], value: &mut [u8]) {
     frame[1..].copy_from_slice(&checksum(key, body).to_le_bytes());
 }
 
-/// Checks a value found under `key` and gives its body.
+/// Verifies the frame of a value that was read under `key`, and returns the body.
 pub(crate) fn unseal<'a>(key: &[u8], value: &'a [u8]) -> io::Result<&'a [u8]> {
     let Some((header, body)) = value.split_first_chunk::<FRAME_BYTES>() else {
         return Err(damaged("a value is shorter than its frame"));

@@ -43,7 +43,8 @@ impl DirLock {
 }
 
 impl Drop for DirLock {
-    /// Closing is not enough: a child process that another thread is starting shares the open file, and its lock, until `exec`.
+    /// Unlocks explicitly. Closing the file is not enough, because a child process that another thread is spawning shares the open file,
+    /// and its lock, until `exec`.
     fn drop(&mut self) {
         drop(self.file.unlock());
     }

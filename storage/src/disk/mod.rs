@@ -7,11 +7,11 @@
 //! | `syncer`, `poison`, `watchdog`, `bell` | the sync; a store after a failure; a disk that does not answer; the signal that wakes a writer |
 //! | `open_error`, `abort` | why a directory was not opened; crash points for tests |
 //!
-//! A simulation replaces files, randomness and threads. Each replacement is an import in one small file: `files`, `bell` and `chance` here,
-//! `worker` in `log` and `orders`, and in other crates `raft/src/net.rs`, `blocking.rs`, `chance.rs` and `node/server/src/runtime/clock.rs`. With
-//! the feature `simulation` it names the simulated item, otherwise the operating system's. There is no trait in between, so the product pays
-//! nothing, and a simulation runs the product's own recovery. No product may be built with that feature, so `simulation/` is outside of the
-//! workspace.
+//! A simulation replaces files, randomness and threads. Each replacement is an import in one small file: `files`, `bell` and `chance`
+//! here, `worker` in `log` and `orders`, and in other crates `raft/src/net.rs`, `blocking.rs`, `chance.rs` and
+//! `node/server/src/runtime/clock.rs`. With the feature `simulation` the import names the simulated item, otherwise the operating
+//! system's. There is no trait in between, so the product pays nothing, and a simulation runs the product's own recovery. No product may
+//! be built with that feature, so `simulation/` is outside of the workspace.
 
 pub mod abort;
 pub(crate) mod bell;

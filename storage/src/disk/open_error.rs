@@ -31,9 +31,9 @@ pub enum OpenError {
     /// The directory was made for another node.
     #[error("data directory {path} belongs to node {owner}, not to node {asked}: give this node its own directory, or correct its id")]
     OtherNode {
-        /// The directory.
+        /// The path of the data directory.
         path: PathBuf,
-        /// The node that it belongs to.
+        /// The node that the directory belongs to.
         owner: NodeId,
         /// The node that was to be started.
         asked: NodeId,
@@ -41,25 +41,25 @@ pub enum OpenError {
     /// The file has a format version that this build does not read.
     #[error("{path} has format version {version}, which this build does not read: start the build that wrote it")]
     Version {
-        /// The file.
+        /// The path of the file that cannot be read.
         path: PathBuf,
-        /// Its version.
+        /// The format version found in the file.
         version: u8,
     },
-    /// The cluster of this directory uses more than this build knows.
+    /// The directory's cluster is at a level that this build does not know.
     #[error("data directory {path} is of level {level}, and this build knows levels up to {newest}: start a newer build", newest = Level::NEWEST)]
     Level {
-        /// The directory.
+        /// The path of the data directory.
         path: PathBuf,
-        /// Its level.
+        /// The level recorded in the directory.
         level: Level,
     },
     /// A small file (identity, starts, peers) is damaged.
     #[error("{path} is damaged ({reason}): {MEMBER_LOST}")]
     Damaged {
-        /// The file.
+        /// The path of the damaged file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// A description of the damage.
         reason: String,
     },
     /// The Raft log is damaged. A node that forgot what it acknowledged must not vote again.
@@ -67,13 +67,13 @@ pub enum OpenError {
     LogDamaged {
         /// The log's directory.
         path: PathBuf,
-        /// What is wrong with it.
+        /// A description of the damage.
         reason: String,
     },
     /// A snapshot is intact, but this build can't use it.
     #[error("snapshot {path} can't be used: {source}; start the build that wrote it, or move the file away to use the one before it")]
     Snapshot {
-        /// The file.
+        /// The path of the snapshot file.
         path: PathBuf,
         /// The reason; [`io::ErrorKind::Unsupported`] if this build does not read the snapshot's version.
         source: io::Error,
@@ -88,7 +88,7 @@ pub enum OpenError {
     },
 }
 
-/// How a missing part of a member's directory comes back.
+/// Advice for the operator on how to restore a missing part of a member's directory.
 fn restored(part: &Path) -> &'static str {
     if part.ends_with("snapshots") {
         "create it, and copy the newest *.snap from the snapshots/ directory of a running node into it"

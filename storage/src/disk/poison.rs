@@ -1,4 +1,4 @@
-//! Whether a store has failed. A failure is final, and everyone who uses the store learns of it.
+//! Records that a store has failed (is *poisoned*). A failure is permanent, and is reported to every user of the store.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ impl Poison {
         }
     }
 
-    /// Logs that a write has taken `so_long`, or that it has completed.
+    /// Logs that a write has been stalled for `so_long`, or, if `is_over`, that the stalled write has completed.
     pub(crate) fn log_stall(&self, so_long: Duration, is_over: bool) {
         let store = self.path.display();
         if is_over {

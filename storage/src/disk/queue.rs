@@ -16,7 +16,8 @@ pub(crate) enum Drained<T> {
     Closed,
 }
 
-/// Bounded by weight and by count, provided that callers wait for room before they push. One item may exceed the bound.
+/// A queue that is bounded by total weight and by count, provided that callers wait for room before they push. One item may exceed the
+/// bound.
 pub(crate) struct BoundedQueue<T> {
     inner: Mutex<Inner<T>>,
     /// Signalled when an item arrives, or when the queue is closed.
@@ -43,7 +44,7 @@ impl<T> BoundedQueue<T> {
         self.is_open_for_more(&self.lock())
     }
 
-    /// Blocks until [`has_room`](Self::has_room), but for `most` at the longest. Gives whether there is room.
+    /// Blocks until [`has_room`](Self::has_room), or until the timeout `most` has passed. Returns whether there is room.
     pub(crate) fn wait_for_room(&self, most: Duration) -> bool {
         let full = |inner: &mut Inner<T>| !self.is_open_for_more(inner);
         let (inner, _) = self.emptied.wait_timeout_while(self.lock(), most, full).unwrap_or_else(PoisonError::into_inner);

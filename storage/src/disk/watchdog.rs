@@ -1,9 +1,9 @@
 //! Poisons a store whose disk hangs, or whose database lost its own write error.
 //!
-//! A write or sync that hangs reports nothing: its thread stops, and so does everyone who waits for that thread. So a second thread checks
-//! the first one a fixed number of times within the limit. It poisons the store if it finds the same write running at each check. It counts
-//! checks and not time, so that a pause of the whole process does not count against the disk. A watched write may consist of many batches, and
-//! on busy cores all of them can take any time. So each batch that returns counts as progress.
+//! A write or sync that hangs reports nothing: its thread stops, and so does every thread that waits for that thread. So a second thread
+//! checks the first one a fixed number of times within the limit. It poisons the store if it finds the same write running at each check.
+//! It counts checks and not time, so that a pause of the whole process does not count against the disk. A watched write may consist of
+//! many batches, and on busy cores the whole write can take arbitrarily long. So each batch that returns counts as progress.
 //!
 //! A database can also hang by itself. So before the watchdog blames the disk, it syncs a small file of its own.
 
@@ -19,19 +19,19 @@ use super::poison::Poison;
 use crate::Syncer;
 use crate::limits::{STALL_CHECKS, STALL_LOGGED_CHECKS, STALL_PROBE_CHECKS};
 
-/// Begins the reason of a poisoned store if its disk still works. A new process then works too.
+/// The prefix of a poisoned store's failure reason if the database hangs while the disk still works. Restarting the process then helps.
 pub const DATABASE_HANGS: &str = "the database hangs, although its disk works";
 
 /// What a store tells its watchdog at each check.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Progress {
-    /// The number of batches so far.
+    /// The number of batches completed so far. An increase shows that a long write is still making progress.
     pub(crate) batches: u64,
     /// How much longer than the limit a write may take on a sound disk.
     pub(crate) grace: Duration,
 }
 
-/// A small file that tells whether a disk works.
+/// A small file that the watchdog writes and syncs to find out whether the disk works.
 pub(crate) struct Probe {
     pub(crate) path: PathBuf,
     pub(crate) syncer: Arc<dyn Syncer>,
@@ -39,11 +39,11 @@ pub(crate) struct Probe {
 
 /// Watches the one thread that writes a store, until it is dropped.
 pub(crate) struct Watchdog {
-    /// Odd while a write is running.
+    /// Incremented when a write begins and when it ends, so it is odd while a write is running.
     writes: Arc<AtomicU64>,
 }
 
-/// A running write, until it is dropped.
+/// A guard that marks a write as running until the guard is dropped.
 pub(crate) struct Watched<'a>(&'a AtomicU64);
 
 impl Watchdog {
@@ -104,7 +104,8 @@ impl Probe {
     }
 }
 
-/// Runs `work` on a new thread, and leaves it behind after `limit`. Counts checks and not time, as the watchdog does.
+/// Runs `work` on a new thread, and abandons that thread if it has not finished within `limit`. Like the watchdog, this counts checks
+/// instead of elapsed time, so that a pause of the whole process causes no timeout.
 pub(crate) fn within<T: Send + 'static>(name: &str, limit: Duration, work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     let (done, result) = channel();
     std::thread::Builder::new().name(name.into()).spawn(move || drop(done.send(work())))?;

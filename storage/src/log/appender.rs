@@ -61,7 +61,8 @@ impl<'a> Appender<'a> {
 
     /// Writes a group, syncs it, and applies its changes to the image.
     ///
-    /// Order: write, sync, note of the sync, image. Only then are completions called, so they report durable bytes.
+    /// Order: write, sync, note the sync in the file `seen`, update the image. Only then are completions called, so they report durable
+    /// bytes.
     pub(crate) fn append(&mut self, group: Group) -> io::Result<()> {
         let (segment, offset, group) = self.place(group)?;
         let sequence = self.sequence + 1;
@@ -88,7 +89,7 @@ impl<'a> Appender<'a> {
         self.make_ahead()
     }
 
-    /// Makes sure that the next segment is a new file, and has it made.
+    /// Stops the reuse of old segment files, and requests a newly created file as the next segment.
     pub(crate) fn stop_reuse(&mut self) -> io::Result<()> {
         self.supply.stop_reuse()?;
         let number = self.current.as_ref().map_or(0, |current| current.segment.number);
@@ -106,12 +107,13 @@ impl<'a> Appender<'a> {
         self.append(Group::default())
     }
 
-    /// Calls `done` when the segments that are unused by now are gone.
+    /// Allows old segment files to be reused again. Calls `done` once the segments that are unused by now have been removed.
     pub(crate) fn reuse(&mut self, done: Completion) -> io::Result<()> {
         self.supply.reuse(done)
     }
 
-    /// Finds room for a group. The group becomes longer if it opens a segment.
+    /// Reserves room for a group, and returns its segment and offset. The first group of a segment gets the segment's opening records
+    /// prepended.
     fn place(&mut self, group: Group) -> io::Result<(Arc<Segment>, u64, Group)> {
         let mut current = match self.current.take() {
             Some(current) => current,
@@ -150,7 +152,7 @@ impl<'a> Appender<'a> {
         Current::open(segment, HEADER)
     }
 
-    /// Records that a log was made, so that a start never takes a lost one for a new one. Comes before the first group.
+    /// Records that a log was created, so that a later start never mistakes a lost log for a new one. Must precede the first group.
     fn mark_made(&mut self) -> io::Result<()> {
         if !self.is_made {
             created_file(&self.core.dir).write(&[])?;

@@ -48,7 +48,7 @@ pub(crate) enum Job {
     },
 }
 
-/// What the log's handles and its threads share. No thread holds both locks.
+/// What the log's handles and its threads share. No thread holds the locks `tail` and `image` at the same time.
 pub(crate) struct LogCore {
     pub(crate) dir: PathBuf,
     pub(crate) segment_bytes: SegmentBytes,
@@ -80,7 +80,7 @@ impl LogCore {
     }
 }
 
-/// Where a log is, and how it is written.
+/// The directory of a Raft log, and the settings and helpers for writing it.
 pub(crate) struct LogFiles {
     pub(crate) dir: PathBuf,
     pub(crate) segment_bytes: SegmentBytes,

@@ -87,7 +87,7 @@ fn worn() -> tempfile::TempDir {
     }
     log.save_committed(Bytes::from_static(b"committed"));
     drop(log);
-    // Until a reused segment holds two groups: five sectors are left.
+    // Write votes until a reused segment holds two groups, which leaves five free sectors.
     for _ in 0..8 {
         vote(&open(root.path()), b"vote");
         let (path, end) = last_segment(root.path());
@@ -236,7 +236,7 @@ fn a_flipped_bit_anywhere_is_damage_or_changes_nothing() {
     }
 }
 
-/// After a power cut the note may be gone. Then only the very last group can be taken for a torn one.
+/// After a power cut the file `seen` may be gone. Then only the very last group can be taken for a torn one.
 #[test]
 fn a_flipped_bit_before_the_last_group_is_damage_also_without_the_note() {
     let root = worn();

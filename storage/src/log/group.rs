@@ -4,8 +4,8 @@
 //! which is records; zeros up to the next sector. A record: CRC-32 of all that follows in it (u32 LE), length of what follows these eight
 //! bytes (u32 LE), kind, content.
 //!
-//! A group is complete or it does not count: a torn one was never acknowledged. Each group is synced before the next is written. So the
-//! *header* of a later group, which is within one sector, proves every group before it.
+//! An incomplete (torn) group is ignored, because it was never acknowledged. Each group is synced before the next is written. So the
+//! *header* of a later group, which is within one sector, proves that every earlier group was synced.
 //!
 //! Groups begin at sectors of 512 bytes and not at blocks of 4 KiB, which would make a lone order eight times as long on disk. The page
 //! cache writes whole blocks anyway: sectors with acknowledged bytes are written again, but never with other bytes. If a device destroys a
@@ -22,7 +22,7 @@ use crate::limits::{LOG_SECTOR_BYTES, MAX_RECORD_BYTES};
 /// Bytes before a group's records.
 pub(crate) const GROUP_HEADER_BYTES: usize = 20;
 const RECORD_HEADER_BYTES: usize = 8;
-/// Kind, index and length of the head.
+/// Bytes before an entry's head: the record's kind, the entry's index, and the length of the head.
 const ENTRY_HEADER_BYTES: usize = 13;
 
 const BEGIN: u8 = 1;
@@ -35,7 +35,8 @@ const COMMITTED: u8 = 6;
 /// A change that a record makes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Edit {
-    /// First in a segment: the index that comes next. Vote and marks follow, so that older segments can be removed.
+    /// The first record of a segment, with the index of the next entry. The vote, the committed mark and the purge marker follow it, so
+    /// that older segments can be removed.
     Begin { next: Option<u64> },
     /// A log entry at `offset` of its group, `bytes` long with its header.
     Entry { index: u64, offset: u32, bytes: u32 },
@@ -71,7 +72,7 @@ impl Group {
         self.edits.push(Edit::Entry { index: record.index, offset: length_u32(start), bytes });
     }
 
-    /// Adds any other change.
+    /// Adds a change other than an entry.
     pub(crate) fn add_edit(&mut self, edit: Edit) {
         match &edit {
             Edit::Begin { next } => self.add(BEGIN, &[&optional(*next)]),
@@ -116,7 +117,7 @@ impl Group {
         padded(self.bytes.len()) as u64
     }
 
-    /// The bytes to write, and the changes in them.
+    /// Completes the header and the padding. Returns the bytes to write, and the changes that they contain.
     pub(crate) fn seal(mut self, salt: u32, sequence: u64) -> (Vec<u8>, Vec<Edit>) {
         let body = &self.bytes[GROUP_HEADER_BYTES..];
         let (length, checksum) = (length_u32(body.len()), crc32fast::hash(body));
@@ -144,7 +145,7 @@ impl GroupHeader {
         let header = bytes.first_chunk::<GROUP_HEADER_BYTES>()?;
         let [h0, h1, h2, h3, l0, l1, l2, l3, s0, s1, s2, s3, s4, s5, s6, s7, b0, b1, b2, b3] = *header;
         let sequence = u64::from_le_bytes([s0, s1, s2, s3, s4, s5, s6, s7]);
-        // Sequences begin with 1: zeros are no header under any salt.
+        // Sequence numbers start at 1, so that a sector of zeros is never a valid header, whatever the salt.
         (sequence > 0 && header_checksum(salt, &header[4..]) == u32::from_le_bytes([h0, h1, h2, h3])).then_some(Self {
             sequence,
             body_bytes: u32::from_le_bytes([l0, l1, l2, l3]) as usize,
@@ -238,7 +239,7 @@ fn padded(bytes: usize) -> usize {
     bytes.next_multiple_of(LOG_SECTOR_BYTES)
 }
 
-/// A flag that the number is present, and the number.
+/// Encodes an optional number as a presence flag followed by the number.
 fn optional(number: Option<u64>) -> [u8; 9] {
     let mut bytes = [u8::from(number.is_some()); 9];
     bytes[1..].copy_from_slice(&number.unwrap_or(0).to_le_bytes());
@@ -260,7 +261,7 @@ fn too_short() -> io::Error {
     damaged("a record is shorter than its length says")
 }
 
-/// Lengths within a group: a batch and one record at most, which limits keep far below 4 GiB.
+/// Converts a length within a group. A group holds at most a batch and one more record, which the limits keep far below 4 GiB.
 fn length_u32(length: usize) -> u32 {
     u32::try_from(length).unwrap_or(u32::MAX)
 }

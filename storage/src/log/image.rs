@@ -1,5 +1,6 @@
-//! The log that the written files add up to: vote, marks, and the place of each entry. The writer applies each group's changes to it, and
-//! recovery applies the same changes again. Readers use it to find entries that are no longer in memory.
+//! An in-memory index of the Raft log on disk: the vote, the committed mark, the purge marker, and the file location of each entry. The
+//! writer applies each group's changes to this image, and recovery applies the same changes again. Readers use it to find entries that are
+//! no longer in memory.
 
 use std::collections::VecDeque;
 use std::io;
@@ -14,7 +15,7 @@ use super::segment::Segment;
 use crate::disk::frame::damaged;
 use crate::limits::RECORD_OVERHEAD_BYTES;
 
-/// The place of an entry on disk. It takes twelve bytes of memory for each entry of the log.
+/// The location of an entry on disk. This takes twelve bytes of memory for each entry of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Place {
     segment: u32,
@@ -39,9 +40,9 @@ pub(crate) struct LogImage {
     next: Option<u64>,
     /// Set if entries before this index were in segments that are gone. These entries must turn out to be purged.
     absent_before: Option<u64>,
-    /// Places of the entries before `next`, ascending.
+    /// The file locations of the entries before `next`, in ascending order.
     places: VecDeque<Place>,
-    /// Ascending without a gap; all entries are in these.
+    /// The segments that hold the entries, with consecutive numbers.
     pub(crate) segments: VecDeque<Arc<Segment>>,
 }
 
@@ -99,7 +100,7 @@ impl LogImage {
         self.absent_before = self.absent_before.filter(|end| *end > first_kept);
     }
 
-    /// Index of the first entry that has a place.
+    /// Index of the first entry that is on disk and not purged.
     fn first(&self) -> Option<u64> {
         self.next.map(|next| next - self.places.len() as u64)
     }
@@ -112,7 +113,7 @@ impl LogImage {
         }
     }
 
-    /// The records at the beginning of a new segment. With them it can be the first one.
+    /// The records that open a new segment. They repeat the vote and the marks, so that all older segments can be removed later.
     pub(crate) fn beginning(&self) -> Group {
         let mut group = Group::default();
         group.add_edit(Edit::Begin { next: self.next });
@@ -122,20 +123,21 @@ impl LogImage {
         group
     }
 
-    /// Removes the segments without entries, the lowest first, but not the one that is being written.
+    /// Removes and returns the leading segments that no longer hold any entry, oldest first. The segment `written` is still in use, and
+    /// stays.
     pub(crate) fn take_unused(&mut self, written: u32) -> Vec<Arc<Segment>> {
         let needed = self.places.front().map_or(written, |place| place.segment);
         let unused = self.segments.iter().take_while(|segment| segment.number < needed).count();
         self.segments.drain(..unused).collect()
     }
 
-    /// Index and place of the entries, ascending.
+    /// The index and the file location of each entry, ascending.
     pub(crate) fn entries(&self) -> impl DoubleEndedIterator<Item = (u64, Place)> + ExactSizeIterator + '_ {
         let first = self.first().unwrap_or(0);
         (0..self.places.len()).map(move |at| (first + at as u64, self.places[at]))
     }
 
-    /// The segment and place of an entry.
+    /// The segment that holds an entry, and the entry's location in it.
     pub(crate) fn find(&self, index: u64) -> Option<(Arc<Segment>, Place)> {
         let place = *self.places.get(usize::try_from(index.checked_sub(self.first()?)?).ok()?)?;
         let first = self.segments.front()?.number;
@@ -144,7 +146,7 @@ impl LogImage {
     }
 }
 
-/// Reads and checks the entry at a place. Blocks on the disk.
+/// Reads and checks the entry at a file location. Blocks on the disk.
 pub(crate) fn read_at(segment: &Segment, place: Place, index: u64) -> io::Result<LogRecord> {
     let mut bytes = vec![0; place.bytes as usize];
     segment.file.read_exact_at(&mut bytes, u64::from(place.offset))?;

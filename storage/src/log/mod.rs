@@ -5,13 +5,13 @@
 //! | `store`, `record` | the interface; the types that callers pass and get |
 //! | `core`, `tail` | what handles and threads share; recent entries in memory |
 //! | `worker`, `writer`, `appender` | the thread that gathers groups; the write and sync of one group |
-//! | `group`, `segment`, `image`, `supply` | bytes of a group; a file of groups; the log that the files add up to; making new files |
+//! | `group`, `segment`, `image`, `supply` | bytes of a group; a file of groups; the index of what the files hold; making new files |
 //! | `recovery`, `seen` | opening: a torn end or damage; the last group that was synced |
 //!
-//! A log of our own, and not a database, because a database commits in several writes, wakes its own threads for each, and copies records
-//! again when others are purged. Here a group of records is one write into a file of zeros made beforehand, and one sync. Truncation,
-//! purge, vote and committed mark are records too. A new segment begins with all that the log must remember, so old segments are removed,
-//! or reused, as whole files.
+//! The log has its own file format instead of using a database, because a database commits in several writes, wakes its own threads for
+//! each, and copies records again when others are purged. Here a group of records is one write into a file of zeros made beforehand, and
+//! one sync. Truncation, purge, vote and committed mark are records too. A new segment begins with all that the log must remember, so old
+//! segments are removed, or reused, as whole files.
 //!
 //! In return, recovery is our own code: `damage_tests` tries every state that a crash can leave.
 

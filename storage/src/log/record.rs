@@ -10,9 +10,9 @@ pub type Completion = Box<dyn FnOnce(io::Result<()>) + Send>;
 /// One log entry, opaque. `head` is small (the entry's term); `payload` is what was proposed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogRecord {
-    /// Position in the log.
+    /// The index of the entry in the Raft log.
     pub index: u64,
-    /// The part that readers of the log's end need without the payload.
+    /// A small header, which callers can get for the last entry without reading the payload.
     pub head: Bytes,
     /// The entry's bytes.
     pub payload: Bytes,
@@ -27,10 +27,12 @@ pub struct LogBounds {
     pub last: Option<(u64, Bytes)>,
 }
 
-/// The steps by which purged records leave the files of the log. A purge alone leaves them in the current segment, and in files that are reused.
+/// The steps that physically remove purged records from the log's files. A purge alone leaves their bytes in the current segment and in
+/// files that are reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Renewal {
-    /// Removes the spare segments, and from now on every purged one. A new file is prepared for the next step, so that no append waits for it.
+    /// Removes the spare segments, and from now on removes each purged segment instead of reusing it. A new file is prepared for the next
+    /// step, so that no append waits for it.
     StopReuse,
     /// Continues in a new file. A purge of all records up to here then removes all older files.
     BeginSegment,

@@ -1,13 +1,13 @@
 //! Opening the log: every group is read and checked, and recent entries stay in memory.
 //!
-//! A group that does not read back is either the torn end of the log, which was never acknowledged, or damage. It is damage in three cases:
-//! a later group follows it; the next segment continues with another sequence; or the file `seen` says that more was acknowledged (see
-//! `seen.rs`). A torn end is dropped. A damaged log is never repaired by cutting it: the node refuses to start, with exit code 3.
+//! A group that does not read back is either the torn end of the log, which was never acknowledged, or damage. It is damage in three
+//! cases: a later group follows it; the next segment continues with another sequence; or the file `seen` says that more was acknowledged
+//! (see `seen.rs`). A torn end is dropped. A damaged log is never repaired by cutting it: the node refuses to start, with exit code 3.
 //!
 //! If the last group alone is damaged, and a power cut also destroyed `seen`, the damage looks like a torn end.
 //!
-//! The next group is simply written over a torn end. No piece of the old group is taken for a new one, because a header counts only at the
-//! place of its group and under the segment's salt.
+//! The next group is simply written over a torn end. No piece of the old group can be mistaken for a new one, because a header is valid
+//! only at the offset of its group and with the segment's salt.
 
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -40,17 +40,17 @@ pub(crate) struct Recovered {
 /// Where the log continues.
 #[derive(Default)]
 pub(crate) struct Position {
-    /// End of the last group in its segment: the place of the next one.
+    /// The offset at which the last group ends in its segment, and at which the next group is written.
     pub(crate) end: u64,
     /// Number of the last group.
     pub(crate) sequence: u64,
     pub(crate) is_made: bool,
-    /// The last group: its segment, begin and end.
+    /// The last group's segment, start offset and end offset.
     last: Option<(Arc<Segment>, u64, u64)>,
 }
 
-/// A file beside the log's directory that says that a log was made. A log that is lost or emptied must not begin anew: it would have
-/// forgotten what it acknowledged.
+/// The marker file beside the log's directory that records that a log was created. A node whose log is lost or emptied must not start a
+/// new one, because it would have forgotten what it acknowledged.
 pub(crate) fn created_file(dir: &Path) -> DurableFile {
     DurableFile::new(dir.with_extension("made"), MADE_KIND)
 }
@@ -128,7 +128,7 @@ struct Scan {
 }
 
 impl Scan {
-    /// Reads the next segment. Gives it back if it is empty, which only the last one may be.
+    /// Reads the next segment. Returns the segment if it is empty and ready for use. Only the last segment may be empty.
     fn segment(&mut self, segment: Segment, buffer: &mut Vec<u8>, is_last: bool) -> io::Result<Option<Segment>> {
         let is_first = self.last_number == 0;
         if !is_first && segment.number != self.last_number + 1 {
@@ -162,7 +162,7 @@ impl Scan {
         if !is_last || (is_first && segment.number != 1) {
             return Err(damaged(&format!("segment {} is empty", segment.number)));
         }
-        // A torn group whose header is intact must be written over at its own place. Written elsewhere, the next group would use its
+        // A torn group whose header is intact must be written over at its own offset. Written elsewhere, the next group would use its
         // sequence again.
         let is_torn = bytes.get(LOG_SECTOR_BYTES..).is_some_and(|rest| GroupHeader::read(rest, segment.salt).is_some());
         if is_first || is_torn {
@@ -173,7 +173,7 @@ impl Scan {
         Ok(Some(segment))
     }
 
-    /// The group at a place; none if it is not complete.
+    /// Decodes the group at the offset `at`; none if the group is incomplete.
     fn group_at(&self, bytes: &[u8], at: usize, segment: &Segment) -> io::Result<Option<(GroupHeader, Vec<Edit>)>> {
         let Some(bytes) = bytes.get(at..) else { return Ok(None) };
         let Some(header) = GroupHeader::read(bytes, segment.salt) else { return Ok(None) };
@@ -183,8 +183,9 @@ impl Scan {
         Ok(header.read_body(bytes).transpose()?.map(|edits| (header, edits)))
     }
 
-    /// Fails if a group's header follows `at`: it was written after the group at `at` was synced, so that one is damaged and not torn. Old
-    /// bytes of a reused segment look like a header once in 2^32 sectors, and then hardly ever have a possible sequence.
+    /// Fails if the header of a later group follows the offset `at`. That group was written after the group at `at` was synced, so the
+    /// group at `at` is damaged and not merely torn. Old bytes in a reused segment look like a header once in 2^32 sectors, and even then
+    /// hardly ever have a plausible sequence number.
     fn refuse_later_groups(&self, bytes: &[u8], at: usize, segment: &Segment) -> io::Result<()> {
         let behind = (at + LOG_SECTOR_BYTES..bytes.len()).step_by(LOG_SECTOR_BYTES);
         for later in behind {
@@ -208,7 +209,8 @@ impl Scan {
     }
 }
 
-/// All segments share `buffer`: the kernel takes longer to provide fresh memory than to read into it.
+/// Reads a segment into `buffer`. All segments share the buffer, because the kernel takes longer to provide fresh memory than to read into
+/// it.
 fn read_whole<'a>(segment: &Segment, buffer: &'a mut Vec<u8>) -> io::Result<&'a [u8]> {
     let length = usize::try_from(segment.file.metadata()?.len()).map_err(io::Error::other)?;
     if buffer.len() < length {

@@ -1,4 +1,4 @@
-//! The file `seen`: the last group that was synced. It tells a torn end of the log from a damaged one.
+//! The file `seen`: the last group that was synced. Recovery uses it to distinguish a torn end of the log from damage.
 //!
 //! After each sync the writer notes the group's sequence here. The note itself is not synced, so it costs only a copy into the page cache.
 //! After a power cut it may be too low, but never too high.
@@ -13,7 +13,7 @@ use crate::disk::files::{self, File, OpenOptions};
 
 const NOTE_BYTES: usize = 12;
 
-/// The note beside a log.
+/// A handle of the file `seen` in the log's directory.
 pub(crate) struct LogSeen {
     path: PathBuf,
     file: Option<File>,

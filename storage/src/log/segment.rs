@@ -19,7 +19,7 @@ use crate::disk::frame::damaged;
 use crate::limits::{LOG_SECTOR_BYTES, LOG_ZEROS_BYTES};
 
 const MAGIC: [u8; 4] = *b"HFLS";
-/// Version 1 was a database.
+/// The format version of the Raft log. Version 1 kept the log in a database.
 pub(crate) const LOG_VERSION: u32 = 2;
 const HEADER_BYTES: usize = 20;
 const KIND: &str = "segment";
@@ -42,7 +42,7 @@ pub(crate) struct SegmentBytes {
 }
 
 impl SegmentBytes {
-    /// Size of the segment after one of `bytes`; of the first one after 0.
+    /// The size of the segment that follows one of `bytes`. Pass 0 to get the size of the first segment.
     pub(crate) fn after(self, bytes: u64) -> u64 {
         bytes.saturating_mul(2).clamp(self.first, self.most)
     }
@@ -51,9 +51,9 @@ impl SegmentBytes {
 /// Why a file is not a segment.
 #[derive(Debug)]
 pub(crate) enum SegmentError {
-    /// It has another format version.
+    /// The file has another format version.
     Version(u32),
-    /// It can't be read, or is not what its name says.
+    /// The file can't be read, or its header is damaged or names another segment.
     Io(io::Error),
 }
 
@@ -90,8 +90,9 @@ impl Segment {
     /// Order: write and sync zeros and header, rename, sync the directory. A crash before the last step leaves a file that is no segment
     /// yet, or an empty segment.
     ///
-    /// Each piece of zeros is synced, so that a concurrent sync of the log never waits for all of them. That ends once the segment
-    /// `is_awaited`: then there is no such sync, and on a slow disk the pieces would stall the log for many seconds.
+    /// Each piece of zeros is synced, so that a concurrent sync of the log never waits for all of them. These syncs stop once `is_awaited`
+    /// is set. The writer is then waiting for this segment and syncs nothing itself, and on a slow disk the extra syncs would stall the
+    /// log for many seconds.
     pub(crate) fn make(path: &Path, number: u32, salt: u32, bytes: u64, syncer: &dyn Syncer, is_awaited: &AtomicBool) -> io::Result<Self> {
         let dir = path.parent().ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
@@ -104,12 +105,12 @@ impl Segment {
         Ok(Self { number, salt, path: named, file })
     }
 
-    /// Bytes that it can hold, including its header.
+    /// Bytes that the segment can hold, including its header.
     pub(crate) fn capacity(&self) -> io::Result<u64> {
         Ok(self.file.metadata()?.len() / LOG_SECTOR_BYTES as u64 * LOG_SECTOR_BYTES as u64)
     }
 
-    /// Lengthens it to `bytes`, synced.
+    /// Extends the segment with zeros to `bytes`, and syncs it.
     pub(crate) fn grow(&self, bytes: u64, syncer: &dyn Syncer) -> io::Result<()> {
         write_zeros(&self.file, bytes, || Ok(()))?;
         syncer.sync(&self.file)
@@ -142,7 +143,7 @@ pub(crate) fn header(number: u32, salt: u32) -> [u8; HEADER_BYTES] {
     header
 }
 
-/// Checks a header and gives its salt.
+/// Checks a header and returns its salt.
 pub(crate) fn read_header(bytes: &[u8; HEADER_BYTES], number: u32) -> Result<u32, SegmentError> {
     let [_, _, _, _, v0, v1, v2, v3, _, _, _, _, s0, s1, s2, s3, c0, c1, c2, c3] = *bytes;
     if crc32fast::hash(&bytes[..16]) != u32::from_le_bytes([c0, c1, c2, c3]) || bytes[..4] != MAGIC {

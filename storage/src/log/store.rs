@@ -31,13 +31,14 @@ pub struct LogStore {
 
 struct Handle {
     core: Arc<LogCore>,
-    /// Held from the change that readers see until its job is queued, so that both happen in the same order.
+    /// Held while a change is made visible to readers and its job is queued, so that readers and the writer see changes in the same order.
     order: Mutex<()>,
     writer: Option<JoinHandle<()>>,
 }
 
 impl LogStore {
-    /// Opens the log in `dir`. Only the last group is written again, as it is; nothing else changes before the first call that writes.
+    /// Opens the log in `dir`. Only the last group is written again, with the same bytes, to make sure that it is durable; nothing else
+    /// changes before the first call that writes.
     pub(crate) fn open(dir: &Path, sizes: SegmentBytes, disk: &Disk, lock: Arc<DirLock>) -> Result<Self, OpenError> {
         let Recovered { tail, image, position, seen, ready } = recover(dir)?;
         sync_recovered(dir, &position, &image, &*disk.syncer).map_err(OpenError::io(dir))?;
@@ -76,7 +77,7 @@ impl LogStore {
     /// Blocks until [`has_room`](Self::has_room), or until the log has failed, which the next append reports.
     pub fn wait_for_room(&self) {
         let core = &self.handle.core;
-        // A writer that hangs wakes nobody.
+        // Poll for a failure, because a writer that hangs cannot wake this thread.
         while !core.queue.wait_for_room(Duration::from_millis(POISON_CHECK_MS)) && core.poison.reason().is_none() {}
     }
 
@@ -143,7 +144,8 @@ impl LogStore {
         }
     }
 
-    /// Takes a step of a renewal, in order with the other jobs, and calls `done` after it. If the log fails meanwhile, `done` may be dropped.
+    /// Takes one step of removing purged records from the files, in order with the other jobs, and calls `done` after it. If the log fails
+    /// meanwhile, `done` may be dropped.
     pub fn renew(&self, step: Renewal, done: Completion) {
         let _order = self.handle.order.lock().unwrap_or_else(PoisonError::into_inner);
         match self.handle.core.poison.check() {
@@ -159,7 +161,7 @@ impl LogStore {
         tail.committed_is_new = true;
     }
 
-    /// The vote.
+    /// The vote that was saved last, even if it is not durable yet.
     pub fn vote(&self) -> Option<Bytes> {
         self.handle.core.tail().vote.clone()
     }
@@ -214,7 +216,7 @@ impl LogStore {
         self.handle.core.poison.on_raise(alarm);
     }
 
-    /// Bytes on disk, for the gauge.
+    /// Bytes that the log's files take on disk, for the metrics.
     pub fn size_on_disk(&self) -> io::Result<u64> {
         files::read_dir(&self.handle.core.dir)?.map(|entry| Ok(entry?.metadata()?.len())).sum()
     }

@@ -23,7 +23,7 @@ use crate::planted::{self, Planted};
 const SPARE: &str = "spare";
 const UNFINISHED: &str = "unfinished";
 
-/// A request of the writer.
+/// A request from the log's writer to the thread that makes segments.
 pub(crate) enum Request {
     Make {
         number: u32,
@@ -32,19 +32,19 @@ pub(crate) enum Request {
         is_awaited: Arc<AtomicBool>,
     },
     Recycle(Vec<Arc<Segment>>),
-    /// With the segment that was made ahead, which may be a reused file.
+    /// Stops the reuse of files. Carries the segment that was prepared in advance, which must be removed because it may be a reused file.
     StopReuse(Option<Segment>),
     Reuse(Completion),
 }
 
-/// Passes a request on. A segment made for it arrives by the other channel.
+/// Delivers a request to the segment maker. A segment that is made in response arrives on a separate channel.
 pub(crate) type Serve = Box<dyn FnMut(Request) -> io::Result<()> + Send>;
 
-/// The writer's end.
+/// The writer's side of the connection to the thread that makes segments.
 pub(crate) struct Supply {
     serve: Serve,
     made: Receiver<Segment>,
-    /// The flag of the request for a segment that was not taken yet.
+    /// The `is_awaited` flag of the pending request, while a requested segment has not been taken yet.
     asked: Option<Arc<AtomicBool>>,
     ready: Option<Segment>,
 }
@@ -80,7 +80,8 @@ impl Supply {
         (self.serve)(Request::Recycle(segments))
     }
 
-    /// Has the spare files removed, and the segment that was made ahead. No file is reused until [`reuse`](Self::reuse).
+    /// Requests the removal of the spare files and of the segment that was prepared in advance. No file is reused until
+    /// [`reuse`](Self::reuse).
     pub(crate) fn stop_reuse(&mut self) -> io::Result<()> {
         let ahead = self.has_next().then(|| self.take()).transpose()?;
         (self.serve)(Request::StopReuse(ahead))
@@ -103,7 +104,7 @@ impl Supply {
 }
 
 impl Drop for Supply {
-    /// Closing the log waits for the thread.
+    /// Makes the thread finish its segment quickly, because closing the log waits for that thread.
     fn drop(&mut self) {
         self.hurry();
     }
@@ -113,13 +114,13 @@ fn ended() -> io::Error {
     io::Error::other("the thread that makes segments has ended")
 }
 
-/// The thread's end.
+/// The segment-making thread's side of the connection to the writer.
 pub(crate) struct Work {
     requests: Receiver<Request>,
     made: SyncSender<Segment>,
 }
 
-/// Both ends.
+/// Creates both sides of the connection between the writer and the thread that makes segments.
 pub(crate) fn supply(ready: Option<Segment>) -> (Supply, Work) {
     let (requests, asked) = sync_channel(LOG_SUPPLY_REQUESTS);
     let (made, taken) = sync_channel(1);
@@ -152,12 +153,12 @@ pub(crate) struct Maker {
 }
 
 impl Maker {
-    /// Segments of `full_bytes` are worth keeping. Reads and writes nothing before the first request.
+    /// Only segments of `full_bytes` are kept for reuse. Nothing is read or written before the first request.
     pub(crate) fn new(dir: &Path, full_bytes: u64, syncer: Arc<dyn Syncer>) -> Self {
         Self { dir: dir.to_owned(), full_bytes, syncer, spares: None, most_spares: LOG_SPARE_SEGMENTS }
     }
 
-    /// Serves one request. Gives the segment if one was to be made.
+    /// Serves one request. Returns the new segment if the request asked for one.
     pub(crate) fn serve(&mut self, request: Request) -> io::Result<Option<Segment>> {
         let spares = match &mut self.spares {
             Some(spares) => spares,

@@ -1,4 +1,4 @@
-//! The log as its readers see it: its ends, and the recent records in memory. It changes before anything is written.
+//! The log as its readers see it: its ends, and the recent records in memory. Changes show here before they are written to disk.
 
 use std::collections::VecDeque;
 
@@ -15,7 +15,7 @@ pub(crate) fn record_bytes(record: &LogRecord) -> usize {
 /// The log as its readers see it.
 #[derive(Default)]
 pub(crate) struct LogTail {
-    /// Contiguous, up to the last record. Unwritten records are always here.
+    /// The most recent records, without gaps, up to the last one. Unwritten records are always among them.
     records: VecDeque<LogRecord>,
     bytes: usize,
     /// Last record on disk. Records up to it may be dropped from memory.
@@ -23,13 +23,13 @@ pub(crate) struct LogTail {
     /// Counts truncations. What the writer reports about records of an earlier generation is ignored.
     generation: u64,
     bounds: LogBounds,
-    /// At some indices, ascending: the bytes of all records up to there.
+    /// Samples of the log's running size, ascending: an index, and the total bytes of all records up to that index.
     marks: VecDeque<(u64, u64)>,
     total_bytes: u64,
     purged_bytes: u64,
     pub(crate) vote: Option<Bytes>,
     pub(crate) committed: Option<Bytes>,
-    /// Whether the writer still has to get the committed mark.
+    /// Whether the committed mark has changed since it was last passed to the writer.
     pub(crate) committed_is_new: bool,
 }
 
@@ -135,7 +135,7 @@ impl LogTail {
         fitting.last().map(|(index, _)| *index)
     }
 
-    /// First record in memory; none if it is empty.
+    /// Index of the first record in memory; none if no record is in memory.
     pub(crate) fn first_cached(&self) -> Option<u64> {
         self.records.front().map(|record| record.index)
     }

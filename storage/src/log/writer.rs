@@ -139,7 +139,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// The jobs before it are written first: a purge among them removes its segments.
+    /// Takes a step of a renewal. The earlier jobs are written first, so that a purge among them removes its segments before the step.
     fn renew(&mut self, step: Renewal, done: Completion) -> io::Result<()> {
         let flushed = self.flush();
         let _watched = self.core.watchdog.watch();
@@ -153,12 +153,13 @@ impl<'a> Writer<'a> {
         taken
     }
 
-    /// Calls `done` after the sync; with the planted bug `hasty` at once.
+    /// Schedules `done` to be called after the sync. If the deliberate bug `hasty` is switched on, calls `done` at once.
     fn wait(&mut self, done: Completion, hasty: Planted) {
         if planted::is(hasty) { done(Ok(())) } else { self.waiting.push(done) }
     }
 
-    /// The committed mark follows its entries: a log that ended before it could not be started from.
+    /// Adds entries to the group, followed by the committed mark. The mark must come last, because a node cannot start from a log that
+    /// ends before its committed mark.
     fn add(&mut self, records: &[LogRecord], generation: u64, committed: Option<Bytes>) -> io::Result<()> {
         for record in records {
             if self.group.padded_bytes() >= LOG_BATCH_BYTES as u64 {

@@ -192,8 +192,8 @@ impl OrderLog {
         self.pages_masked_by(&self.handle.core.erased(), from, through, max_bytes)
     }
 
-    /// Like [`pages`](Self::pages), with the erased set of the state at `through`. For a backup, whose history must agree with its state even
-    /// if more is erased while it is made.
+    /// Like [`pages`](Self::pages), with the erased set of the state at `through`. For a backup, whose history must agree with its state
+    /// even if more is erased while it is made.
     pub fn pages_masked_by(
         &self,
         erased: &ErasedOrders,

@@ -141,8 +141,8 @@ impl Packer {
         Ok(Self { items, has_begun: true, written, page_bytes: 0, frozen: None })
     }
 
-    /// Records ranges that another layer has lost as missing, durably. They become gaps of `MI` too: their pages will arrive in this database,
-    /// and a start must derive their keys.
+    /// Records ranges that another layer has lost as missing, durably. They become gaps of `MI` too: their pages will arrive in this
+    /// database, and a start must derive their keys.
     pub(crate) fn lose(&mut self, lost: &[Missing]) -> io::Result<()> {
         let mut indexed = read_meta::<(Reach, u32)>(&self.items.engine, INDEXED_KEY)?;
         let marks = indexed.iter_mut().map(|(reach, _)| reach).chain(self.frozen.iter_mut().map(|frozen| &mut frozen.reach));

@@ -1,10 +1,11 @@
 //! Finds the keys of buyers and references, which are ordered by a hash.
 //!
-//! Such keys fall everywhere among the old ones, so joining them would rewrite all packs each time. Instead, those of each frozen set form a
-//! *run* of packs of their own. A [filter](super::filter) for each run stays in memory. So a known visitor costs one pack for each run that has
-//! the buyer, and any visitor one more for each 2,500 runs, in which the filter errs.
+//! New hashed keys are scattered among the old ones, so merging them in would rewrite all packs each time. Instead, the hashed keys of
+//! each frozen set form a *run*: a sorted sequence of packs of their own. A Bloom [filter](super::filter) for each run stays in memory. A
+//! look-up of a buyer reads one pack in each run that has the buyer, plus one pack per 2,500 runs for the filters' false positives.
 //!
-//! A run counts once `MI` says so. After a crash the next set joins what is there of it, so a filter is made from the stored run.
+//! A run is valid once the item `MI` includes it. After a crash, the next set is merged into the partly written run. That is why a filter
+//! is built from the stored run and not from the set.
 
 use std::collections::BinaryHeap;
 use std::io;
@@ -23,7 +24,7 @@ use super::volume::ONLY_RUN;
 use crate::disk::frame::damaged;
 use crate::planted::{self, Planted};
 
-/// The filters of the runs that count.
+/// The Bloom filters of the complete runs, indexed by the number of the run.
 #[derive(Default)]
 pub(crate) struct Runs(RwLock<Vec<Filter>>);
 
@@ -42,7 +43,7 @@ impl Runs {
         runs.filter(|run| hash.is_none_or(|hash| filters[*run as usize].may_have(hash))).collect()
     }
 
-    /// Fails if a filter is not that of its run.
+    /// Fails if a filter does not match the keys stored in its run.
     pub(crate) fn check(&self, engine: &Engine) -> io::Result<()> {
         for (run, filter) in (0..).zip(self.filters().iter()) {
             if Filter::of(&hashes_of(engine, run)?) != *filter {
@@ -67,23 +68,23 @@ pub(crate) fn hashes_of(engine: &Engine, run: u32) -> io::Result<Vec<u64>> {
     Ok(hashes)
 }
 
-/// A run in some layers: the position of its layer among their databases or their volumes, and its number in a database.
+/// Identifies a run: the index of its layer among the databases or among the volumes, and for a database also the number of the run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Run {
     OfDatabase(usize, u32),
     OfVolume(usize),
 }
 
-/// Walks through the places under one hash, newest first.
+/// Iterates over the log positions that are indexed under one hash, newest first.
 pub(crate) struct Hashed<'a> {
     core: &'a OrderCore,
-    /// Letter and hash.
+    /// The key prefix: the letter and the hash.
     prefix: Key,
     /// The layers to which the other fields refer.
     layers: Option<Arc<Layers>>,
-    /// For each database, the number of runs whose filters were asked.
+    /// For each database, the number of runs whose filters have been consulted.
     asked: Vec<u32>,
-    /// For each run that may have more, its place that was read last.
+    /// The log position that was read last, for each run that may have older ones.
     last: BinaryHeap<(Place, Run)>,
 }
 
@@ -92,7 +93,8 @@ impl<'a> Hashed<'a> {
         Self { core, prefix, layers: None, asked: Vec::new(), last: BinaryHeap::new() }
     }
 
-    /// The newest place before `end`, which must not grow from call to call. Asks the runs last, because a set may become one meanwhile.
+    /// The newest log position before `end`, which must not increase from call to call. Searches the runs last, because a set of open keys
+    /// may become a run during the call.
     pub(crate) fn before(&mut self, end: Place) -> io::Result<Option<Place>> {
         let (from, to) = (with_place(&self.prefix, FIRST), with_place(&self.prefix, end));
         if from >= to {
@@ -121,7 +123,7 @@ impl<'a> Hashed<'a> {
         Ok(outside.max(self.last.peek().map(|(place, _)| *place)))
     }
 
-    /// Adds the runs that are new to it and may have the hash. With other layers it begins anew.
+    /// Adds the runs that this walk has not considered yet and that may have the hash. Starts over if the layers have changed.
     fn ask_filters(&mut self, layers: &Arc<Layers>, from: &[u8], to: &[u8]) {
         if self.layers.replace(Arc::clone(layers)).is_none_or(|before| !Arc::ptr_eq(&before, layers)) {
             self.asked = layers.databases().map(|_| 0).collect();

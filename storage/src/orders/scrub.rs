@@ -1,13 +1,14 @@
-//! Rewrites the order log of a stopped node without the texts of erased orders. From level 12 on it takes the steps of a
-//! [running node](super::scrub_live). The rest of this file is for lower levels.
+//! Rewrites the order log of a stopped node without the texts of erased orders. From level 12 on it takes the steps of a [running
+//! node](super::scrub_live). The rest of this file is for lower levels.
 //!
 //! sled keeps overwritten bytes in its file, so the items are copied into a new database: pages masked, keys with a hash of an erased text
-//! dropped, everything else as it is. So the copy has the same gaps and the same end. Packs and filters are made anew, because the key of a pack
-//! and the bits of a filter may come from such a hash. Open keys need nothing: a start derives them from the masked pages.
+//! dropped, everything else unchanged. So the copy has the same gaps and the same end. Packs and filters are made anew, because the key of
+//! a pack and the bits of a filter may come from such a hash. Open keys need nothing: a start derives them from the masked pages.
 //!
-//! Order: write the copy; sync it; open it again and compare it with what was written; remove what was set aside; rename the original; rename
-//! the copy; remove the original. The directory is synced after each of the last four. The first rename decides: before it an opening removes
-//! the copy, and after it an opening takes the remaining steps. So no system needs a call that exchanges two names.
+//! Order: write the copy; sync it; open it again and compare it with what was written; remove what was set aside; rename the original;
+//! rename the copy; remove the original. The directory is synced after each of the last four. The first rename is the commit point. After
+//! a crash before it, the next opening removes the copy. After a later crash, the next opening takes the remaining steps. So the operating
+//! system need not be able to swap two names atomically.
 
 use std::borrow::Cow;
 use std::io;
@@ -38,27 +39,27 @@ const ORDERS: &str = "orders";
 const COPY: &str = "orders.scrubbed";
 const ORIGINAL: &str = "orders.unscrubbed";
 
-/// How far a scrub is.
+/// A progress report of a scrub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScrubStep {
-    /// So many more bytes were copied.
+    /// This many bytes were copied since the last report.
     Copied(usize),
-    /// The copy is complete, with so many bytes. It is synced and checked next.
+    /// The copy is complete and has this many bytes. It is synced and checked next.
     Written(u64),
-    /// So many more bytes of the copy were checked.
+    /// This many bytes of the copy were checked since the last report.
     Checked(usize),
 }
 
 /// What a scrub has changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScrubbedOrders {
-    /// Pages that still had something to mask.
+    /// The number of pages from which erased texts were removed.
     pub pages: u64,
-    /// The damaged order logs and snapshots that it removed, as paths within the data directory.
+    /// The damaged order logs and snapshots that the scrub removed, as paths within the data directory.
     pub removed: Vec<String>,
 }
 
-/// Length and checksum of items, in any order.
+/// The total length and the checksum of a set of items. Neither depends on the order of the items.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Sum {
     bytes: u64,
@@ -82,7 +83,8 @@ impl Sum {
     }
 }
 
-/// Scrubs the log in the data directory `data`, whose last handle is `orders`. Its erased set is that of the entry `index`.
+/// Scrubs the order log in the data directory `data`. `orders` must be the log's last handle, and must have the erased set as of the entry
+/// `index`.
 pub(crate) fn scrub(
     data: &Path,
     syncer: &Arc<dyn Syncer>,
@@ -121,7 +123,7 @@ fn scrub_volumes(data: &Path, orders: &OrderLog, index: LogIndex, progress: &mut
         let handled = core.sealer().handled_bytes;
         progress(ScrubStep::Copied(usize::try_from(handled - std::mem::replace(&mut reported, handled)).unwrap_or(usize::MAX)));
     }
-    // What it has set aside may be the last copy of some history.
+    // Stop if the sealer found damage: the files that it set aside may be the last copy of some history, and must not be removed.
     if core.sealer().has_met_damage {
         return Err(damaged("it found damage: start the node, wait until `holdfast status` shows no gap or accept it, and scrub again"));
     }
@@ -219,7 +221,7 @@ fn check(copy: &Engine, written: Sum, progress: &mut dyn FnMut(ScrubStep)) -> io
     if is_complete && read == written { Ok(()) } else { Err(damaged("the copy of the order log does not read back as it was written")) }
 }
 
-/// The engine syncs its main file. With the original gone, its other files must be there too.
+/// Syncs a directory tree. The engine syncs only its main file, but its other files must be durable too before the original is removed.
 fn sync_tree(path: &Path) -> io::Result<()> {
     if !files::is_file(path) {
         files::read_dir(path)?.try_for_each(|entry| sync_tree(&entry?.path()))?;
@@ -233,7 +235,8 @@ fn exchange(data: &Path) -> io::Result<()> {
     finish(data)
 }
 
-/// Completes a scrub that has renamed the original, and takes back one that has not. Changes nothing if there was none.
+/// Completes an interrupted scrub if it had renamed the original, and rolls it back otherwise. Changes nothing if no scrub was
+/// interrupted.
 pub(crate) fn finish(data: &Path) -> io::Result<()> {
     let [orders, copy, original] = [ORDERS, COPY, ORIGINAL].map(|name| data.join(name));
     if !files::exists(&copy) && !files::exists(&original) {
@@ -242,7 +245,7 @@ pub(crate) fn finish(data: &Path) -> io::Result<()> {
     // A process that was killed may not have synced its last rename.
     sync_dir(data)?;
     if files::exists(&original) && files::exists(&copy) {
-        // No scrub leaves all three, and removing two of them might remove all history.
+        // A scrub never leaves all three directories. Refuse to guess, because removing two of them might remove all history.
         if files::exists(&orders) {
             return Err(io::Error::other(format!(
                 "a scrub was interrupted, and {ORDERS} was made afterwards: move that out of the directory"

@@ -1,12 +1,12 @@
-//! Removes the texts of erased orders from the files of a running order log, from level 12 on. It needs the room of one volume.
+//! Removes the texts of erased orders from the files of a running order log, from level 12 on. It needs free space for one volume.
 //!
 //! 1. Wait until the log has all entries up to the erasure. What arrives later is masked before it is stored.
-//! 2. Write the memtable, and rotate.
-//! 3. Wait until all closed databases are sealed. Sealing masks.
+//! 2. Write the memtable, and rotate to a new open database.
+//! 3. Wait until all closed databases are sealed. Sealing masks the erased texts.
 //! 4. Read each older volume, and reseal it if masking changes a page. None can be skipped: later events also name an erased order.
 //! 5. When all removals are durable, store `MC`.
 //!
-//! After a restart the node asks again, and the scrub begins anew.
+//! After a restart the node requests the scrub again, and the scrub starts over.
 
 use std::borrow::Cow;
 use std::io;
@@ -24,16 +24,16 @@ use super::seal::Source;
 use super::sealer::{Sealer, remove_leftovers};
 use crate::planted::{self, Planted};
 
-/// A scrub that has rotated.
+/// A scrub in progress, after it has rotated the open database.
 pub(crate) struct Scrub {
-    /// It covers the erasures up to this entry.
+    /// The scrub covers the erasures up to this entry.
     index: LogIndex,
-    /// The numbers of the volumes that it has still to read.
+    /// The numbers of the volumes that the scrub has not read yet.
     unread: Vec<u64>,
 }
 
 impl Sealer {
-    /// Steps 1 and 2, if a scrub is wanted and none runs. Returns whether it began one.
+    /// Takes steps 1 and 2 of the module's list, if a scrub was requested and none is running. Returns whether a scrub was started.
     pub(crate) fn begin_scrub(&mut self, core: &OrderCore) -> io::Result<bool> {
         let memtable = core.memtable();
         let index = memtable.scrub_wanted;
@@ -49,7 +49,8 @@ impl Sealer {
         Ok(self.scrub.is_some())
     }
 
-    /// Step 4 for one volume, or step 5. No database may be closed. Returns false if no scrub runs.
+    /// Takes step 4 of the module's list for one volume, or else step 5. All closed databases must be sealed. Returns false if no scrub
+    /// runs.
     pub(crate) fn go_on_scrubbing(&mut self, core: &OrderCore) -> io::Result<bool> {
         let Some(scrub) = &self.scrub else { return Ok(false) };
         let Some(&number) = scrub.unread.last() else {
@@ -64,7 +65,7 @@ impl Sealer {
             tracing::info!(index = index.0, "the order log has no text that was erased up to this index");
             return Ok(true);
         };
-        // One that is gone was resealed meanwhile.
+        // A volume that no longer exists was resealed in the meantime, which masked it.
         if let Some(volume) = core.layers().volumes.iter().find(|volume| volume.number == number) {
             let (erased, mut is_changed) = (core.erased(), false);
             let read = Source::Volumes(vec![Arc::clone(volume)]).each_page(&volume.span, |key, value| {

@@ -1,4 +1,4 @@
-//! Copies the pages of a span into a new volume, masked, and finds the end of damage that is in its way.
+//! Copies the pages of a span of history into a new volume, masking erased texts. If it hits damage, it finds where the damage ends.
 
 use std::io;
 use std::sync::Arc;
@@ -19,15 +19,15 @@ use super::volume_writer::VolumeWriter;
 /// Where the pages come from.
 pub(crate) enum Source {
     Database(Arc<Items>),
-    /// Neighbours, in order.
+    /// Adjacent volumes, in order.
     Volumes(Vec<Arc<Volume>>),
 }
 
-/// What became of the begin of a span.
+/// The result of sealing the first part of a span.
 pub(crate) struct Piece {
-    /// None if the first page is damaged.
+    /// The new volume; none if the first page is damaged.
     pub(crate) volume: Option<Arc<Volume>>,
-    /// The entries behind the volume that cannot be read, and the error.
+    /// The unreadable entries that follow the volume, and the read error.
     pub(crate) lost: Option<(Missing, io::Error)>,
     /// Where the rest of the span begins.
     pub(crate) end: Place,
@@ -35,7 +35,7 @@ pub(crate) struct Piece {
     pub(crate) masked_pages: u64,
 }
 
-/// Why a copy ends before its span, unless the source fails.
+/// Why copying stopped before the end of the span, other than for a read error.
 enum Halt {
     FullBefore(Place),
     NotWritten(io::Error),
@@ -58,12 +58,14 @@ impl Source {
         let push = |writer: &mut VolumeWriter<'_>, entry: &mut Vec<(Page, Vec<u8>)>| {
             entry.drain(..).try_for_each(|(page, value)| writer.push(&page, &value))
         };
-        // A volume gets whole entries: a peer that refills the rest of one may have cut it into other pages.
+        // A volume gets only whole entries. If the rest of an entry were fetched from a peer, the peer might have split it into different
+        // pages.
         let read = self.each_page(span, |key, stored| {
             let (page, value) = masked_page(key, stored, &erased)?;
             if entry.first().is_some_and(|(first, _): &(Page, _)| first.first.0 < page.first.0) {
                 halt = push(&mut writer, &mut entry).err().map(Halt::NotWritten);
-                // Volumes are not cut again: small ones would be merged and cut for ever.
+                // Only a database is split at the size limit. If volumes were split too, small ones could be merged and split again for
+                // ever.
                 if writer.is_full() && matches!(self, Self::Database(_)) {
                     halt.get_or_insert(Halt::FullBefore((page.first.0, 0)));
                 }
@@ -90,7 +92,7 @@ impl Source {
         Ok(Piece { volume, lost, end, masked_pages })
     }
 
-    /// The first entry behind `bad` whose next page can be read, or else `end`. Doubles its steps, and then bisects the last one.
+    /// The first entry after `bad` whose next page can be read, or else `end`. Uses an exponential search, followed by a binary search.
     fn readable_behind(&self, bad: LogIndex, end: Place) -> Place {
         let is_readable = |index: u64| {
             let first = |key: &[u8], value: &[u8]| Page::read_raw(key, value).and(Err(io::ErrorKind::Interrupted.into()));

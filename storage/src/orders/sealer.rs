@@ -1,4 +1,5 @@
-//! Moves history from sled into volumes, so that sled stays small. Only the sealer changes the layers, one step at a time, and from level 12 on.
+//! The sealer moves history from sled into volumes, so that sled stays small. Only the sealer changes the layers, one step at a time, and
+//! from level 12 on.
 //!
 //! **Rotate** when the open database is large or damaged, or has dropped pages. The writer waits meanwhile:
 //!
@@ -11,9 +12,9 @@
 //! 1. Write the new volumes, durably ([`seal`](super::seal)).
 //! 2. Record what could not be read as missing, and sync that.
 //! 3. Replace the catalog.
-//! 4. Remove the files that it names no more, or set damaged ones aside. Readers that still have them open go on.
+//! 4. Remove the files that the catalog no longer names, or set damaged ones aside. Readers that still have them open can continue.
 //!
-//! A failure before the catalog poisons nothing: the old layers stay readable, and the sealer tries again later.
+//! A failure before the catalog is replaced does not poison the store: the old layers stay readable, and the sealer tries again later.
 
 use std::io;
 use std::sync::Arc;
@@ -41,11 +42,11 @@ pub(crate) struct Sealer {
     /// The number of the newest layer.
     last: u64,
     pub(crate) scrub: Option<Scrub>,
-    /// The pages that it has masked.
+    /// The number of pages from which the sealer has removed erased texts.
     pub(crate) masked_pages: u64,
-    /// The bytes of the volumes that it has written or read.
+    /// The total size of the volumes that the sealer has written or read, for progress reports.
     pub(crate) handled_bytes: u64,
-    /// Whether it has met damage.
+    /// Whether the sealer has found damage since the log was opened.
     pub(crate) has_met_damage: bool,
 }
 
@@ -91,7 +92,8 @@ impl Sealer {
         self.last
     }
 
-    /// Returns false while the start has not judged damage in the open database: it may still discard that one.
+    /// Closes the open database and starts a new one. Returns false, and does nothing, while the starting node has yet to assess damage in
+    /// the open database, because the node may still discard that database.
     pub(crate) fn rotate(&mut self, core: &OrderCore) -> io::Result<bool> {
         if aside::is_unjudged(&core.dir) {
             return Ok(false);
@@ -101,7 +103,8 @@ impl Sealer {
         let old = Arc::clone(&layers.open);
         core.poison_on_failure(old.engine.sync())?;
         if old.number == 0 {
-            // From now on a start knows that other layers without a catalog have lost theirs.
+            // Write the first catalog before a second layer exists. Then several layers without a catalog always mean that the catalog was
+            // lost.
             CatalogV1::of(&layers).write(&core.dir)?;
         }
         let kept =
@@ -120,7 +123,7 @@ impl Sealer {
     }
 
     fn seal_closed(&mut self, core: &OrderCore, closed: &Closed) -> io::Result<()> {
-        // The database is removed only when all of it is sealed. A seal that cannot end would only fill the disk.
+        // The database is removed only when all of it is sealed. Without room for all of it, sealing would only fill the disk.
         refuse_without_room(core, (closed.bytes / 100 * SEALED_PERCENT).saturating_sub(closed.sealed_bytes))?;
         let (span, number) = (&closed.spans[0], self.next_number());
         let piece = Source::Database(Arc::clone(&closed.items)).seal(core, span, number)?;
@@ -134,7 +137,7 @@ impl Sealer {
         self.commit(core, layers, &[piece], &Vec::from_iter(is_done.then_some(((closed.items.number, false), &closed.items.health))))
     }
 
-    /// Replaces neighbouring volumes.
+    /// Rewrites the adjacent volumes `old` into new ones, which merges them, masks erased texts, and leaves out dropped or damaged pages.
     pub(crate) fn reseal(&mut self, core: &OrderCore, old: &[Arc<Volume>]) -> io::Result<()> {
         refuse_without_room(core, old.iter().map(|volume| volume.bytes).sum())?;
         let start = old[0].span.start.max((core.layers().begin, 0));
@@ -155,7 +158,8 @@ impl Sealer {
         self.commit(core, layers, &pieces, &old.iter().map(|volume| ((volume.number, true), &volume.health)).collect::<Vec<_>>())
     }
 
-    /// Steps 2 to 4. `layers` still lacks the new volumes, and has dropped those in `replaced`.
+    /// Takes steps 2 to 4 of sealing (see the module's list). In `layers`, the new volumes are not added yet, and the `replaced` layers
+    /// are already dropped.
     pub(crate) fn commit(
         &mut self,
         core: &OrderCore,
@@ -192,12 +196,12 @@ impl Sealer {
 
 /// Removes the files that the catalog does not name. Only the sealer may call it, between its steps.
 pub(crate) fn remove_leftovers(core: &OrderCore) -> io::Result<()> {
-    // After a failure of the catalog, the disk may have another one than the layers say.
+    // If writing the catalog failed, the catalog on disk may differ from the layers in memory, so nothing may be removed.
     core.poison.check()?;
     CatalogV1::of(&core.layers()).remove_others(&core.dir)
 }
 
-/// Marks a layer with this span if the piece has lost a part of it.
+/// Marks the layer that holds `span` as damaged, if the range that `piece` lost overlaps `span`.
 fn blame(health: &Health, piece: &Piece, span: &Span) {
     if let Some((range, error)) = piece.lost.as_ref().filter(|(range, _)| range.meets(span.start, span.end)) {
         health.mark(error);
@@ -205,7 +209,7 @@ fn blame(health: &Health, piece: &Piece, span: &Span) {
     }
 }
 
-/// Drops the layers that the catalog names no more, unless what they have lost is still missing. Returns the others.
+/// Drops the layers that the catalog no longer names, except those whose lost pages are still missing. Returns the remaining layers.
 fn drop_refilled(core: &OrderCore) -> Arc<Layers> {
     let (layers, missing) = (core.layers(), core.memtable().missing.clone());
     let is_missing = |lost: &Missing| missing.iter().any(|range| range.meets(lost.from, lost.end()));
@@ -221,7 +225,7 @@ fn drop_refilled(core: &OrderCore) -> Arc<Layers> {
     core.layers()
 }
 
-/// Leaves the room that the logs need, and as much again for the open database.
+/// Fails unless `bytes` can be written while leaving the free space that the logs need, and as much again for the open database.
 fn refuse_without_room(core: &OrderCore, bytes: u64) -> io::Result<()> {
     let (free, needed) = (files::free_bytes(&core.dir), bytes + 2 * SNAPSHOT_SPARE_BYTES);
     if free >= needed {

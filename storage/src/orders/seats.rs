@@ -1,8 +1,8 @@
 //! The seats of orders in history.
 //!
-//! Every event of an order with seats is followed by an annotation that has them. Only a partial return changes them, so an order's seats are
-//! read beside the event that has its lines, and the two always agree. The other annotations of seats need no key, and a confirm writes no
-//! more items than it does without seats.
+//! Every event of an order with seats is followed by an annotation that lists the seats. Only a partial return changes an order's seats.
+//! So the seats are read from the annotation of the same event as the order's lines, and seats and lines always agree. The other seat
+//! annotations need no index key, so confirming an order with seats writes no more items than confirming one without.
 
 use std::io;
 

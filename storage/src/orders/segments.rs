@@ -1,11 +1,12 @@
 //! Looks for damage in the engine's file before the engine opens it.
 //!
-//! sled's recovery reports no damage. At a bad record in its newest segments it cuts the log there, and overwrites all that follows. At one
-//! in an older segment it skips the rest of that segment, which leaves holes anywhere in the database. Both look like a good start.
+//! sled's recovery reports no damage. At a bad record in its newest segments it cuts the log there, and overwrites all that follows. At a
+//! bad record in an older segment it skips the rest of that segment, which leaves holes anywhere in the database. In both cases the
+//! opening appears to succeed.
 //!
-//! So this reads the segments that the recovery will read: those written since the last opening. It knows the layout of sled 0.34, whose
-//! version is pinned. The file is a row of segments. Each begins with a checksum, its position in the log, and the position up to which the
-//! log was stable then. A record is a checksum, its kind, three variable-length numbers (length, segment, page) and its body.
+//! So this module reads the segments that the recovery will read: those written since the last opening. It knows the layout of sled 0.34,
+//! whose version is pinned. The file is a sequence of segments. Each begins with a checksum, its position in the log, and the position up
+//! to which the log was stable then. A record is a checksum, its kind, three variable-length numbers (length, segment, page) and its body.
 
 use std::fs::File;
 use std::io;
@@ -14,16 +15,16 @@ use std::path::Path;
 
 pub(super) const SEGMENT_BYTES: u64 = 512 << 10;
 const SEGMENT_HEAD_BYTES: usize = 20;
-/// A segment with less room left is full.
+/// Room for the header of a record. A segment with less room than this is full.
 const RECORD_HEAD_BYTES: usize = 32;
-/// The kind of a record that fills a segment up.
+/// The kind of the record with which sled pads the rest of a segment.
 const CAP: u8 = 2;
 const LAST_KIND: u8 = 11;
 
-/// Damage that the recovery would pass over in silence.
+/// Damage that sled's recovery would skip without reporting it.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Damage {
-    /// Whether the recovery would go on behind it. Otherwise it keeps only what was written before.
+    /// Whether sled's recovery would continue after the damage. Otherwise it keeps only what was written before the damage.
     pub(super) leaves_holes: bool,
     /// File offsets of the first damaged segment and of the later ones, in the order of the log.
     pub(super) segments: Vec<u64>,
@@ -32,14 +33,14 @@ pub(super) struct Damage {
 struct Segment {
     number: u64,
     offset: u64,
-    /// The log was stable before this segment when it was begun. None if its head is damaged.
+    /// The first segment that was not yet stable when this segment was started. None if this segment's header is damaged.
     stable: Option<u64>,
 }
 
 /// How the records of a segment end.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// It is full, or it was free and is being written anew.
+    /// The segment is full, or it was freed and is being overwritten.
     Closed,
     /// No record follows the last good one. That is normal in the newest segment.
     Open,
@@ -47,7 +48,7 @@ enum End {
     Broken,
 }
 
-/// Finds a bad record or head that good ones follow, in the database in `dir`.
+/// Searches the database in `dir` for a corrupted record or segment header that is followed by intact ones.
 pub(super) fn find_damage(dir: &Path) -> io::Result<Option<Damage>> {
     let file = match File::open(dir.join("db")) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -65,7 +66,7 @@ pub(super) fn find_damage(dir: &Path) -> io::Result<Option<Damage>> {
     Ok(None)
 }
 
-/// The segment at which the recovery begins. The name of sled's own snapshot has its position.
+/// The number of the segment at which sled's recovery begins. The file name of sled's own snapshot contains that position.
 fn first_unrecovered(dir: &Path) -> io::Result<u64> {
     let mut position = 0;
     for entry in std::fs::read_dir(dir)? {
@@ -82,7 +83,7 @@ fn segments_from(file: &File, first: u64) -> io::Result<Vec<Segment>> {
     for offset in (0..file.metadata()?.len().div_ceil(SEGMENT_BYTES)).map(|at| at * SEGMENT_BYTES) {
         let segment = match head(&read(file, offset, SEGMENT_HEAD_BYTES as u64)?) {
             Some((number, stable)) => Some(Segment { number, offset, stable: Some(stable) }),
-            // A free segment is all zeros. One with a damaged head still has records, and they name it.
+            // A free segment is all zeros. A segment with a damaged header still has records, and they contain its number.
             None => records_in(&read(file, offset, SEGMENT_BYTES)?).next().map(|record| Segment {
                 number: record.segment,
                 offset,
@@ -103,7 +104,7 @@ pub(super) fn read(file: &File, offset: u64, bytes: u64) -> io::Result<Vec<u8>> 
     Ok(buffer)
 }
 
-/// The number of a segment, and that of the first segment that was not stable.
+/// Decodes a segment header into the segment's number and the number of the first segment that was not stable. None if it is corrupted.
 fn head(bytes: &[u8]) -> Option<(u64, u64)> {
     let (sum, rest) = bytes.split_first_chunk::<4>()?;
     let number =
@@ -135,7 +136,7 @@ fn end_of(bytes: &[u8], number: u64) -> End {
 struct Record {
     kind: u8,
     segment: u64,
-    /// With its head.
+    /// The length of the record, including its header.
     bytes: usize,
 }
 
@@ -219,7 +220,7 @@ mod tests {
         write(&dir, 900);
         let file = File::options().read(true).write(true).open(dir.join("db")).unwrap();
         let mut segments = segments_from(&file, 0).unwrap();
-        // The newest may be almost empty.
+        // Leave out the newest segment, which may be almost empty.
         segments.pop();
         assert!(segments.len() >= 2, "{} segments", segments.len());
         let mut leaves_holes = Vec::new();

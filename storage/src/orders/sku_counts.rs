@@ -1,8 +1,8 @@
 //! How many SKUs there were at the end of each missing range. A SKU that was created later has no orders in the range, so its lists need
 //! not wait for it.
 //!
-//! The state does not know when a SKU was created, but numbers are given in sequence. A count is true for ever, so builds that neither
-//! read nor write the item make none wrong.
+//! The state does not record when a SKU was created, but SKU ids are assigned in sequence, so a count is enough. A stored count stays true
+//! for ever, even if an older build that ignores the item runs in between.
 
 use holdfast_inventory::{LogIndex, SkuId};
 
@@ -28,7 +28,7 @@ impl Memtable {
         }
     }
 
-    /// A place before which the SKU has no order.
+    /// A log position before which the SKU cannot have an order.
     pub(crate) fn begin_of(&self, sku: SkuId) -> Place {
         let before = self.sku_counts.iter().rev().find(|(_, skus)| *skus <= sku.0);
         before.map_or(FIRST, |(at, _)| (LogIndex(at.0.saturating_add(1)), 0))

@@ -9,7 +9,8 @@ use super::keys::{changes_range, status_in};
 use super::statuses::{ByOrder, StatusV1, group_of, put_newest, stored};
 
 impl OrderCore {
-    /// All statuses of a group. Reads memory first: the writer drops an item from memory only when the database has it.
+    /// The statuses of a group of orders. Reads the memtable first, because the writer removes an item from the memtable only after the
+    /// database has it.
     fn statuses_of(&self, group: OrderRef) -> io::Result<ByOrder> {
         let mut statuses = ByOrder::new();
         for (order, status) in self.unwritten_statuses(group)?.into_iter().chain(stored(&self.layers(), group)?) {
@@ -26,14 +27,15 @@ impl OrderCore {
     }
 }
 
-/// Looks up statuses in the order of history: those of a group are read together, at the first look-up.
+/// Looks up statuses. The statuses of a whole group of neighbouring orders are read at the first look-up and cached, which suits callers
+/// that walk through history in order.
 #[derive(Default)]
 pub(crate) struct StatusReader {
     group: Option<(OrderRef, ByOrder)>,
 }
 
 impl StatusReader {
-    /// The order's status, if it changed.
+    /// The order's current status; none if it has not changed since the order was accepted.
     pub(crate) fn status(&mut self, core: &OrderCore, order: OrderRef) -> io::Result<Option<StatusV1>> {
         let group = group_of(order);
         let statuses = match self.group.take() {

@@ -1,6 +1,7 @@
 //! The current statuses of orders that changed since their acceptance, stored in groups.
 //!
-//! From level 11 on, each change is a key of its own in a pack. Plain items are written below it, as follows, and are always read too.
+//! From level 11 on, each change is a key of its own in a pack. Below level 11, statuses are written as plain items, as described here.
+//! Readers always read both forms.
 //!
 //! A group is the orders of one entry within [`STATUS_GROUP`] neighbouring positions. Each round of the writer stores its changes of a
 //! group as one item, and an order's status is the newest in all items of its group. One item for each order would make confirming an
@@ -27,7 +28,8 @@ use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::STATUS_GROUP;
 use crate::planted::{self, Planted};
 
-/// The latest status of an order, and the place of the event that set it: an older event never replaces a newer one's status.
+/// The latest status of an order, and the log position of the event that set it. The position keeps an older event from replacing the
+/// status of a newer one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StatusV1 {
     pub(crate) at: Place,
@@ -58,7 +60,7 @@ pub(crate) fn puts_of(statuses: &ByOrder) -> impl Iterator<Item = Put> {
         let (mut newest, mut body) = (Place::default(), StatusesV2::new());
         while let Some((order, status)) = rest.next_if(|(order, _)| group_of(**order) == group) {
             newest = newest.max(status.at);
-            // Below the size of a group, which fits into a byte.
+            // The offset is below the size of a group, so it fits into a byte.
             body.push((u8::try_from(order.position - group.position).unwrap_or(u8::MAX), *status));
         }
         let key = statuses_key(group, newest);
@@ -132,7 +134,7 @@ mod tests {
     use crate::limits::MAX_VALUE_BYTES;
     use crate::orders::engine::{Batch, Engine};
 
-    /// The status that a change sets. Each change has a place of its own.
+    /// The status that a change sets. Each change has a log position of its own.
     fn status(order: OrderRef, change: u64) -> StatusV1 {
         let status = StatusAt { status: Status::Held { until: Stamp(u64::MAX), extended: true }, since: Stamp(u64::MAX - change) };
         StatusV1 { at: (LogIndex(u64::MAX - 99 + 2 * change + order.index.0), order.position), status }

@@ -1,7 +1,7 @@
-//! A volume: an immutable file with the pages of a gapless span of history, and with all keys that follow from those pages.
+//! A volume: an immutable file with the pages of a gapless span of history, and with all keys that are derived from those pages.
 //!
-//! So a late cancel lies in a late volume, and a volume never changes for it. A volume has no items of `S` or `L`. Its keys of buyers and
-//! references are one [run](super::runs).
+//! The cancellation of an old order is stored in a later volume, so the order's own volume never has to change. A volume has no items of
+//! `S` or `L`. Its keys of buyers and references are one [run](super::runs).
 //!
 //! Layout, integers little-endian:
 //!
@@ -32,7 +32,7 @@ const TRAILER_BYTES: usize = 16;
 /// Bytes of a row of the table before its key.
 const ROW_BYTES: usize = 5;
 
-/// The run that has a volume's keys of buyers and references.
+/// The number of the single run in which a volume stores its keys of buyers and references.
 pub(crate) const ONLY_RUN: u32 = 0;
 
 /// An open volume.
@@ -69,7 +69,8 @@ impl Volume {
         Ok(Self { number, span, bytes, filter: Filter::from_bytes(filter)?, health: Health::default(), file, table, rows })
     }
 
-    /// False if it has no key in `from..to`. Reads nothing. The range has one letter; if that has topics, it has one topic.
+    /// Returns false if the volume certainly has no key in `from..to`. Does not read the disk. All keys of the range must begin with the
+    /// same letter, and must share one topic if keys of that letter have topics.
     pub(crate) fn may_have(&self, from: &[u8], to: &[u8]) -> bool {
         let meets_span_behind = |prefix: usize| {
             from[prefix..] < bytes_of(self.span.end)[..]
@@ -105,7 +106,8 @@ impl Packs for Volume {
     }
 }
 
-/// What the filter has for a key: the hash of a buyer or a reference, of a SKU, or of the entry of an order that an event changes.
+/// The *topic* of a key, which is the hash that a volume's filter stores for it. It is the hash of a buyer, of a reference, of a SKU, or
+/// of the entry that accepted the order that an event changes.
 ///
 /// Without the last kind, each read of an old order's status would touch every later volume.
 pub(crate) fn topic_of(key: &[u8]) -> Option<u64> {
@@ -116,7 +118,7 @@ pub(crate) fn topic_of(key: &[u8]) -> Option<u64> {
     }
 }
 
-/// The entry that accepted the order, in the key of a status, a partial return or an option.
+/// Extracts the index of the entry that accepted the order from the key of a status, a partial return or an option. None for other keys.
 pub(crate) fn entry_of_order(key: &[u8]) -> Option<u64> {
     let [b'N' | b'P' | b'T', rest @ ..] = key else { return None };
     rest.first_chunk().copied().map(u64::from_be_bytes)
@@ -137,7 +139,7 @@ pub(crate) fn add_row(table: &mut Vec<u8>, key: &[u8], end: u32) {
     table.extend_from_slice(key);
 }
 
-/// Where the rows begin. None unless the packs follow each other up to `packs_end`.
+/// The offset of each row in `table`. None unless the rows describe consecutive packs that end at `packs_end`.
 fn rows_of(table: &[u8], packs_end: u64) -> Option<Vec<u32>> {
     let (mut rows, mut at, mut end) = (Vec::new(), 0, 0);
     while at < table.len() {

@@ -19,22 +19,22 @@ use crate::disk::frame::damaged;
 use crate::limits::{SNAPSHOT_SPARE_BYTES, VOLUME_SYNC_BYTES};
 use crate::planted::{self, Planted};
 
-/// A volume while it is written. The catalog does not name its file yet, so a start removes it.
+/// A volume while it is written. The catalog does not name its file yet, so the file is removed after a crash.
 pub(crate) struct VolumeWriter<'a> {
     core: &'a OrderCore,
     number: u64,
     path: PathBuf,
     file: File,
     cutter: Cutter,
-    /// The packs that the file lacks.
+    /// Completed packs that are not written to the file yet.
     unwritten: Vec<u8>,
-    /// The end of the last pack.
+    /// The file offset at which the last completed pack ends.
     bytes: u64,
     table: Vec<u8>,
     keys: Keys,
 }
 
-/// The keys that follow from pages.
+/// The index keys derived from a volume's pages.
 #[derive(Default)]
 struct Keys(Vec<Key>);
 
@@ -52,7 +52,7 @@ impl Keys {
         let Self(mut keys) = self;
         keys.sort_unstable();
         keys.dedup();
-        // A reader of the volume's own orders does not ask the filter.
+        // Keys about the volume's own orders stay out of the filter, because look-ups of those orders do not consult it.
         let is_asked =
             |key: &&Key| entry_of_order(key).is_none_or(|entry| entry < span.start.0.0 && !planted::is(Planted::FilterOmitsOlder));
         let topic = |key: &Key| topic_of(if key[0] == b'U' { &key[RUN_BYTES..] } else { key });
@@ -70,7 +70,7 @@ impl<'a> VolumeWriter<'a> {
         Ok(Self { core, number, path, file, cutter, unwritten: Vec::new(), bytes: 0, table: Vec::new(), keys: Keys::default() })
     }
 
-    /// Whether it should take no more pages.
+    /// Whether the volume has reached its limit of bytes or of keys.
     pub(crate) fn is_full(&self) -> bool {
         self.bytes >= self.core.form.sizes.volume_bytes || self.keys.0.len() >= self.core.form.sizes.volume_keys
     }
@@ -109,7 +109,7 @@ impl<'a> VolumeWriter<'a> {
         if self.unwritten.len() >= VOLUME_SYNC_BYTES { self.write() } else { Ok(()) }
     }
 
-    /// Syncs each piece: one large sync at the end would hold up the syncs of the Raft log.
+    /// Writes and syncs the buffered bytes. Each piece is synced, because one large sync at the end would delay the syncs of the Raft log.
     fn write(&mut self) -> io::Result<()> {
         self.core.refuse_if_closed()?;
         if files::free_bytes(&self.core.dir) < SNAPSHOT_SPARE_BYTES + self.unwritten.len() as u64 {
@@ -122,7 +122,7 @@ impl<'a> VolumeWriter<'a> {
 }
 
 impl Volume {
-    /// Fails unless it has exactly the keys and the filter that follow from its pages, and no page outside its span.
+    /// Fails unless the volume has exactly the keys and the filter that are derived from its pages, and no page outside its span.
     pub(crate) fn check(&self) -> io::Result<()> {
         packs::check(self)?;
         let mut keys = Keys::default();

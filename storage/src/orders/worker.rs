@@ -17,7 +17,7 @@ mod threaded {
     use crate::orders::page_writer::run_until_closed;
     use crate::platform::lower_priority;
 
-    /// A simulation has no threads to join.
+    /// Starts the writer and the sealer, and returns their handles. The simulated version returns no handles, because it has no threads.
     pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinHandle<()>>> {
         let start = |name: &str, run: fn(&OrderCore)| {
             let core = Arc::clone(core);

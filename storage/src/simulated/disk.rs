@@ -26,7 +26,7 @@ pub(crate) enum Entry {
     File(u64),
 }
 
-/// How a disk breaks in the middle of a write.
+/// How a simulated node fails in the middle of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Broken {
     /// The process is killed before its write is synced.
@@ -91,7 +91,7 @@ struct Renamed {
 /// What has become of a name.
 enum Now {
     Names(Option<Entry>),
-    /// It named a directory, which is at another path with all that it holds, or is removed.
+    /// The name was a directory, which was moved to this path with all its content, or removed if there is no path.
     Moved(Option<PathBuf>),
 }
 
@@ -122,16 +122,16 @@ pub(crate) struct MemoryDisk {
     next_file: u64,
     /// Number of the current process. Handles of earlier ones fail.
     process: u64,
-    /// Whether a process uses it. A killed process may still run for a moment, and must change nothing.
+    /// Whether a process uses the disk. A killed process may still run for a moment, and must change nothing.
     is_used: bool,
     random: SmallRng,
     /// Set to break at the next sync of a file.
     breaks: Option<Broken>,
     /// Set to break at the sync of the next vote.
     breaks_at_vote: Option<Broken>,
-    /// Set to break at a sync of a file or a directory, after so many others.
+    /// Set to break at a sync of a file or a directory, after this many other syncs.
     breaks_after: Option<(u32, Broken)>,
-    /// Set after it broke at a sync.
+    /// How the disk broke, once it has broken at a sync.
     broke: Option<Broken>,
     failing_syncs: u32,
     syncs: u64,
@@ -160,13 +160,13 @@ impl MemoryDisk {
         }
     }
 
-    /// Ends the process that uses it. Everything written stays.
+    /// Ends the process that uses the disk. Everything written stays.
     pub(crate) fn kill(&mut self) {
         self.is_used = false;
         self.clear_faults();
     }
 
-    /// Removes planned faults. Gives whether there were any.
+    /// Removes planned faults. Returns whether there were any.
     pub(crate) fn clear_faults(&mut self) -> bool {
         let breaks = self.breaks.take().or(self.breaks_at_vote.take()).or(self.breaks_after.take().map(|(_, how)| how)).is_some();
         std::mem::take(&mut self.failing_syncs) > 0 || breaks
@@ -207,7 +207,7 @@ impl MemoryDisk {
 
     /// The paths of the files that have these bytes.
     pub(crate) fn files_with(&self, bytes: &[u8]) -> Vec<PathBuf> {
-        // The first byte alone rules out nearly every place, and a segment has a million.
+        // The first byte alone rules out nearly every offset, and a segment has a million.
         let is_in = |all: &[u8]| (0..all.len()).any(|at| all[at] == bytes[0] && all[at..].starts_with(bytes));
         let has_them = |file: u64| is_in(self.bytes(file));
         self.names.iter().filter(|(_, entry)| entry.file().is_some_and(has_them)).map(|(path, _)| path.clone()).collect()
@@ -222,7 +222,7 @@ impl MemoryDisk {
         self.failing_syncs = count;
     }
 
-    /// How it broke at a sync since the last call.
+    /// How the disk broke at a sync since the last call, if it did.
     pub(crate) fn take_broke(&mut self) -> Option<Broken> {
         self.broke.take()
     }
@@ -259,8 +259,9 @@ impl MemoryDisk {
         self.entry(path)?.file().ok_or_else(|| io::ErrorKind::IsADirectory.into())
     }
 
-    /// A new directory is empty, also if a power cut took the name of an earlier one and left the names in it. A data directory keeps
-    /// them: a start finds the parent that it syncs through the real file system, so here that name is never stored.
+    /// Creates a directory. It starts empty, even if a power cut lost the name of an earlier directory at this path but kept the names
+    /// inside it. A data directory is the exception, and keeps those names: a starting node finds the parent to sync through the real file
+    /// system, so the name of a simulated data directory is never stored.
     pub(crate) fn make_dir(&mut self, path: &Path) {
         let is_part = self.names.contains_key(&path.with_file_name("identity"));
         for (orphan, _) in self.names.extract_if(.., |name, _| is_part && name != path && name.starts_with(path)) {
@@ -286,7 +287,8 @@ impl MemoryDisk {
         Ok(())
     }
 
-    /// Renames or removes a directory, in one change. The names in it are stored first: changes that wait would have its old path.
+    /// Renames or removes a directory, in one change. The names in it are made durable first, because pending changes would still refer to
+    /// the old path.
     pub(crate) fn move_dir(&mut self, from: &Path, to: Option<&Path>) -> io::Result<()> {
         self.entry(from)?;
         if to.is_some_and(|to| self.names.contains_key(to)) {

@@ -31,7 +31,7 @@ struct State {
     end: u64,
 }
 
-/// Never fails: there are no threads of its own.
+/// The simulated error source of the engine. It never reports an error, because this engine has no threads of its own.
 #[derive(Clone)]
 pub(crate) struct EngineFault;
 
@@ -94,7 +94,7 @@ impl Engine {
     }
 
     pub(crate) fn apply(&self, batch: Batch) -> io::Result<()> {
-        // In the file it would look like a torn end.
+        // Skip an empty batch, which would look like a torn end in the file.
         if batch.puts.is_empty() {
             return Ok(());
         }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use super::disk::{Entry, MemoryDisk};
 
 thread_local! {
-    /// By their root: the first component of a path names the disk.
+    /// The simulated disks, by their root. The first component of a path names the disk.
     static DISKS: RefCell<BTreeMap<PathBuf, MemoryDisk>> = const { RefCell::new(BTreeMap::new()) };
 }
 
@@ -64,7 +64,7 @@ impl File {
         self.sync_data()
     }
 
-    /// Its length.
+    /// The file's metadata, which has only its length.
     pub fn metadata(&self) -> io::Result<Metadata> {
         self.with(|disk, entry| Ok(Metadata(length(disk, entry))))
     }
@@ -144,7 +144,7 @@ impl Write for File {
 pub struct Metadata(u64);
 
 impl Metadata {
-    /// In bytes.
+    /// The length of the file in bytes.
     #[allow(clippy::len_without_is_empty, reason = "the signature of std")]
     pub fn len(&self) -> u64 {
         self.0
@@ -186,7 +186,7 @@ impl OpenOptions {
         self
     }
 
-    /// Opens it.
+    /// Opens the file at `path` with these options.
     pub(crate) fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let path = path.as_ref();
         with_disk(path, |disk| {
@@ -255,17 +255,17 @@ impl DirBuilderExt for DirBuilder {
 pub(crate) struct DirEntry(PathBuf);
 
 impl DirEntry {
-    /// Its path.
+    /// The full path of the entry.
     pub(crate) fn path(&self) -> PathBuf {
         self.0.clone()
     }
 
-    /// Its last component.
+    /// The last component of the entry's path.
     pub(crate) fn file_name(&self) -> std::ffi::OsString {
         self.0.file_name().unwrap_or_default().to_owned()
     }
 
-    /// Its length.
+    /// The entry's metadata, which has only its length.
     pub(crate) fn metadata(&self) -> io::Result<Metadata> {
         metadata(&self.0)
     }

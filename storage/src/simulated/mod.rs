@@ -1,8 +1,9 @@
-//! Disks in memory, and the stores' writers as tasks, for simulations of whole nodes in one thread. In no build of the product.
+//! Disks in memory, and the stores' writers as tasks, for simulations of whole nodes in one thread. No build of the product includes this
+//! module.
 //!
-//! Everything above the operating system's files is the product's own: segments, groups, recovery, snapshots, identity, pages. Only sled is
-//! replaced, by a log of its batches. A disk and the stores on it belong to the thread that made them. The first component of a path names
-//! the disk.
+//! Everything above the operating system's files is the product's own: segments, groups, recovery, snapshots, identity, pages. Only sled
+//! is replaced, by a log of its batches. A disk and the stores on it belong to the thread that made them. The first component of a path
+//! names the disk.
 
 mod disk;
 pub(crate) mod engine;
@@ -68,7 +69,7 @@ impl SimulatedDisk {
         &self.root
     }
 
-    /// Ends the process that uses it. Everything written stays.
+    /// Ends the process that uses the disk. Everything written stays.
     pub fn kill(&self) {
         files::at(&self.root, MemoryDisk::kill);
     }
@@ -78,7 +79,7 @@ impl SimulatedDisk {
         files::at(&self.root, MemoryDisk::cut_power);
     }
 
-    /// Begins a new process.
+    /// Lets a new process use the disk, after a kill or a power cut.
     pub fn use_again(&self) {
         files::at(&self.root, MemoryDisk::use_again);
     }
@@ -103,17 +104,17 @@ impl SimulatedDisk {
         files::at(&self.root, |disk| disk.break_at_next_vote(how));
     }
 
-    /// How it broke at a sync since the last call.
+    /// How the disk broke at a sync since the last call, if it did.
     pub fn take_broke(&self) -> Option<Broken> {
         files::at(&self.root, MemoryDisk::take_broke).flatten()
     }
 
-    /// Makes the next `count` syncs fail. Those of unfinished snapshots fail meanwhile, and do not count.
+    /// Makes the next `count` syncs fail. Syncs of unfinished snapshots also fail during that time, but are not counted.
     pub fn fail_syncs(&self, count: u32) {
         files::at(&self.root, |disk| disk.fail_syncs(count));
     }
 
-    /// Removes planned faults. Gives whether there were any.
+    /// Removes planned faults. Returns whether there were any.
     pub fn clear_faults(&self) -> bool {
         files::at(&self.root, MemoryDisk::clear_faults).unwrap_or_default()
     }

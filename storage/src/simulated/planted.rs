@@ -1,6 +1,6 @@
 //! Bugs of a disk and its users, planted one at a time to show that a simulation finds them.
 
-/// A bug, named for what it does.
+/// A deliberate bug that a simulation can switch on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Planted {
     /// A sync succeeds and stores nothing.
@@ -12,7 +12,7 @@ pub enum Planted {
 }
 
 impl Planted {
-    /// All of them.
+    /// All bugs that a simulation can switch on.
     pub const ALL: [Planted; 3] = [Planted::SyncNothing, Planted::EntriesUnsynced, Planted::VoteUnsynced];
 }
 

@@ -1,9 +1,9 @@
-//! Sequential reading and writing of files past the page cache (`O_DIRECT`).
+//! Sequential reading and writing of files with direct I/O, which bypasses the page cache (`O_DIRECT`).
 //!
-//! A snapshot is read at the next start at the earliest. Writing it through the cache would take more processor time than making it, evict
-//! pages that are in use, and leave the disk many bytes to write before the next sync of the Raft log returns. A gibibyte takes 5 s through
-//! the cache and 1 to 1.8 s past it. If the file system refuses, and on other systems than Linux, the cache is used, with a sync after
-//! every [`SNAPSHOT_SYNC_BYTES`].
+//! A snapshot is read at the next start at the earliest. Writing it through the cache would take more processor time than serializing it,
+//! evict pages that are in use, and leave the disk many bytes to write before the next sync of the Raft log returns. A gibibyte takes 5 s
+//! through the cache and 1 to 1.8 s with direct I/O. If the file system refuses, and on other systems than Linux, the cache is used, with
+//! a sync after every [`SNAPSHOT_SYNC_BYTES`].
 
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -16,17 +16,17 @@ use crate::platform::is_not_direct;
 #[derive(Debug)]
 struct DirectFile {
     file: File,
-    /// Whether it bypasses the page cache. Then reads and writes consist of whole blocks, in the file and in memory.
+    /// Whether the file bypasses the page cache. If so, reads and writes must be aligned to whole blocks, in the file and in memory.
     is_direct: bool,
 }
 
 impl DirectFile {
-    /// Reads or writes by `call`, and repeats that if it is interrupted or cannot bypass the cache.
+    /// Runs the read or write `call`. Retries if it is interrupted, and falls back to the page cache if direct I/O is refused.
     fn attempt<T>(&mut self, mut call: impl FnMut(&mut File) -> io::Result<T>) -> io::Result<T> {
         loop {
             match call(&mut self.file) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                // The disk has larger blocks, or a part of a block is left: the cache can do that.
+                // The disk has larger blocks, or only part of a block is left. The page cache has no such alignment rules.
                 Err(error) if is_not_direct(&error) && self.is_direct => self.go_through_cache()?,
                 done => return done,
             }
@@ -74,7 +74,7 @@ impl DirectWriter {
     /// Writes the rest of the buffer. It is durable only after [`sync`](Self::sync).
     pub(crate) fn flush(&mut self) -> io::Result<()> {
         if !self.buffer.filled().is_empty() {
-            // The file usually ends within a block.
+            // The file usually ends within a block, and direct I/O cannot write part of a block.
             self.to.go_through_cache()?;
             self.write_out()?;
         }
@@ -111,7 +111,7 @@ impl DirectWriter {
     }
 }
 
-/// A file being read.
+/// Reads a file sequentially, bypassing the page cache where possible.
 #[derive(Debug)]
 pub struct DirectReader {
     from: DirectFile,
@@ -131,7 +131,7 @@ impl DirectReader {
         self.taken = 0;
         self.buffer.clear();
         self.from.attempt(|file| self.buffer.fill(file))?;
-        // Unless the buffer is full, the next read, if any, begins within a block.
+        // After a short read, the next read would start within a block, which direct I/O does not allow.
         if self.buffer.is_full() { Ok(()) } else { self.from.go_through_cache() }
     }
 }
@@ -150,7 +150,7 @@ impl Read for DirectReader {
 /// Memory that begins at a multiple of [`DIRECT_BLOCK_BYTES`], as direct writes need it.
 #[derive(Debug)]
 struct Buffer {
-    /// One block longer than the used part.
+    /// One block longer than the buffer, so that the buffer can start at an aligned address.
     memory: Vec<u8>,
     start: usize,
     filled: usize,
@@ -212,7 +212,7 @@ mod tests {
         (0..=250).cycle().take(length).collect()
     }
 
-    /// Files of every length around a block's and the buffer's read back, written in pieces of several lengths.
+    /// Files with lengths around the block size and the buffer size must read back unchanged, whatever the size of the single writes.
     #[test]
     fn lengths_of_all_kinds_read_back() {
         let dir = tempfile::tempdir().unwrap();
@@ -245,7 +245,7 @@ mod tests {
         }
     }
 
-    /// Most file systems refuse such memory.
+    /// Most file systems refuse direct I/O from unaligned memory.
     #[test]
     fn memory_that_begins_within_a_block_is_written_and_read() {
         let dir = tempfile::tempdir().unwrap();

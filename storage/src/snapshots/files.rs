@@ -30,7 +30,8 @@ struct Inner {
     dir: PathBuf,
     /// Names of the files that were set aside at the opening.
     damaged: Vec<String>,
-    /// Never held while the directory is changed: a thread that only asks which snapshots there are must not wait for a disk.
+    /// The list of snapshots. This lock is never held while the directory is changed, so that a thread that only lists the snapshots does
+    /// not wait for the disk.
     state: Mutex<State>,
     /// Held while a file is renamed and old ones are removed.
     naming: Mutex<()>,
@@ -44,7 +45,7 @@ struct State {
 }
 
 impl State {
-    /// Adds a snapshot; gives those that are no longer kept.
+    /// Adds a snapshot, and returns the snapshots that are no longer kept.
     fn add(&mut self, new: SnapshotInfo) -> Vec<SnapshotInfo> {
         self.good.retain(|other| other.path != new.path);
         self.good.push(new);
@@ -55,8 +56,9 @@ impl State {
 }
 
 impl Snapshots {
-    /// Passes the newest file to `read` and checks it whole; the one before only if the newest is damaged, which `read` may report too.
-    /// Of all others only the header is checked. Damaged files are set aside, unfinished ones removed.
+    /// Passes the newest snapshot to `read`, and verifies the whole file. If that snapshot is damaged, which `read` may also report, the
+    /// previous one is tried. Of all other snapshots only the header is checked. Damaged files are set aside, and unfinished ones are
+    /// removed.
     pub(crate) fn open<T>(
         dir: &Path,
         mut read: impl FnMut(&mut SnapshotReader) -> io::Result<T>,
@@ -90,7 +92,7 @@ impl Snapshots {
         Ok((Self { inner: Arc::new(Inner { dir: dir.to_owned(), damaged, state, naming: Mutex::default() }) }, loaded))
     }
 
-    /// Checks every file but the newest, which the opening checked. Gives the name of the first damaged one.
+    /// Checks every file but the newest, which the opening checked. Returns the name of the first damaged one.
     pub fn find_damaged_older(&self) -> io::Result<Option<String>> {
         let older = self.state().good.iter().rev().skip(1).cloned().collect::<Vec<_>>();
         for info in older {
@@ -135,7 +137,7 @@ impl Snapshots {
         SnapshotReader::open(&info.path)
     }
 
-    /// Gives a complete, synced file its name, and removes the oldest.
+    /// Renames a complete, synced file to its final name, and removes the snapshots that are no longer kept.
     pub(crate) fn publish(&self, part: &Path, mut info: SnapshotInfo) -> io::Result<SnapshotInfo> {
         info.path = self.inner.dir.join(format!("{}-{}.{SUFFIX}", info.index, info.term));
         let _naming = self.inner.naming.lock().unwrap_or_else(PoisonError::into_inner);
@@ -181,7 +183,7 @@ fn is_damage(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof)
 }
 
-/// Calls `read` on the snapshot at `path`. Sets the file aside and gives none if it is damaged.
+/// Calls `read` on the snapshot at `path`. Sets the file aside and returns none if it is damaged.
 fn check<T>(path: &Path, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<Option<T>, OpenError> {
     match read(path) {
         Ok(value) => Ok(Some(value)),
@@ -190,7 +192,7 @@ fn check<T>(path: &Path, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<Op
             files::rename(path, path.with_extension("damaged")).map_err(OpenError::io(path))?;
             Ok(None)
         }
-        // From the operating system, or else from the caller that read the chunks.
+        // An error without an OS error code comes from decoding the snapshot, not from the disk.
         Err(source) if source.raw_os_error().is_some() => Err(OpenError::Io { path: path.to_owned(), source }),
         Err(source) => Err(OpenError::Snapshot { path: path.to_owned(), source }),
     }

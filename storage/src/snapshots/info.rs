@@ -13,30 +13,30 @@ pub(crate) const VERSION: u8 = 1;
 /// A complete snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotInfo {
-    /// Last entry in it.
+    /// Index of the last log entry that the snapshot includes.
     pub index: u64,
     /// Term of that entry.
     pub term: u64,
     /// Opaque bytes that the caller stored beside the state.
     pub meta: Bytes,
-    /// Path of the file.
+    /// The path of the file, in the directory `snapshots`.
     pub path: PathBuf,
-    /// Length of the file.
+    /// The length of the file in bytes.
     pub file_bytes: u64,
 }
 
 impl SnapshotInfo {
-    /// Opens the file to send it to a peer as it is. The handle stays readable when newer snapshots replace the file.
+    /// Opens the file to send its raw bytes to a peer. The handle stays readable when newer snapshots replace the file.
     pub fn open_raw(&self) -> io::Result<File> {
         File::open(&self.path)
     }
 }
 
-/// A snapshot that was read whole and found good, and what the caller made of its chunks.
+/// A snapshot that was read and verified completely, with the value that the caller built from its chunks.
 #[derive(Debug)]
 pub struct Loaded<T> {
-    /// The snapshot.
+    /// The description of the snapshot's file.
     pub info: SnapshotInfo,
-    /// The caller's value.
+    /// The value that the caller's `read` function returned.
     pub value: T,
 }

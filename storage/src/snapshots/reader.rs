@@ -13,11 +13,12 @@ use crate::disk::files;
 use crate::disk::frame::damaged;
 use crate::limits::{SNAPSHOT_CHUNK_BYTES, SNAPSHOT_META_BYTES};
 
-/// The chunks of a snapshot in order. Each was checked before it is returned; an error ends them. If none occurs, the whole file is good.
+/// Iterates over the chunks of a snapshot. Each chunk is verified before it is returned, and an error ends the iteration. If the iteration
+/// ends without an error, the whole file is intact.
 #[derive(Debug)]
 pub struct SnapshotReader<R = DirectReader> {
     file: R,
-    /// Of all bytes read so far.
+    /// The checksum of all bytes read so far.
     checksum: crc32fast::Hasher,
     index: u64,
     term: u64,
@@ -47,7 +48,7 @@ impl<R: Read> SnapshotReader<R> {
         Ok(reader)
     }
 
-    /// Last entry in the snapshot.
+    /// Index of the last log entry that the snapshot includes.
     pub fn index(&self) -> u64 {
         self.index
     }
@@ -114,7 +115,8 @@ impl<R: Read> SnapshotReader<R> {
         Ok(bytes)
     }
 
-    /// Reads bytes and gives them with their checksum, which also goes into the file's: each byte is hashed once.
+    /// Reads `length` bytes, and returns them with their checksum. That checksum is combined into the file's, so each byte is hashed only
+    /// once.
     fn take_vec(&mut self, length: usize) -> io::Result<(Vec<u8>, u32)> {
         let mut bytes = vec![0; length];
         self.file.read_exact(&mut bytes)?;

@@ -1,11 +1,11 @@
 //! Writing a snapshot file, from chunks of the state or from a peer's bytes.
 //!
-//! Layout, integers little-endian: `HFSN`, version (1 byte), index (8), term (8), length of meta (4), meta, CRC-32 of all that
-//! (4); then each chunk as length (4), CRC-32 (4), bytes; at the end a length of 0, the number of chunks (8), and the CRC-32
-//! of everything before it (4).
+//! Layout, integers little-endian: `HFSN`, version (1 byte), index (8), term (8), length of meta (4), meta, CRC-32 of all that (4); then
+//! each chunk as length (4), CRC-32 (4), bytes; at the end a length of 0, the number of chunks (8), and the CRC-32 of everything before it
+//! (4).
 //!
-//! The writer does not rest between chunks, and its thread has normal priority. Otherwise orders are slower for longer, and the snapshot
-//! costs more in all.
+//! The writer does not pause between chunks, and its thread has normal priority. A throttled writer would slow orders down for longer, and
+//! would cost more in total.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ impl Snapshots {
     }
 }
 
-/// An unfinished file. Dropped before it is published, it removes itself.
+/// An unfinished snapshot file. The file is removed if this value is dropped before it is published.
 #[derive(Debug)]
 struct Part {
     snapshots: Snapshots,
@@ -54,15 +54,15 @@ impl Part {
         self.file.put(bytes).map_err(|error| self.fault(&error))
     }
 
-    /// Adds to an error the file's name, the bytes written and those of the newest snapshot: on a full disk this tells how much room was
-    /// left, and how much is needed.
+    /// Adds context to an error: the file's name, the bytes written so far, and the size of the newest snapshot. On a full disk this tells
+    /// the operator how much room was left and how much is needed.
     fn fault(&self, error: &io::Error) -> io::Error {
         let newest = self.snapshots.newest().map_or_else(String::new, |newest| format!("; the newest one has {}", newest.file_bytes));
         let (path, written) = (self.path.display(), self.file.written());
         io::Error::new(error.kind(), format!("{path} could not be written after {written} bytes: {error}{newest}"))
     }
 
-    /// Writes the rest of the file and syncs it. It is still unfinished to all others.
+    /// Writes the rest of the file and syncs it. The file keeps its temporary name, so readers do not see it yet.
     fn complete(&mut self) -> io::Result<()> {
         if !self.is_durable {
             self.file.flush().map_err(|error| self.fault(&error))?;
@@ -75,7 +75,7 @@ impl Part {
         Ok(())
     }
 
-    /// Completes the file, calls `read` for what it holds, then gives it its name.
+    /// Completes the file, lets `read` describe its content, and then renames it to its final name.
     fn publish<T>(mut self, read: impl FnOnce(&Path) -> io::Result<Loaded<T>>) -> io::Result<Loaded<T>> {
         self.complete()?;
         let Loaded { info, value } = read(&self.path)?;
@@ -85,7 +85,7 @@ impl Part {
 
 impl Drop for Part {
     fn drop(&mut self) {
-        // A published file has another name by now.
+        // A published file has been renamed, so `NotFound` is expected.
         if let Err(error) = files::remove_file(&self.path)
             && error.kind() != io::ErrorKind::NotFound
         {
@@ -98,7 +98,7 @@ impl Drop for Part {
 #[derive(Debug)]
 pub struct SnapshotWriter {
     part: Part,
-    /// Of all bytes written so far.
+    /// The checksum of all bytes written so far.
     checksum: crc32fast::Hasher,
     chunks: u64,
     /// Describes the file; its length grows with each write.
@@ -153,7 +153,7 @@ impl SnapshotWriter {
         self.put_hashed(bytes, &hashed(bytes))
     }
 
-    /// Writes bytes whose checksum is known: it goes into the file's, so that each byte is hashed once.
+    /// Writes bytes whose checksum `own` is already known. It is combined into the file's checksum, so each byte is hashed only once.
     fn put_hashed(&mut self, bytes: &[u8], own: &crc32fast::Hasher) -> io::Result<()> {
         self.checksum.combine(own);
         self.info.file_bytes += bytes.len() as u64;

@@ -1,4 +1,4 @@
-//! A log with packs against one with plain items: while it packs, after a crash behind any batch, and after a scrub.
+//! Compares a log with packs to one with plain items: while it packs, after a crash following any batch, and after a scrub.
 //!
 //! The tests take the writer's steps themselves, with tiny packs and sets.
 
@@ -103,7 +103,7 @@ impl Rig {
         keys
     }
 
-    /// What the log claims to have is there, with all its keys, and no key lacks its page.
+    /// Asserts that every entry that the log claims to have is there with all its keys, and that no key lacks its page.
     fn assert_whole(&self, story: &Story) {
         let log = self.log();
         for index in 1..=log.appended_index().unwrap_or_default().0 {

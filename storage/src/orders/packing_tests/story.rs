@@ -1,4 +1,4 @@
-//! A seeded history with every kind of key, and all that a log tells of it.
+//! A seeded random history with every kind of key, and a way to collect the results of every kind of read from a log.
 
 use holdfast_inventory::{
     Act, ActResult, BuyerHash, Deed, Event, EventKind, KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp,
@@ -19,7 +19,7 @@ pub(in crate::orders) struct Story {
     entries: Vec<Vec<Event>>,
 }
 
-/// What the next event may refer to.
+/// Generates events, and tracks the orders to which the next event may refer.
 struct Teller {
     chance: SmallRng,
     heads: [Option<OrderRef>; BUYERS],
@@ -27,7 +27,7 @@ struct Teller {
     confirmed: Vec<OrderRef>,
 }
 
-/// Also the reference of the buyer's orders.
+/// The buyer's name, which is also the reference of the buyer's orders.
 pub(in crate::orders) fn name(buyer: usize) -> String {
     format!("buyer-{buyer}")
 }

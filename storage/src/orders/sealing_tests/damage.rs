@@ -18,7 +18,7 @@ fn flip(file: &Path, at: u64) {
     file.read_exact_at(&mut byte, at).and_then(|()| file.write_all_at(&[byte[0] ^ 4], at)).unwrap();
 }
 
-/// Reads every order as a caller does that has found no missing range a moment ago.
+/// Reads every order, like a caller that has just checked that no range is missing. Each read must be correct or report damage.
 fn assert_right_or_refused(rig: &Rig, plain: &Rig, story: &Story) {
     for order in (0..5).flat_map(|buyer| story.orders_of(buyer)) {
         let right = plain.log().order(order).unwrap();
@@ -75,7 +75,8 @@ pub(super) fn a_flipped_bit_anywhere_in_a_volume_fails_reads_until_it_is_repaire
         let rig = if at % 20 == 0 { rig.restarted() } else { rig };
         assert_eq!(set_aside_in(assert_refilled(rig, &plain, &story).root.path()), ["orders.damaged-1"]);
     }
-    // A pack of keys costs nothing, a pack of pages its entries and the one before, and the table all of the volume.
+    // Damage in a pack of keys loses nothing. In a pack of pages it loses that pack's entries and the one before, and in the table the
+    // whole volume.
     let whole = lost_entries[lost_entries.len() - 1];
     assert!(lost_entries.contains(&0) && lost_entries.iter().any(|lost| (1..whole).contains(lost)), "{lost_entries:?}");
 }

@@ -1,4 +1,4 @@
-//! A log with volumes against one with plain items: while it seals, after a power cut at any sync, with damage, and after a scrub.
+//! Compares a log with volumes to one with plain items: while it seals, after a power cut at any sync, with damage, and after a scrub.
 //!
 //! The tests take the steps of writer and sealer themselves, with tiny volumes.
 

@@ -86,7 +86,7 @@ pub(super) fn dropped_history_is_neither_fetched_nor_sent() {
     let (old, both) = (block(0, 10).unwrap(), block(0, 30).unwrap());
     rig.log().erase(&before(20));
     assert!(rig.log().missing() == [Missing { from: (LogIndex(20), 0), through: LogIndex(ENTRIES) }], "dropped history is awaited");
-    // These were on their way.
+    // These blocks were already in flight when the history was dropped.
     for block in [old, both] {
         rig.log().install(&block).unwrap();
     }

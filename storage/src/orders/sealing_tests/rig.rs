@@ -18,7 +18,7 @@ use crate::orders::packing_tests::story::{ENTRIES, Story};
 use crate::orders::page_writer::write_round;
 use crate::{Disk, OrderLog, Syncer};
 
-/// No database is ever large enough, so the tests rotate.
+/// Tiny sizes. No database reaches `volume_bytes`, so the tests decide when to rotate.
 const TINY: Packing =
     Packing { pack_bytes: 400, set_keys: 30, slice_keys: 20, volume_bytes: 1 << 30, volume_keys: 50, merged_bytes: 2_500, ..PACKING };
 /// The entries that a snapshot skips.
@@ -33,7 +33,7 @@ pub(super) struct Rig {
 #[derive(Default)]
 pub(super) struct Cuts {
     orders: OnceLock<PathBuf>,
-    /// Lengths by inode.
+    /// The synced length of each file, by inode.
     synced: Mutex<BTreeMap<u64, u64>>,
     left: Mutex<Vec<TempDir>>,
 }
@@ -74,7 +74,7 @@ pub(super) fn copy(from: &Path, to: &Path) -> Vec<(PathBuf, PathBuf)> {
 }
 
 impl Rig {
-    /// Below level 11.
+    /// An empty log below level 11.
     pub(super) fn new() -> Self {
         Self::open(tempfile::tempdir().unwrap(), &Disk::default())
     }
@@ -85,7 +85,7 @@ impl Rig {
         Self::open(root, &Disk { syncer: cuts.clone(), ..Disk::default() })
     }
 
-    /// At level 12.
+    /// Opens the log in `root` at level 12.
     pub(super) fn in_dir(root: TempDir) -> Self {
         let rig = Self::open(root, &Disk::default());
         rig.raise();
@@ -169,7 +169,7 @@ impl Rig {
         self.seal_all();
     }
 
-    /// What the log claims to have is there.
+    /// Asserts that every entry that the log claims to have is there.
     pub(super) fn assert_whole(&self, story: &Story) {
         for index in 1..=self.log().appended_index().unwrap_or_default().0 {
             let events = self.log().events_of(LogIndex(index)).unwrap();

@@ -6,7 +6,7 @@ use std::path::Path;
 use super::{Content, MemoryDisk};
 
 impl MemoryDisk {
-    /// A disk with all that a process sees of this one, stored, and with `to` in place of the root `from`.
+    /// A copy of this disk as a process sees it, with all content durable, and with the root `from` replaced by `to`.
     pub(crate) fn copy(&self, from: &Path, to: &Path, seed: u64) -> Self {
         let mut copy = Self { next_file: self.next_file, sync_us: self.sync_us, ..Self::new(seed) };
         for (path, entry) in &self.names {
