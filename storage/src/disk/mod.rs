@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `files`, `chance` | files and randomness: the system's, or a simulation's |
 //! | `durable_file`, `frame`, `queue`, `lock` | files replaced atomically; values with a checksum; bounded queues; the directory's lock |
-//! | `syncer`, `poison`, `watchdog`, `bell` | the sync; a store after a failure; a disk that does not answer; the signal that wakes a writer |
+//! | `syncer`, `poison`, `watchdog`, `bell` | the sync; a store after a failure; a disk that hangs; the signal that wakes a writer |
 //! | `open_error`, `abort` | why a directory was not opened; crash points for tests |
 //!
 //! A simulation replaces files, randomness and threads. Each replacement is an import in one small file: `files`, `bell` and `chance`

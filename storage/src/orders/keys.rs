@@ -3,9 +3,9 @@
 //! | key | value |
 //! |---|---|
 //! | `E` index position | a page: the entry's stamp and its events from that position on |
-//! | `S` index position index position | statuses that changed since acceptance, of a group of orders that begins at the first log position; the second log position is the newest change among them |
+//! | `S` index position index position | changed statuses of the order group at the first log position, up to a change at the second |
 //! | `K` sku index position | empty: the page at this log position accepts an order with this SKU |
-//! | `L` index position index position | a list of such marks, of pages of one region; the log positions are those of its first and last page |
+//! | `L` index position index position | a list of such marks within one region, named by its first and its last page |
 //! | `B` buyer index position | empty: a chain of this buyer's orders begins at this log position, and the state has forgotten it |
 //! | `P` index position index position | empty: the event at the second log position returned a part of the order at the first |
 //! | `N` index position index position | empty: the event at the second log position added options to the order at the first |

@@ -9,7 +9,7 @@
 //! | `items` | reading the items of one database, in any of their stored forms |
 //! | `volume`, `volume_writer` | an immutable file of history; writing and checking one |
 //! | `sealer`, `seal`, `health` | the thread that moves history into volumes; copying pages into one volume; tracking damage |
-//! | `packs`, `open_keys`, `runs`, `filter` | the storage forms of level 11: many items in one value; keys that wait for a pack; hashed keys; their filters |
+//! | `packs`, `open_keys`, `runs`, `filter` | from level 11 on: many items in one value; unpacked keys; hashed keys; Bloom filters |
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
 //! | `order_reader`, `biography` | an order, put together from all that the log has of it; its events |
 //! | `status_reader`, `later`, `options`, `marked_pages` | looking up statuses, partial returns, options, and a SKU's pages |
