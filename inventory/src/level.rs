@@ -1,17 +1,19 @@
-//! The replicated level: what a cluster may write and by which rules it judges.
+//! The replicated level: a version number that fixes which formats a cluster may write and which rules `apply` follows.
 //!
-//! A restart replays old entries with new code, replicas of two builds judge the same entries, and an entry that an old build cannot decode
-//! stops it. So every new command, request, event, outcome, part of a snapshot and every changed rule belongs to a level. Each level
-//! includes those before it. Below a level, `apply`, the digest and all written bytes are those of the builds that do not know it.
+//! Three things make it necessary: a restart replays old entries with new code, replicas of two builds apply the same entries, and an
+//! old build stops at an entry that it cannot decode. So every new command, request, event, outcome, snapshot section and changed rule
+//! belongs to a level. Each level includes the earlier ones. Below a level, `apply`, the digest and all stored bytes are the same as in
+//! the builds that do not know that level.
 //!
-//! The level starts at 0 and never falls. [`Command::RaiseLevel`](crate::Command::RaiseLevel) raises it, which the leader proposes only
-//! when every member runs a build that knows the new level. From then on peers and the data directory refuse older builds.
+//! The level starts at 0 and never falls. [`Command::RaiseLevel`](crate::Command::RaiseLevel) raises it. The leader proposes that
+//! command only when every member runs a build that knows the new level. From then on, peers and the data directory refuse older
+//! builds.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A level. [`Level::NEWEST`] lists what each one adds.
+/// A version of the cluster's formats and rules. The constants up to [`Level::NEWEST`] describe what each level adds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Level(pub u16);
 
@@ -19,9 +21,10 @@ impl Level {
     /// What version 0.1.0 writes.
     pub const RELEASED: Self = Self(0);
 
-    /// Forgets a buyer's units `buyer_retention` after the buyer's last key, unless a SKU with a buyer limit needs them. Remembered
-    /// adjustments have a bound of their own instead of `max_skus`. Orders may have a hold time and a note of their own and can be returned
-    /// in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and keys may be longer.
+    /// The state forgets a buyer's unit counts `buyer_retention` after the buyer's last idempotency key, unless a SKU with a buyer
+    /// limit needs them. Remembered adjustments get their own limit instead of `max_skus`. Orders may have their own hold time and
+    /// note, and can be returned in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and
+    /// keys may be longer.
     pub const SHOPS: Self = Self(1);
 
     /// Members join, are drained, get or lose their vote, and are removed. The state has a [member record](crate::MemberRecords) for each,
@@ -29,17 +32,17 @@ impl Level {
     /// does not know the disks of the first members.
     pub const MEMBERS: Self = Self(2);
 
-    /// Operators decide [who may ask what](crate::Policy), and history records their acts.
+    /// Operators set an [access policy](crate::Policy), and the audit log records their commands.
     pub const ACCESS: Self = Self(3);
 
     /// A SKU may have a [line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
     pub const LINES: Self = Self(4);
 
-    /// Every unfinished change of members can be taken back, and an operator can accept a gap in history that no node can fill.
+    /// Every unfinished membership change can be reverted, and an operator can accept a gap in history that no node can fill.
     pub const REPAIRS: Self = Self(5);
 
-    /// An order keeps the id of its payment, and history records who ends an order. Nobody can pass a line or steer a draw unseen. One buyer
-    /// has only a share of the tables that all buyers use.
+    /// An order keeps the id of its payment, and history records who ends an order. Nobody can bypass a waiting line or manipulate a
+    /// draw without leaving a trace. One buyer may fill only a share of the tables that all buyers use.
     pub const SAFEGUARDS: Self = Self(6);
 
     /// A SKU may be a sale, whose capacity, limit, hours and line cover the SKUs under it. A SKU may have [presales](crate::Presale).
@@ -56,20 +59,25 @@ impl Level {
     /// A SKU may have a [plan](crate::Plan) of seats, and stops. Its orders get seats, and operators block some.
     pub const SEATS: Self = Self(10);
 
-    /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before an opening, a
-    /// late confirm must fit the presale of its own order. Operators change [the room](crate::MoreParams) for plans, maps and erased orders.
+    /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before a SKU
+    /// opens, a late confirm must fit the presale of its own order. Operators can change [the capacities](crate::MoreParams) for seat
+    /// plans, seat maps and erased orders.
     ///
-    /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. A party
-    /// that sits apart sits as close together as it can. Operators [set a stock](crate::SetStock) to a number, and remove plans.
+    /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. An
+    /// order that cannot get adjacent seats gets seats as close together as possible. Operators can [set a stock](crate::SetStock) to a
+    /// number, and remove plans.
     pub const CHANGES: Self = Self(11);
 
-    /// A replaced order [keeps a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for longer](crate::OrderOption::CartBegan),
-    /// and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units off. A place in a line follows an exchange.
+    /// A replaced order [records a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for
+    /// longer](crate::OrderOption::CartBegan), and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units
+    /// off. When a line's order is exchanged, the buyer's place refers to the new order.
     ///
-    /// Goods past their own closing time take no exchange, and buyers who wait only for such goods stop no direct order. A replacement's
-    /// refusal counts the units that it brings. A reported shortfall stops late confirms.
+    /// No order can be exchanged for goods that are past their own closing time, and buyers who wait only for such goods block no
+    /// direct order. The refusal of a replacement counts the units that the old order frees. A reported shortfall of stock stops late
+    /// confirms.
     ///
-    /// A SKU may have a line while presales are still to end. Their orders pass the line, and history names an order's presale.
+    /// A SKU may have a waiting line before its presales have ended. Presale orders bypass the line, and history records an order's
+    /// presale.
     pub const CHAINS: Self = Self(12);
 
     /// The newest level that this build knows.

@@ -1,7 +1,8 @@
 //! When this process appended each entry to its log, so that a leader can say how old the oldest entry is that a member lacks.
 //!
 //! Entries share a span with their neighbours, and old spans are merged. An age is too low by [`limits::AGE_GRAIN_MS`] or by a
-//! [part](limits::AGE_ERROR_PART) of it at most. The stamps in the log would not do: entries of Raft itself have none, and the log is purged.
+//! [part](limits::AGE_ERROR_PART) of it at most. The stamps in the log would not do: entries of Raft itself have none, and the log is
+//! purged.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -10,7 +11,7 @@ use tokio::time::Instant;
 
 use crate::limits;
 
-/// The times of one log; a cheap handle.
+/// The append times of one Raft log. Clones share the data.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EntryAges(Arc<Mutex<Vec<Span>>>);
 
@@ -42,7 +43,8 @@ impl EntryAges {
         }
     }
 
-    /// The age of the entry at `index`. One that an earlier process appended counts from the first entry of this one.
+    /// The age of the entry at `index`. An entry from before this process started gets the age of the first entry that this process
+    /// appended.
     pub(crate) fn age(&self, index: u64) -> Duration {
         let spans = self.lock();
         let appended = spans.iter().rfind(|span| span.index <= index).map(|span| span.last);

@@ -1,8 +1,8 @@
 //! Makes the cluster accept the directory of a stopped node that it refuses as an older copy.
 //!
-//! The copy may have voted, or led, in terms that this directory does not know. If the node won one of those terms again, it would write other
-//! entries under the same ids, and replicas would differ unnoticed. So its term leaps past all of them. That also causes one election, after
-//! which no leader counts on entries that only the copy has acknowledged.
+//! The copy may have voted, or led, in terms that this directory does not know. If the node won one of those terms again, it would write
+//! other entries under the same ids, and replicas would differ unnoticed. So its term leaps past all of them. That also causes one
+//! election, after which no leader counts on entries that only the copy has acknowledged.
 
 use std::sync::mpsc;
 
@@ -14,7 +14,7 @@ use crate::stores::stored_term;
 use crate::types::Vote;
 use crate::{StartError, limits};
 
-/// Returns the node that the directory belongs to. Blocks. If it is interrupted, the directory is still refused.
+/// Readmits the directory, and returns the id of its node. Blocks. If this call is interrupted, the cluster still refuses the directory.
 pub fn readmit(data: &DataDir) -> Result<NodeId, StartError> {
     let node = data.peek()?.ok_or_else(|| OpenError::NoData(data.path().to_owned()))?.node;
     let (log, (done, saved)) = (data.log()?, mpsc::channel());

@@ -1,20 +1,21 @@
-//! Member records: what the cluster knows of each member id, and what its operators want of that member.
+//! Member records: what the cluster knows of each member id, and the state that operators want for that member.
 //!
-//! The membership of Raft says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward)
-//! makes the membership follow the records, one step at a time. So each act of an operator is one log entry, and the next leader can
-//! complete it.
+//! The Raft membership says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward)
+//! makes the membership follow the records, one step at a time. So each command of an operator is one log entry, and the next leader
+//! can complete the change.
 //!
-//! Promises:
+//! Guarantees:
 //!
 //! * An id belongs to one disk for ever, and a disk to one id. The record of a removed member is kept, so neither is used again.
-//! * One change of votes at a time: a second one is refused until the first is complete or taken back. Only removals
-//!   refuse no other change: they can't be taken back, and may wait for a dead member that the other change takes out.
-//! * From [`Level::REPAIRS`](crate::Level::REPAIRS) on, no other change of votes stands in the way of taking one back.
+//! * Only one vote changes at a time: a second change is refused until the first is complete or reverted. A pending removal is the
+//!   exception and blocks no other change. It cannot be reverted, and may be waiting for a dead member that the other change takes out.
+//! * From [`Level::REPAIRS`](crate::Level::REPAIRS) on, a change of votes can be reverted even while another one is pending.
 //! * The last voter keeps its vote.
-//! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its slices.
-//! * A repeated command has no further effect, so a caller without an answer may repeat it.
+//! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its
+//!   slices.
+//! * A repeated command has no further effect, so a caller that got no response may retry.
 //!
-//! Member records exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level has the first ones.
+//! Member records exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level carries the first ones.
 //!
 //! | file | holds |
 //! |---|---|
@@ -39,17 +40,18 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::NodeId;
 
-/// The nodes that receive the log, and those that vote, by the last membership entry. Written as it is: never add a field.
+/// The nodes that receive the log, and those that vote, by the last membership entry. The serialized layout is frozen: never add a
+/// field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Membership {
     /// All members, ascending. Those without a vote are learners.
     pub members: Vec<NodeId>,
-    /// The voters, ascending. While votes change there are two sets, the newer one last, and a decision needs a majority of each.
+    /// The voters, ascending. During joint consensus there are two sets, the newer one last, and a decision needs a majority of each.
     pub voters: Vec<Vec<NodeId>>,
 }
 
 impl Membership {
-    /// All of `nodes` vote.
+    /// Creates a membership in which all of `nodes` vote.
     pub fn of_voters(nodes: &[NodeId]) -> Self {
         let mut members = nodes.to_vec();
         members.sort_unstable();
@@ -81,12 +83,12 @@ impl Membership {
 /// All records, with the membership that should follow them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemberRecords {
-    /// Ascending by node.
+    /// Sorted by node id.
     records: Vec<MemberRecord>,
     membership: Membership,
 }
 
-/// The written form of [`MemberRecords`], in snapshots, in the digest and in the data directory.
+/// The serialized form of [`MemberRecords`], in snapshots, in the digest and in the data directory.
 #[derive(Serialize, Deserialize)]
 struct MemberRecordsV1<S, M> {
     records: S,
@@ -118,22 +120,22 @@ impl MemberRecords {
         Self { records: first.iter().map(MemberRecord::founded).collect(), membership }
     }
 
-    /// Whether there are none, as below the level.
+    /// Whether there are no records, as in a cluster whose level does not have them yet.
     pub fn is_empty(&self) -> bool {
         self.records.is_empty()
     }
 
-    /// All records by node, with those of removed members.
+    /// All records in order of node id, including those of removed members.
     pub fn iter(&self) -> impl Iterator<Item = &MemberRecord> {
         self.records.iter()
     }
 
-    /// The record of a member id, unless it was never given.
+    /// The record of a member id; `None` if the id was never assigned.
     pub fn get(&self, node: NodeId) -> Option<&MemberRecord> {
         self.records.binary_search_by_key(&node, |record| record.node).ok().map(|at| &self.records[at])
     }
 
-    /// The membership, as far as the log is applied.
+    /// The Raft membership as of the last applied entry.
     pub fn membership(&self) -> &Membership {
         &self.membership
     }
@@ -163,7 +165,7 @@ impl MemberRecords {
         self.membership.voters.iter().all(|voters| voters.contains(&node) == wants)
     }
 
-    /// The voters once the vote of `node` is as its record says.
+    /// The set of voters that results from giving or taking the vote of `node` as its record requires.
     pub fn voters_with(&self, node: NodeId) -> Vec<NodeId> {
         let mut voters = self.membership.voters().to_vec();
         let leaves = if self.wants_vote(node) { self.get(node).and_then(|record| record.replaces) } else { Some(node) };
@@ -195,12 +197,13 @@ impl MemberRecords {
         self.records.iter().map(|record| record.node).filter(|node| self.may_sell(*node))
     }
 
-    /// The lowest id above all that were ever given.
+    /// The lowest id above all that were ever assigned.
     pub fn next_free(&self) -> NodeId {
         NodeId(self.records.last().map_or(1, |record| record.node.0.saturating_add(1)))
     }
 
-    /// A membership entry was applied. Ends the stay of dropped members and of those whose vote was taken over.
+    /// Updates the records after a membership entry was applied. Members whose vote was taken over start leaving, and leaving members
+    /// that Raft has dropped are marked as gone.
     pub(crate) fn follow(&mut self, membership: Membership) {
         self.membership = membership;
         let replaced: Vec<NodeId> =
@@ -216,7 +219,7 @@ impl MemberRecords {
         self.forget_replaced();
     }
 
-    /// Ends the replacements of members that are gone.
+    /// Clears `replaces` wherever the replaced member is gone.
     fn forget_replaced(&mut self) {
         let gone: Vec<NodeId> = self.records.iter().filter(|record| record.stay == Stay::Gone).map(|record| record.node).collect();
         for record in &mut self.records {
@@ -224,8 +227,8 @@ impl MemberRecords {
         }
     }
 
-    /// Whether a member has the vote that it joined for. It got that only with the log. Of a member without a vote the membership does not say
-    /// whether it has the log, so the steward does: see [`MemberCommand::Arrived`].
+    /// Whether a new member has become a voter, which implies that it has caught up with the log. For a learner the membership does not
+    /// show that, so the steward reports it: see [`MemberCommand::Arrived`].
     fn has_arrived(&self, record: &MemberRecord) -> bool {
         record.vote && record.stay == Stay::Here && !self.membership.is_joint() && self.has_its_vote(record.node)
     }

@@ -1,4 +1,5 @@
-//! The id of a plan: the first half of the SHA-256 of its written rows and labels. It needs no secret, so a plan has the same id in every cluster.
+//! The id of a seat plan: the first half of the SHA-256 of its encoded rows and labels. The hash uses no secret, so a plan has the same
+//! id in every cluster.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
-/// The hash of a plan's rows. As text it has 32 hexadecimal digits. Written as it is: never add a field.
+/// The hash of a plan's rows. As text it has 32 hexadecimal digits. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PlanId(pub [u8; 16]);
 
-/// A text is not the id of a plan.
+/// The error for a text that is not a valid plan id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("the id of a plan has 32 hexadecimal digits")]
 pub struct NotAPlanId;

@@ -7,7 +7,7 @@
 //! * A file that is cut, changed or followed by other bytes is refused.
 //! * It has no text of an order that was erased up to its index, whether or not the node was scrubbed.
 //! * A log file has only applied entries, as they were logged: with texts that are erased later.
-//! * A folder is restored up to the first entry that it lacks, and says so. Files of two clusters are refused.
+//! * A folder is restored up to the first entry that it lacks, and the gap is reported. Files of two clusters are refused.
 //! * A restore founds a new cluster. It has another id and other disks, so no node of the old cluster is ever let in.
 //!
 //! | file | holds |

@@ -2,7 +2,8 @@
 //!
 //! One task writes and reads. It takes requests only while the stream of responses is polled, as many as fit into one write. The stream is
 //! complete when the input has ended and every request has its response; the next stream may then use the connection. It never closes half
-//! of the connection, because some relays do not pass that on. If the responses end earlier, the connection is broken; that is never success.
+//! of the connection, because some relays do not pass that on. If the responses end earlier, the connection is broken; that is never
+//! success.
 //!
 //! A request that only announces a commit may be sent late, or never: see `notices`.
 
@@ -59,7 +60,7 @@ where
 
 struct Exchange<S> {
     connection: Connection,
-    /// None after its end.
+    /// The requests to send. `None` once that stream has ended.
     input: Option<S>,
     notices: Notices,
     /// Requests that were sent and have no response yet.
@@ -74,7 +75,7 @@ impl<S> Exchange<S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
 {
-    /// The next response; none after the last one.
+    /// Sends the requests that are ready, and polls for the next response. Yields `None` after the last response.
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<AppendResult<TypeConfig>>, WireError>> {
         match (self.poll_write(cx), self.poll_response(cx)) {
             // Responses that arrived before the connection broke come first.

@@ -1,9 +1,9 @@
 //! Paces the log that a new member gets.
 //!
-//! A new member applies the whole log. At full speed that takes one of its cores, and its disk, until it is done. Buyers notice that wherever it
-//! shares a machine, a disk or a link with other nodes. Nobody waits for a member that neither votes nor sells, so it gets the log in small pieces
-//! at [`limits::CATCH_UP_BYTES_PER_SECOND`]. openraft takes the response to a piece as a partial success of its request. It ends its
-//! first probe at that response, so the rest of the probe is sent twice.
+//! A new member applies the whole log. At full speed that takes one of its cores, and its disk, until it is done. Buyers notice that
+//! wherever it shares a machine, a disk or a link with other nodes. No commit waits for a member that neither votes nor sells, so it gets
+//! the log in small pieces at [`limits::CATCH_UP_BYTES_PER_SECOND`]. openraft takes the response to a piece as a partial success of its
+//! request. It ends its first probe at that response, so the rest of the probe is sent twice.
 //!
 //! **The pace never keeps a member behind.** Its lag must shrink evenly to nothing within [`limits::CATCH_UP_MS`]. While it is behind that
 //! schedule, because the log is long or grows fast, the pieces leave without pauses. The time runs from a leader's first piece, over all
@@ -42,7 +42,7 @@ impl Newcomers {
 
     pub(super) fn has(&self, node: u64) -> bool {
         let Some((metrics, inventory)) = self.0.get() else { return false };
-        // Not the voters in the state: the entry that gives a member its vote may need that vote to commit.
+        // Use openraft's voters, not the applied ones: the entry that makes a member a voter may need that member's vote to commit.
         let votes = metrics.borrow_watched().membership_config.membership().voter_ids().any(|voter| voter == node);
         !votes && inventory.read().unwrap_or_else(PoisonError::into_inner).session_of(NodeId(node)).is_none()
     }
@@ -54,7 +54,7 @@ impl fmt::Debug for Newcomers {
     }
 }
 
-/// The time by which one leader brings one member level; a cheap handle.
+/// The time by which a new member should have caught up. Shared by all streams from one leader to that member.
 #[derive(Clone, Default)]
 pub(super) struct Deadline(Arc<Mutex<Option<Instant>>>);
 
@@ -67,7 +67,7 @@ impl Deadline {
     }
 }
 
-/// The requests of `input`, in paced pieces for as long as `is_new` says so.
+/// Splits the requests of `input` into paced pieces, for as long as `is_new` returns true.
 pub(super) fn paced<S>(
     input: S,
     deadline: Deadline,
@@ -87,9 +87,9 @@ struct Pace<S, F> {
     input: S,
     is_new: F,
     deadline: Deadline,
-    /// What is left of a request.
+    /// The part of the current request that is not sent yet.
     rest: Option<Request>,
-    /// From the first piece of this stream to the deadline, and the lag before that piece.
+    /// The catch-up schedule: the time from this stream's first piece to the deadline, and the member's lag at its start.
     schedule: Option<(Range<Instant>, u64)>,
     /// When the pause after the last piece ends.
     due: Instant,
@@ -112,7 +112,7 @@ impl<S: Stream<Item = Request> + Unpin, F: Fn() -> bool> Pace<S, F> {
         Some(request)
     }
 
-    /// Whether a member that lacks so many committed entries is ahead of its schedule.
+    /// Whether a member that lacks `lag` committed entries is ahead of its schedule.
     fn is_ahead(&mut self, lag: u64) -> bool {
         let now = Instant::now();
         let (span, first_lag) = self.schedule.get_or_insert_with(|| (now..self.deadline.join(now), lag));
@@ -161,8 +161,8 @@ mod tests {
     const ENTRY_BYTES: usize = limits::CATCH_UP_PIECE_BYTES / 4;
     const ENTRIES_PER_SECOND: u64 = limits::CATCH_UP_BYTES_PER_SECOND / ENTRY_BYTES as u64;
 
-    /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each request, and
-    /// the time on the paused clock.
+    /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each
+    /// request, and the time on the paused clock.
     async fn catch_up(length: u64, growth: u64, is_new: impl Fn() -> bool + Send + 'static) -> (Vec<usize>, Duration) {
         catch_up_by(Deadline::default(), length, growth, is_new).await
     }

@@ -10,28 +10,29 @@ use super::ledger::Ledger;
 
 /// How far the order log was compared with the state.
 pub enum History {
-    /// Completely. The state agrees with these sums.
+    /// The whole order log was compared, and the state agrees with these sums.
     Whole(Ledger),
-    /// Entries in this range are missing from it. A running node fetches pages that a snapshot skipped from a peer.
+    /// The order log lacks entries in this range. A running node fetches pages that a snapshot skipped from a peer.
     Missing {
         /// The first missing entry.
         from: LogIndex,
-        /// The last missing entry. Some before it may be there.
+        /// The last missing entry. Some entries between `from` and this one may be present.
         through: LogIndex,
-        /// Whether an operator has accepted the loss of all of them.
+        /// Whether an operator has accepted the loss of all missing entries.
         is_accepted: bool,
     },
-    /// It ends before the newest snapshot. Either the snapshot came from a peer or the order log lost its end; a start fetches the entries
-    /// in between from a peer in both cases.
+    /// The order log ends before the newest snapshot. Either the snapshot came from a peer or the order log lost its end; a start fetches
+    /// the entries in between from a peer in both cases.
     Behind {
         /// The last entry in the order log.
         reached: Option<LogIndex>,
         /// Index of the snapshot.
         snapshot: LogIndex,
     },
-    /// An operator has dropped its oldest part, so it does not add up to the stock. It begins with this entry, and has no gap.
+    /// An operator has dropped the oldest part of the order log, so the rest does not add up to the stock. The order log begins at this
+    /// index, and has no gap.
     Dropped(LogIndex),
-    /// It reaches this index, beyond the end of the log.
+    /// The order log reaches this index, which is beyond the end of the Raft log.
     Ahead(LogIndex),
 }
 
@@ -45,16 +46,17 @@ impl History {
     }
 }
 
-/// The index that the order log has certainly reached. The log purges an entry only when the order log is durable up to it, apart from
-/// recorded gaps. The same holds for a node's own snapshots. They look like those of a peer, but a cluster of one has no peers.
+/// The index that the order log must have reached. The Raft log purges an entry only when the order log is durable up to it, apart from
+/// recorded gaps. The same holds for a snapshot that this node made, but not for one from a peer. The two cannot be told apart, so the
+/// snapshot counts only in a cluster of one.
 pub(super) fn certainly_reached(data: &DataDir, purged: LogIndex, snapshot: Option<LogIndex>) -> Result<LogIndex, OpenError> {
     let is_founder_alone = data.peek()?.is_some_and(|own| own.cluster.is_some_and(|roster| roster.members.keys().eq([&own.node])));
     let is_alone = is_founder_alone && data.members()?.is_none_or(|known| known.records.iter().count() == 1);
     Ok(snapshot.filter(|_| is_alone).map_or(purged, |snapshot| snapshot.max(purged)))
 }
 
-/// Gives the order log the erased set of the newest snapshot, and records that the entries between its end and that snapshot are missing, as a
-/// start does.
+/// Gives the order log the erased set of the newest snapshot, and records that the entries between its end and that snapshot are missing,
+/// as a start does.
 pub(super) fn jump(orders: &OrderLog, snapshot: Option<&Inventory>) -> io::Result<Option<History>> {
     snapshot.map_or(Ok(()), |state| orders.erase_as_of(state.erased(), state.last_index()))?;
     let (reached, snapshot) = (orders.appended_index(), snapshot.map(Inventory::last_index));
@@ -114,8 +116,8 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
     Ok(())
 }
 
-/// Whether the order log has the events that an entry produces. They may be masked: a scrub or a peer may have known erasures that the replay
-/// has not reached.
+/// Whether the order log has the events that an entry produces. They may be masked: a scrub or a peer may have known erasures that the
+/// replay has not reached.
 pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
     let is_masked = |kept: &Event, produced: &Event| {
         let (own, previous) = match &produced.kind {

@@ -3,16 +3,16 @@
 //! The cluster clock is the leader's, and the wall clocks of a majority steer it. So one wrong clock can neither expire all holds nor keep
 //! them forever.
 //!
-//! A leader's clock advances with monotonic time and never goes back or stops. If a majority of the voters is ahead of it, it runs at double
-//! speed; if a majority is behind it, at half speed. A correction ends at the median and never overshoots. The price is that cluster time
-//! runs at the wrong speed during a correction.
+//! A leader's clock advances with monotonic time and never goes back or stops. If a majority of the voters is ahead of it, it runs at
+//! double speed; if a majority is behind it, at half speed. A correction ends at the median and never overshoots. The price is that cluster
+//! time runs at the wrong speed during a correction.
 //!
-//! **It steps only to a time that a majority of the clocks has reached**, so a wrong minority cannot put it ahead. The leader's own clock is
-//! one among the others. There are two kinds of steps:
+//! **It steps only to a time that a majority of the clocks has reached**, so a wrong minority cannot put it ahead. The leader's own clock
+//!   is one among the others. There are two kinds of steps:
 //!
 //! * A process starts without cluster time: it knows the last stamp of its log, or none in a new cluster. If it leads before a leader has
-//!   told it the time, it *settles*: it stamps nothing until it has measured a majority and stepped. A hold with an earlier stamp would expire
-//!   at the step.
+//!   told it the time, it *settles*: it stamps nothing until it has measured a majority and stepped. A hold with an earlier stamp would
+//!   expire at the step.
 //! * A leader that has the time never waits. It steps once, at the start of its term, if it is more than [`STEP_ABOVE`] behind.
 //!
 //! A majority means one of all *voters*, not of the measured clocks: with two of five voters down, two wrong clocks would be the median
@@ -37,9 +37,9 @@ pub(crate) struct Steering {
     paced_for: Millis,
     /// Whether a step may still be taken in this term.
     may_step: bool,
-    /// Whether the clock shows cluster time: it has settled, or a leader has told the time.
+    /// Whether the clock shows cluster time: this node has settled it as leader, or has received the time from a leader.
     has_time: bool,
-    /// Since when a settling leader has a majority of the clocks.
+    /// When a settling leader had first measured a majority of the wall clocks.
     measured_since: Option<Moment>,
 }
 
@@ -56,9 +56,9 @@ pub(crate) enum Pace {
 pub(crate) enum Steered {
     /// The pace was set.
     Paced(Pace),
-    /// The clock has the time from now on.
+    /// The clock was set for the first time, and shows cluster time from now on.
     Settled,
-    /// The clock has the earliest time of a majority whose clocks disagree. A later step may correct it.
+    /// The clock was set for the first time, to the earliest time of a majority whose clocks disagree. A later step may correct it.
     SettledInDoubt,
     /// The clock was set forward by this much. Raises an alarm.
     Stepped(Millis),
@@ -66,7 +66,8 @@ pub(crate) enum Steered {
     Unmeasured,
 }
 
-/// What the measured clocks say about a majority of the voters. If all of an odd number are measured, all three are the median.
+/// Bounds on the time that a majority of the voters' wall clocks shows. With an odd number of voters that are all measured, all three
+/// fields equal the median.
 struct Majority {
     /// A majority shows at least this.
     reached: Stamp,
@@ -98,7 +99,7 @@ impl Steering {
         Self { anchor, anchored: now, pace: Pace::Even, paced_for: Millis(0), may_step: false, has_time: false, measured_since: None }
     }
 
-    /// Whether the clock shows cluster time. Otherwise it is only not ahead of it.
+    /// Whether the clock shows cluster time. Otherwise its value is only a lower bound of cluster time.
     pub(crate) fn has_time(&self) -> bool {
         self.has_time
     }
@@ -122,10 +123,10 @@ impl Steering {
         }
     }
 
-    /// Records the time that a leader has told at most `age` ago.
+    /// Records the cluster time that a leader reported at most `age` ago.
     ///
-    /// This also sets the clock back, to the most that the leader's can show by now. Otherwise a follower whose hardware clock runs fast would
-    /// gain on the leader for months, and put cluster time ahead when it is elected.
+    /// This also sets the clock back, to the latest time that the leader's clock can show by now. Otherwise a follower whose hardware clock
+    /// runs fast would gain on the leader for months, and put cluster time ahead when it is elected.
     pub(crate) fn told(&mut self, stamp: Stamp, age: Millis, now: Moment) {
         let latest = stamp + Millis(age.0.saturating_mul(2)) + TOLERANCE;
         self.re_anchor(self.at(now).clamp(stamp, latest), now);
@@ -172,7 +173,7 @@ impl Steering {
         steered
     }
 
-    /// Takes the first step, however small: no stamp of this leader lies before it.
+    /// Sets the clock for the first time. It steps however small the gap is, because this leader has issued no stamp yet.
     fn settle(&mut self, now: Moment, majority: &Majority) -> Steered {
         let first = self.anchor.max(majority.reached);
         let is_open = majority.may_have_reached - first > STEP_ABOVE;
@@ -238,7 +239,7 @@ mod tests {
     #[test]
     fn a_follower_with_a_fast_hardware_clock_does_not_put_time_ahead_when_it_leads() {
         let mut clock = Steering::new(Stamp(0), at(0));
-        // It gains a tenth: 100 s in this time.
+        // The follower's clock runs 10 % fast, and would gain 100 s during this loop.
         for second in 0..=1_000 {
             clock.told(LOG + Millis(second * 1_000), Millis(10), at(second * 1_100));
         }
