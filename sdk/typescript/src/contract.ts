@@ -279,4 +279,6 @@ export const PROBLEMS = {
   "plan-in-use": { retry: false, harmless: true },
   "order-stale": { retry: false, harmless: true },
   "chain-too-long": { retry: false, harmless: true },
+  "order-dropped": { retry: false, harmless: true },
+  "history-in-use": { retry: false, harmless: true },
 } as const;

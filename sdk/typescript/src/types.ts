@@ -600,8 +600,8 @@ export interface FollowEventsQuery {
 }
 
 /**
- * The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost, or of one later event
- * whose order was lost in the gap.
+ * The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost or an operator has
+ * dropped, or of one later event whose order was among them.
  */
 export interface GapEvent {
   /** Log index: the gap's last, or that of the later event. */
@@ -618,6 +618,14 @@ export interface GapEvent {
   order_id?: string | null;
   /** That order's status after the event. */
   status?: OrderStatus | null;
+}
+
+/** Where history begins. An operator has dropped the orders, events and audit entries before it. */
+export interface HistoryBegin {
+  /** Log index of the first entry that is kept. */
+  index: number;
+  /** Everything from this time on is kept. */
+  at: Time;
 }
 
 /** One event of an order. */
@@ -653,6 +661,8 @@ export interface HistoryGap {
   through: number;
   /** When an operator accepted the loss. Absent until then. */
   accepted_at?: Time | null;
+  /** Only in the feed: these entries are not lost, but an operator has dropped all history before this time. */
+  dropped_before?: Time | null;
 }
 
 /** Answer to `GET /v1/me/skus/{sku}`: what the buyer of a token has of a SKU, or of all goods under a sale. */
@@ -984,6 +994,8 @@ export interface OrderList {
   facts?: OrderFacts[];
   /** The accepted gaps in history that may have taken orders of this page, or changes of them. */
   gaps?: HistoryGap[];
+  /** On the last page: where history begins, if an operator has dropped its oldest part. */
+  history_begin?: HistoryBegin | null;
   /** Cursor of the next page. Absent on the last page. */
   next?: string | null;
   /** With `q`: the number of orders that this page has looked at. */

@@ -118,6 +118,8 @@ PROBLEMS = {
     "plan-in-use": (False, True),
     "order-stale": (False, True),
     "chain-too-long": (False, True),
+    "order-dropped": (False, True),
+    "history-in-use": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

@@ -293,6 +293,8 @@ class HistoryGap(Model):
     """Log index of the last entry."""
     accepted_at: datetime | None = None
     """When an operator accepted the loss. Absent until then."""
+    dropped_before: datetime | None = None
+    """Only in the feed: these entries are not lost, but an operator has dropped all history before this time."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -575,8 +577,8 @@ class EventUnknown(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class GapEvent(Model):
-    """The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost, or of one later
-    event whose order was lost in the gap."""
+    """The event `history-gap` of the change feed. It takes the place of the events that an accepted gap has lost or an operator has
+    dropped, or of one later event whose order was among them."""
 
     index: int
     """Log index: the gap's last, or that of the later event."""
@@ -840,6 +842,16 @@ class OrderHistory(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
+class HistoryBegin(Model):
+    """Where history begins. An operator has dropped the orders, events and audit entries before it."""
+
+    index: int
+    """Log index of the first entry that is kept."""
+    at: datetime
+    """Everything from this time on is kept."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class PartialReturn(Model):
     """Units that were returned from an order that went on."""
 
@@ -903,6 +915,8 @@ class OrderList(Model):
     """With `facts`: one for each of `orders`, in the same order."""
     gaps: list[HistoryGap] = field(default_factory=list)
     """The accepted gaps in history that may have taken orders of this page, or changes of them."""
+    history_begin: HistoryBegin | None = None
+    """On the last page: where history begins, if an operator has dropped its oldest part."""
     next: str | None = None
     """Cursor of the next page. Absent on the last page."""
     searched: int | None = None
@@ -1237,5 +1251,7 @@ ProblemType: TypeAlias = Literal[
     "plan-in-use",
     "order-stale",
     "chain-too-long",
+    "order-dropped",
+    "history-in-use",
 ]
 """The problem types that this release knows."""
