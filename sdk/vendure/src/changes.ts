@@ -19,13 +19,14 @@ import { Holdfast } from "holdfast-sdk";
 import { In } from "typeorm";
 import { linesOf } from "./goods.js";
 import { due, HoldfastLink, PLACED } from "./link.js";
-import { isRefusal } from "./place.js";
+import { isDropped, isRefusal } from "./place.js";
 import { buyerOf, goodsOf, soon } from "./request.js";
 import { exchange, newest } from "./settle.js";
 import { LOG, Stock } from "./stock.js";
 
 const UNCONFIRMED = "Holdfast has not confirmed this order.";
 const NOTHING_TO_REPLACE = "This order has no units of Holdfast, so it cannot get more units from it. Create another order.";
+const DROPPED = "Holdfast has dropped this order with its old history, so it cannot get more units. Create another order.";
 
 @Injectable()
 export class Changes implements OnModuleInit {
@@ -88,9 +89,10 @@ export class Changes implements OnModuleInit {
     const link = await this.#lock(ctx, order);
     if (!link || linesOf(link.goods).length === 0) return;
     if (link.status === "late" || link.status === "paid") throw new IllegalOperationError(UNCONFIRMED);
+    const isOnlyChange = link.status === "confirmed";
     const change = { status: "changing" as const, buyer: buyerOf(customer.id) };
     await this.#links(ctx).update({ id: link.id }, change);
-    await this.#replace(ctx, Object.assign(link, change), order, true);
+    await this.#replace(ctx, Object.assign(link, change), order, true, isOnlyChange);
   }
 
   async refuseUnconfirmed(ctx: RequestContext, orders: Order[]): Promise<void> {
@@ -98,7 +100,8 @@ export class Changes implements OnModuleInit {
     if (links.some((link) => link.status !== "confirmed")) throw new IllegalOperationError(UNCONFIRMED);
   }
 
-  async #replace(ctx: RequestContext, { id, holdId, buyer, goods }: HoldfastLink, { code }: Order, mayRefuse: boolean): Promise<void> {
+  async #replace(ctx: RequestContext, link: HoldfastLink, { code }: Order, mayRefuse: boolean, hasSameUnits = false): Promise<void> {
+    const { id, holdId, buyer, goods } = link;
     if (holdId === null) return;
     const [{ orders }, signal] = [this.holdfast, soon()];
     try {
@@ -108,6 +111,9 @@ export class Changes implements OnModuleInit {
       await this.#links(ctx).update({ id }, { status: "confirmed", holdId: sold.id });
     } catch (error) {
       if (error instanceof IllegalOperationError) throw error;
+      // Another customer needs no stock. The row is due, so the outbox alerts staff.
+      if (isDropped(error) && hasSameUnits) return void (await this.#links(ctx).update({ id }, { status: "confirmed" }));
+      if (isDropped(error) && mayRefuse) throw new IllegalOperationError(DROPPED);
       if (mayRefuse && isRefusal(error)) throw new IllegalOperationError(`holdfast-${error.code} for ${error.problem.sku ?? code}`);
       Logger.warn(`The change of order ${code} is left to the outbox: ${error}`, LOG);
     }

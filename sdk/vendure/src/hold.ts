@@ -3,7 +3,7 @@
 import { type Order, type Orders, RefusedError } from "holdfast-sdk";
 import { surplus, type Units } from "./goods.js";
 import { MAX_ENDED_HOLDS, MAX_OTHER_HOLDS } from "./limits.js";
-import { isRefusal, LONGEST, place, replacing } from "./place.js";
+import { isDropped, isRefusal, LONGEST, place, replacing } from "./place.js";
 
 const LONG = { hold_ttl_ms: LONGEST, metadata: { long: true } };
 const SHORTAGES = ["buyer-limit", "sold-out", "insufficient-stock"];
@@ -78,13 +78,13 @@ function result(order: Order, attempt: number): Hold {
   return { holdId: order.id, attempt, expiresAt: order.expires_at };
 }
 
-/** The order, if it is still held. */
+/** The order, if it is still held. A drop of history never takes such an order. */
 export async function held(orders: Pick<Orders, "get">, id: string | null, signal?: AbortSignal): Promise<Order | undefined> {
   try {
     const order = id === null ? undefined : await orders.get(id, { signal });
     return order?.status === "held" ? order : undefined;
   } catch (error) {
-    if (error instanceof RefusedError && error.code === "unknown-order") return undefined;
+    if (isDropped(error) || (error instanceof RefusedError && error.code === "unknown-order")) return undefined;
     throw error;
   }
 }

@@ -10,24 +10,43 @@ import { linesOf } from "./goods.js";
 import { type Cart, type Hold, hold } from "./hold.js";
 import { MAX_SKUS } from "./limits.js";
 import { due, HoldfastLink, shipsAlike } from "./link.js";
-import { isRefusal } from "./place.js";
+import { isDropped, isRefusal } from "./place.js";
 import { confirm, exchange, newest, reduce, release } from "./settle.js";
+import { Staff } from "./staff.js";
 import { Stock } from "./stock.js";
+
+const AFTER_DROP = {
+  confirmed: "Changes of it no longer reach Holdfast. Cancelled units stay sold there: add stock to sell them again.",
+  changing: "Holdfast cannot take its change, so it cannot ship. Cancel what has not shipped, and create another order.",
+  paid: "Holdfast refuses new units for it, so it cannot ship. Nothing was refunded. Cancel and refund it, or create another order.",
+};
 
 @Injectable()
 export class Sales {
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Stock) private readonly stock: Stock,
+    @Inject(Staff) private readonly staff: Staff,
     @Inject(EventBus) private readonly events: EventBus,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
 
   async send(ctx: RequestContext, link: HoldfastLink, order: Order, signal: AbortSignal): Promise<void> {
     if (link.status === "paid" || link.status === "late") {
-      if (!(await this.#sell(link, order, signal))) return;
+      if (!(await this.#sell(ctx, link, order, signal))) return;
       if (order.state !== "Cancelled") await this.events.publish(new HoldfastConfirmedEvent(ctx, order.id));
     }
+    try {
+      await this.#follow(link, order, signal);
+    } catch (error) {
+      if (!isDropped(error)) throw error;
+      // No later try can succeed, so the outbox finishes the row.
+      await this.#alertDropped(ctx, order, link.status === "changing" ? "changing" : "confirmed");
+    }
+  }
+
+  /** Sends the changes of a sold order. */
+  async #follow(link: HoldfastLink, order: Order, signal: AbortSignal): Promise<void> {
     if (link.holdId === null) return;
     const { orders } = this.holdfast;
     let sold = await newest(orders, link.holdId, signal);
@@ -41,12 +60,17 @@ export class Sales {
   }
 
   /** Returns whether this call has made the row `confirmed`. */
-  async #sell(link: HoldfastLink, order: Order, signal: AbortSignal): Promise<boolean> {
+  async #sell(ctx: RequestContext, link: HoldfastLink, order: Order, signal: AbortSignal): Promise<boolean> {
     // One payment id for all tries and all payments of the order.
     const isSold = async () => link.holdId !== null && confirm(this.holdfast.orders, link.holdId, order.code, signal);
     if (link.status === "paid") {
-      if (await isSold()) return this.#confirmed(link);
-      if (!(await this.#set(link, { status: "late" }))) return false;
+      try {
+        if (await isSold()) return await this.#confirmed(link);
+        if (!(await this.#set(link, { status: "late" }))) return false;
+      } catch (error) {
+        // An earlier try may have confirmed the dropped order. So the row stays `paid`, which is never refunded.
+        if (!isDropped(error)) throw error;
+      }
     }
     // If staff have cancelled Holdfast's units meanwhile, the buyer misses nothing.
     if (linesOf(link.goods).length === 0) {
@@ -56,12 +80,17 @@ export class Sales {
     // A hold comes first, because one that is lost in a crash expires. A confirmed order would stay.
     const next = await this.#holdAgain(link, order, signal);
     if (!next) {
-      await this.#links.update({ id: link.id, status: "late", revision: link.revision }, { status: "refunding", ...due() });
+      if (link.status === "paid") await this.#alertDropped(ctx, order, "paid");
+      else await this.#links.update({ id: link.id, status: "late", revision: link.revision }, { status: "refunding", ...due() });
       return false;
     }
     if (!(await this.#set(link, { status: "paid", ...next }))) return false;
     if (await isSold()) return this.#confirmed(link);
     throw new Error("The new hold has ended before its confirm.");
+  }
+
+  #alertDropped(ctx: RequestContext, order: Order, status: keyof typeof AFTER_DROP): Promise<void> {
+    return this.staff.alertOnce(ctx, order, `Holdfast has dropped order ${order.code} with its old history. ${AFTER_DROP[status]}`);
   }
 
   /** Undefined if the order cannot have its units. */

@@ -4,6 +4,9 @@ import { type Order, type Orders, RefusedError } from "holdfast-sdk";
 import { type Goods, linesOf, surplus } from "./goods.js";
 import { digest, place, replacing } from "./place.js";
 
+/** The refusals of a release that show that the order is not held. */
+const NOT_HELD = ["order-state", "hold-expired", "unknown-order", "order-dropped"];
+
 /** Returns false if the payment must be refunded. Any error leaves that open. */
 export async function confirm(orders: Pick<Orders, "confirm">, id: string, payment: string, signal?: AbortSignal): Promise<boolean> {
   try {
@@ -52,6 +55,6 @@ export async function release(orders: Pick<Orders, "release">, id: string | null
   try {
     if (id !== null) await orders.release(id, { signal });
   } catch (error) {
-    if (!(error instanceof RefusedError && ["order-state", "hold-expired", "unknown-order"].includes(error.code ?? ""))) throw error;
+    if (!(error instanceof RefusedError && NOT_HELD.includes(error.code ?? ""))) throw error;
   }
 }

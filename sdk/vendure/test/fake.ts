@@ -10,7 +10,9 @@ export function refusal(code: string, fields: Problem = {}): RefusedError {
 export function fakeOrders() {
   const all: Order[] = [];
   const keys = new Map<string | undefined, { request: string; id: string }>();
+  const dropped = new Set<string>();
   const find = (id: string) => {
+    if (dropped.has(id)) throw refusal("order-dropped", { status: 410 });
     const order = all.find((order) => order.id === id);
     if (!order) throw refusal("unknown-order", { status: 404 });
     return order;
@@ -50,5 +52,5 @@ export function fakeOrders() {
     cancelUnits: async (id, lines: ReturnLine[], options) =>
       once(options?.idempotencyKey, lines, () => Object.assign(find(id), { lines: surplus(find(id).lines, lines) })),
   } satisfies Partial<Orders>;
-  return { all, add, find, calls };
+  return { all, add, find, dropped, calls };
 }
