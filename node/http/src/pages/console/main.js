@@ -61,6 +61,7 @@ async function make() {
     return made;
   } catch (error) {
     if (!isFailure(error)) throw error;
+    if (error.type === "order-dropped") return messageView("This order is no longer kept", error.message);
     return messageView([400, 404].includes(error.status) ? "Not found" : "This page cannot be shown now", error.message, true);
   }
 }
@@ -111,7 +112,7 @@ async function refresh() {
   } catch (error) {
     if (!isFailure(error)) throw error;
     // What the view shows was removed. After any other failure its numbers stay, in grey.
-    if (error.type === "unknown-sku") open();
+    if (error.type === "unknown-sku" || error.type === "order-dropped") open();
     else document.body.classList.add("behind");
   } finally {
     isRefreshing = false;

@@ -36,6 +36,13 @@ export interface Health {
   members: { id: number; reason?: string }[];
   capacities: { warning?: string; alarm: boolean; way_out: string }[];
   lost: { from: number; through: number; accepted_at?: string }[];
+  history_begin?: HistoryBegin;
+}
+
+/** An operator has dropped all orders before it. */
+export interface HistoryBegin {
+  index: number;
+  at: string;
 }
 
 export interface Member {
@@ -225,7 +232,7 @@ export interface ExportPage {
   rows: number;
   next?: string;
   gaps?: OrderList["gaps"];
-  history_begin?: { at: string };
+  history_begin?: HistoryBegin;
 }
 
 export interface Line extends Journey {
@@ -263,6 +270,8 @@ export interface OrderList {
   orders: Order[];
   unknown?: Order[];
   gaps?: { accepted_at?: string | null }[];
+  /** Only on the last page. */
+  history_begin?: HistoryBegin;
   next?: string | null;
   /** Of a search: the orders that this call has looked at, and the time of the oldest. */
   searched?: number;

@@ -54,7 +54,7 @@ export function goOn() {
 /** @param {string} id @param {Answer} answer */
 function takeOrder(id, { status, kind, body }) {
   if (status === 200) keepOrder(body);
-  if (kind === "unknown-order" || kind === "malformed") myOrders(myOrders().filter((order) => order.id !== id));
+  if (["unknown-order", "order-dropped", "malformed"].includes(kind)) myOrders(myOrders().filter((order) => order.id !== id));
 }
 
 /** Also reads the order that has replaced it: a guest has no other way to it. @param {string} id @param {AbortSignal} [signal] */
@@ -83,7 +83,7 @@ async function step(id, name, signal) {
   takeOrder(id, answer);
   if (answer.status === 200 && name === "extend") markOrder(id, { extended: true });
   if (answer.status === 409) await readOrder(id);
-  return answer.status === 200 || answer.status === 409;
+  return [200, 409, 410].includes(answer.status);
 }
 
 /** @param {Order} order @param {"extend" | "release"} name */

@@ -6,7 +6,7 @@ import { readTable, searchBox } from "../sales/table.js";
 import { h, patch } from "../ui/dom.js";
 import { card, figures, heading, link } from "../ui/parts.js";
 import { millis, number } from "../ui/words.js";
-import { clock } from "../ui/zones.js";
+import { clock, moment } from "../ui/zones.js";
 import { chartCard } from "./chart.js";
 import { feed } from "./feed.js";
 import { nodes } from "./nodes.js";
@@ -35,10 +35,12 @@ export function clusterView() {
     if (!overview) return;
     const { cluster, alarms, health, held, now_ms } = overview;
     const gaps = health.lost.filter((gap) => gap.accepted_at).map((gap) => ` The history of index ${gap.from} to ${gap.through} is lost.`);
+    const begin = health.history_begin ? ` History begins on ${moment(health.history_begin.at)}. Older orders were dropped.` : "";
+    const history = begin + gaps.join("");
     const filling = health.capacities.filter((capacity) => capacity.warning && !capacity.alarm);
     patch(
       top,
-      heading("Cluster", { below: `The machines that sell, as node ${cluster.node} saw them at ${clock(now_ms)}.${gaps.join("")}` }),
+      heading("Cluster", { below: `The machines that sell, as node ${cluster.node} saw them at ${clock(now_ms)}.${history}` }),
       alarms.length > 0 &&
         h(
           "ul",

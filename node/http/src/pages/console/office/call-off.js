@@ -28,6 +28,7 @@ const STEPS = [
   "Paid orders will be cancelled. Buyers keep what they have of other sales, and of retired items.",
   "You get the list of refunds. Holdfast moves no money and tells no buyer: your shop does both.",
 ];
+const NOT_KEPT = "are no longer kept, so they are not listed or cancelled here. If this sale had any, find and refund them in your shop.";
 const EARLIER =
   "Check whether your shop has refunded these already. If the call-off began in another browser or at another node, its refunds are here.";
 
@@ -72,7 +73,8 @@ export async function callOffTab(first) {
     const left = await unitsInOrders(sku);
     if (left === 0) return tell("good", h("p", {}, "The sale is called off. No order has units of it any more."));
     const named = refused.slice(0, ROWS_ON_A_PAGE).map(({ order, why }) => h("li", {}, orderLink(order.id), ` ${why}`));
-    const text = `Orders still have ${counted(left, "unit")}. Cancel them on their own pages, or continue.`;
+    const kept = listing.keptFrom && "Orders that are no longer kept cannot be cancelled, and their units stay sold. Cancel any others";
+    const text = `Orders still have ${counted(left, "unit")}. ${kept ?? "Cancel them"} on their own pages, or continue.`;
     tell("warn", h("p", {}, text), named.length > 0 && h("ul", {}, named));
   }
 
@@ -84,10 +86,14 @@ export async function callOffTab(first) {
     const onclick = () => download(`refunds-${slug(sku)}.csv`, refundsCsv(all, isOfCallOff), "text/csv");
     const save = h("button", { type: "button", onclick }, "Download the refunds");
     const before = began() < Infinity ? `Cancelled before ${moment(began(), true)}` : "Cancelled so far";
+    const older = listing.keptFrom && `Orders from before ${moment(listing.keptFrom)} ${NOT_KEPT}`;
+    const isWhole = !older && !listing.hasGaps;
+    const none = isWhole ? "No paid order was cancelled, so nothing is to be refunded." : "None of the listed orders needs a refund.";
     patch(
       lists,
+      older && notice("warn", h("p", {}, older)),
       listing.hasGaps && notice("warn", h("p", {}, "This node lacks a part of the history, so refunds may be missing.")),
-      all.length > 0 ? h("div", "buttons", save) : h("p", "soft", "No paid order was cancelled, so nothing is to be refunded."),
+      all.length > 0 ? h("div", "buttons", save) : h("p", "soft", none),
       ours.length > 0 && card(`${counted(ours.length, "refund")} for your shop to make`, refundTable("Refunds", ours, items)),
       earlier.length > 0 && card(before, h("p", "soft", EARLIER), refundTable("Earlier cancellations", earlier, items)),
     );

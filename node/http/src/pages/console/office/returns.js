@@ -11,11 +11,14 @@ import { Wrong } from "../ui/forms.js";
 import { counted, number } from "../ui/words.js";
 
 /** @import { Line, Order, OrderFacts, OrderList } from "../types.js" */
-/** @typedef {{orders: (Order & OrderFacts)[], hasGaps: boolean, isOurs: (order: Order, line: Line) => boolean}} Listing */
+/**
+ * `keptFrom` is the time before which an operator has dropped all orders.
+ * @typedef {{orders: (Order & OrderFacts)[], hasGaps: boolean, keptFrom?: string, isOurs: (order: Order, line: Line) => boolean}} Listing
+ */
 /** Shows how far the work is, and throws to end it. @typedef {(text: string, done?: number, all?: number) => void} Progress */
 
 /** Other refusals, such as that of a key, would be the same for every order. */
-const OF_ONE_ORDER = ["unknown-order", "order-state", "hold-expired", "more-than-left", "order-erased", "order-replaced"];
+const OF_ONE_ORDER = ["unknown-order", "order-dropped", "order-state", "hold-expired", "more-than-left", "order-erased", "order-replaced"];
 
 /** @param {string} name */
 async function readItems(name) {
@@ -47,6 +50,7 @@ export async function readOrders(sku, progress) {
     const facts = new Map(page.facts?.map((one) => [one.id, one]));
     listing.orders.push(...page.orders.map((order) => ({ ...order, ...facts.get(order.id) })));
     listing.hasGaps ||= Boolean(page.gaps?.length);
+    listing.keptFrom = page.history_begin?.at;
     cursor = page.next;
     if (listing.orders.length > MAX_CALLED_OFF_ORDERS)
       throw new Wrong(`This page takes ${number(MAX_CALLED_OFF_ORDERS)} orders. Ask an operator to run “holdfast order cancel --sku”.`);
@@ -75,17 +79,21 @@ async function returnUnits(order, listing, any_age) {
  */
 export async function returnAll(sku, progress) {
   const refusals = /** @type {Map<string, string>} */ (new Map());
+  /** The next round does not list these. */
+  const dropped = /** @type {Order[]} */ ([]);
+  const withReason = (/** @type {Order} */ order) => ({ order, why: refusals.get(order.id) ?? "It has changed meanwhile." });
   for (let round = 0; ; round++) {
     const listing = await readOrders(sku, progress);
     const isLive = (/** @type {Order} */ { status }) => status === "held" || status === "confirmed";
     const open = listing.orders.filter((order) => isLive(order) && order.lines.some((line) => listing.isOurs(order, line)));
     if (open.length === 0 || round === CALL_OFF_ROUNDS)
-      return { listing, refused: open.map((order) => ({ order, why: refusals.get(order.id) ?? "It has changed meanwhile." })) };
+      return { listing, refused: [...open, ...dropped].map(withReason) };
     let done = 0;
     await inTurns(open, CALLS_AT_ONCE, async (order) => {
       progress(`Cancelling: ${number(done)} of ${counted(open.length, "order")}. Keep this page open.`, done, open.length);
       await returnUnits(order, listing).catch((error) => {
         if (!isFailure(error, ...OF_ONE_ORDER)) throw error;
+        if (error.type === "order-dropped" && !dropped.some(({ id }) => id === order.id)) dropped.push(order);
         refusals.set(order.id, error.message);
       });
       done++;

@@ -100,7 +100,7 @@ async function exactly({ q, ...filters }) {
 async function list(title, none, query, isWanted) {
   const [element, orders, items] = [h("section", "card stack"), /** @type {Order[]} */ ([]), catalog()];
   let cursor = /** @type {string | null | undefined} */ ("");
-  let [searched, backTo, hasGaps, isReading] = [0, "", false, false];
+  let [searched, backTo, keptFrom, hasGaps, isReading] = [0, "", "", false, false];
 
   const add = (/** @type {Order[]} */ found) => orders.push(...found.filter(({ id }) => !orders.some((order) => order.id === id)));
 
@@ -109,8 +109,9 @@ async function list(title, none, query, isWanted) {
     const found = `${counted(orders.length, "order")}${cursor ? " so far" : ""}.`;
     const back = backTo && `, back to ${moment(backTo)}`;
     const part = ` Looked at the newest ${counted(searched, "order")}${back}. Older ones are not searched yet.`;
-    const scope = cursor ? part : " All orders were searched.";
-    return `${orders.length > 0 || cursor ? found : none}${query.q && (cursor || !filtered) ? scope : ""}${filtered}`;
+    const scope = cursor ? part : ` All ${keptFrom && "kept "}orders were searched.`;
+    const older = keptFrom && ` Orders from before ${moment(keptFrom)} are no longer kept: look for them in your shop.`;
+    return `${orders.length > 0 || cursor ? found : none}${query.q && (cursor || !filtered) ? scope : ""}${filtered}${older}`;
   }
 
   async function readMore() {
@@ -120,6 +121,7 @@ async function list(title, none, query, isWanted) {
       const page = await call(withQuery("/v1/orders", { ...query, cursor, limit: isWanted ? LARGEST_PAGE : wanted - orders.length }));
       add(ordersOf(page).filter(isWanted ?? Boolean));
       hasGaps ||= Boolean(page.gaps?.length);
+      keptFrom = page.history_begin?.at ?? "";
       [cursor, searched, backTo] = [page.next, searched + (page.searched ?? 0), page.searched_back_to ?? backTo];
     }
     if (isFirst && cursor && !isWanted) add(await exactly(query));

@@ -49,7 +49,7 @@ export function notedRequest(name, attempt) {
         return await send({ ...request, anyAge: true });
       }
       // "Not now" says nothing about an earlier attempt. A refusal by the order or its units does.
-      if (isFailure(error) && !error.isUnknown && (!isRepeat || [404, 409, 412, 422].includes(error.status)))
+      if (isFailure(error) && !error.isUnknown && (!isRepeat || [404, 409, 410, 412, 422].includes(error.status)))
         sessionStorage.removeItem(note);
       throw error;
     } finally {
