@@ -7,11 +7,12 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import Any
 
 import httpx
 import pytest
-from holdfast import AsyncHoldfast, Holdfast, HoldfastError, OutcomeUnknownError, sign_buyer_token
+from holdfast import AsyncHoldfast, Holdfast, HoldfastError, OutcomeUnknownError, RefusedError, sign_buyer_token
 from scripted import FILE, ORDER, Exchange, Node, Nodes, Seen
 
 both_clients = pytest.mark.parametrize("kind", [Holdfast, AsyncHoldfast])
@@ -244,3 +245,26 @@ def test_the_other_calls_go_on_if_the_thread_that_sends_is_interrupted(nodes: No
     pytest.raises(KeyboardInterrupt, shop.client.orders.create, **ORDER)
     others.result(30)
     assert node.sizes == [1, 1, 3, 1, 1]
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
+def test_a_dropped_order_is_refused_at_once_and_without_a_refund_alone_and_joined(nodes: Nodes, kind: Kind) -> None:
+    def dropped(exchange: Exchange) -> None:
+        answers.wait(30)
+        problem = {"type": "urn:holdfast:problem:order-dropped", "status": 410}
+        results = [{"problem": problem} for _ in exchange.items]
+        exchange.answer({"status": 200, "json": {"results": results}} if results else {"status": 410, "json": problem})
+
+    async def run() -> None:
+        shop = Shop(kind, node, key=SHOP_KEY)
+        for count, name in enumerate("abcd", 1):
+            shop.start(name, partial(shop.client.orders.confirm, name))
+            await (shop.sent(count) if count <= 2 else shop.waiting(count - 2))
+        answers.set()
+        for error in await asyncio.gather(*shop.calls.values(), return_exceptions=True):
+            assert isinstance(error, RefusedError) and error.code == "order-dropped" and not error.refund_required
+
+    answers, node = threading.Event(), nodes.start(dropped)
+    asyncio.run(run())
+    assert node.sizes == [1, 1, 2]

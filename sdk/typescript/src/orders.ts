@@ -87,7 +87,7 @@ export class Orders {
     return this.#caller.call("listOrders", { query, headers: { "holdfast-metadata": "all" } }, options);
   }
 
-  /** The orders of all pages, for `for await`. Only `page` tells of accepted gaps in history, and has the orders of unknown status. */
+  /** The orders of all pages, for `for await`. Only `page` tells of lost or dropped history, and has the orders of unknown status. */
   list(query: ListOrdersQuery = {}, options?: CallOptions): AsyncGenerator<Order, void> {
     const read = (cursor: string | undefined) => this.page({ ...query, cursor }, options);
     return walk(query.cursor ?? undefined, read, (page) => page.orders);

@@ -9,7 +9,7 @@ import { inspect } from "node:util";
 import { ClusterChangedError, Holdfast, OutcomeUnknownError, ProtocolError, UnavailableError, UsageError } from "../src/index.js";
 import { MessageReader } from "../src/sse.js";
 import { foreignField } from "../src/subject.js";
-import { act, down, FILE, node, ORDER } from "./script.js";
+import { act, down, FILE, node, ORDER, type Seen, serve } from "./script.js";
 
 const KEY = { idempotencyKey: "k" };
 const PATIENT = { attemptTimeoutMs: 5000 };
@@ -241,4 +241,19 @@ describe("a feed", { concurrency: true }, () => {
     }
     assert.throws(() => [...new MessageReader().push(new Uint8Array(2 ** 20 + 1))], ProtocolError);
   });
+});
+
+it("a dropped order is refused at once and without a refund, alone and joined", async (test) => {
+  const problem = { type: "urn:holdfast:problem:order-dropped", status: 410 };
+  const seen: Seen[] = [];
+  const api = await serve(test, (calls, response) => {
+    seen.push(...calls);
+    const joined = { status: 200, json: { results: calls.map(() => ({ problem })) } };
+    act(calls[0]?.isJoined ? joined : { status: 410, json: problem }, response);
+  });
+  const { orders } = new Holdfast({ api, ...PATIENT });
+  const calls = [orders.get("o"), orders.cancel("o"), ...["a", "b", "c", "d"].map((id) => orders.confirm(id))];
+  await Promise.all(calls.map((call) => assert.rejects(call, { name: "RefusedError", code: "order-dropped", refundRequired: false })));
+  assert.equal(seen.length, calls.length);
+  assert.ok(seen.some((call) => call.isJoined));
 });

@@ -57,7 +57,7 @@ class AsyncOrders:
         return await self._caller.call(_listing(query))
 
     async def list(self, **query: Unpack[params.ListOrdersQuery]) -> AsyncIterator[models.Order]:
-        """The orders of all pages. Only `page` tells of accepted gaps in history, and has the orders of unknown status."""
+        """The orders of all pages. Only `page` tells of lost or dropped history, and has the orders of unknown status."""
         async for page in walk(self._caller, _listing, query, "cursor"):
             for order in page.orders:
                 yield order

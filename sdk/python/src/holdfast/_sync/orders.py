@@ -59,7 +59,7 @@ class Orders:
         return self._caller.call(_listing(query))
 
     def list(self, **query: Unpack[params.ListOrdersQuery]) -> Iterator[models.Order]:
-        """The orders of all pages. Only `page` tells of accepted gaps in history, and has the orders of unknown status."""
+        """The orders of all pages. Only `page` tells of lost or dropped history, and has the orders of unknown status."""
         for page in walk(self._caller, _listing, query, "cursor"):
             for order in page.orders:
                 yield order
