@@ -13,7 +13,7 @@
 //! would diverge from them.
 //!
 //! **Large entries and other work.** One API call may bring 8,192 orders. As one entry they would occupy a thread of a busy machine for 50
-//! to 130 ms. A node with one worker thread answers no heartbeat meanwhile, and the leader's lease is 150 ms. So an entry holds 2,048
+//! to 130 ms. A node with one worker thread answers no heartbeat meanwhile, and the leader's lease is 250 ms. So an entry holds 2,048
 //! requests at most, unless configured, and the machine yields after [`limits::APPLY_BYTES`]. `block_in_place` would not help, because
 //! readers of the state wait for its lock anyway. The price:
 //!

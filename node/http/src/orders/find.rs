@@ -239,7 +239,8 @@ pub(super) fn dropped<P: Port>(app: &App<P>) -> Reply {
     let before = app.history_begin().map_or_else(String::new, |begin| format!(" before {}", begin.at));
     let detail =
         format!("An operator has dropped the history{before}, and this order with it. It may have been paid: look in your own records.");
-    Reply::new(ProblemKind::OrderDropped, detail)
+    let inventory = app.port.inventory();
+    Reply::new(ProblemKind::OrderDropped, detail).at(inventory.last_index(), inventory.clock())
 }
 
 /// Whether the order log has everything about an order. That needs the order's own page and, if the state no longer knows the status, every

@@ -88,7 +88,7 @@ pub(super) async fn a_dropped_order_is_gone_and_calls_for_no_refund() {
         shop.buy("change", &change.to_string()).await,
     ];
     for reply in others.into_iter().chain([paid]) {
-        assert!(reply.status == 410 && reply.problem() == "order-dropped", "{reply:?}");
+        assert!(reply.status == 410 && reply.problem() == "order-dropped" && reply.headers.contains_key("holdfast-stamp"), "{reply:?}");
     }
     assert_eq!(shop.get("/v1/skus/tee").await.body["confirmed"], 4);
     assert_eq!(cancel(&shop, &kept, "", WHOLE).await.body["status"], "cancelled");
