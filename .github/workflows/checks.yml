@@ -1,4 +1,5 @@
-# Only calls the scripts of .ci, which run the same on any machine. It has never run on GitHub; `.ci/long workflow` lints it.
+# Calls the scripts of .ci, which run the same on any machine, and checks the advisories, which need the network.
+# It has never run on GitHub; `.ci/long workflow` lints it.
 name: checks
 
 on:
@@ -30,6 +31,16 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
+
+  deny:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          command: check
 
   long:
     runs-on: ubuntu-24.04
