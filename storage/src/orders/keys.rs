@@ -26,6 +26,7 @@
 //! | `F` run piece | a piece of the filter of a run |
 //! | `M` `I` | the pages whose keys are all stored, and the number of runs |
 //! | `M` `L` | from level 12 on: the ranges that other layers have lost, and that `MG` already includes |
+//! | `M` `B` | from level 12 on: the first entry that is not dropped |
 //!
 //! A round of plain items is written in key order. So a key that points to a page must begin with a letter after `E`, or a crash could
 //! leave the key without its page. A key that contains a text of an order, or a hash of one, must end with the log position of that order,
