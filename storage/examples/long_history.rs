@@ -155,8 +155,8 @@ impl Shop {
         };
         wait_while(&|| dir.join("orders/db").exists());
         println!("sealed_ms={}\nsealed_bytes={}", began.elapsed().as_millis(), log.size_on_disk()?);
-        let (begin, last) = (self.at(self.orders / 10).index, log.appended_index().unwrap_or_default());
-        dropped.drop_before(begin);
+        let (first_kept, last) = (self.at(self.orders / 10).index, log.appended_index().unwrap_or_default());
+        dropped.drop_before(first_kept);
         log.request_scrub(&dropped, last);
         wait_while(&|| log.scrubbed_index() < last);
         println!("dropped_ms={}\nkept_bytes={}", began.elapsed().as_millis(), log.size_on_disk()?);
@@ -164,7 +164,7 @@ impl Shop {
             return Err(alarm.into());
         }
         for number in 0..self.orders {
-            let due = Vec::from_iter(Some(self.at(number)).filter(|order| order.index >= begin));
+            let due = Vec::from_iter(Some(self.at(number)).filter(|order| order.index >= first_kept));
             let is_cancelled = (2 * number).is_multiple_of(CANCEL_EVERY) && 2 * number < self.orders;
             let status = if is_cancelled { Status::Cancelled } else { Status::Confirmed };
             let stored = log.order(self.at(number))?.map(|stored| (stored.status.status, stored.options.payment().is_some()));

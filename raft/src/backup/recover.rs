@@ -114,9 +114,9 @@ impl Backup {
         let (state, head) = (&self.state, reader.head);
         let (index, clock, level, digest) = (state.last_index(), state.clock(), state.level(), state.digest());
         self.manifest = Manifest { node: head.node, index, clock, level, digest, log_end: None, ..self.manifest.clone() };
-        let begin = (state.erased().dropped_before(), 0);
-        self.manifest.gaps.retain(|gap| gap.through >= begin.0);
-        self.manifest.gaps.iter_mut().for_each(|gap| gap.from = gap.from.max(begin));
+        let kept = (state.erased().dropped_before(), 0);
+        self.manifest.gaps.retain(|gap| gap.through >= kept.0);
+        self.manifest.gaps.iter_mut().for_each(|gap| gap.from = gap.from.max(kept));
         self.logs.push(path.to_owned());
         Ok(is_reached)
     }

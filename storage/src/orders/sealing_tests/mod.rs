@@ -103,7 +103,7 @@ fn a_scrub_of_a_running_log_leaves_no_erased_text_or_hash_in_any_file() {
         assert!(rig.seal());
     }
     assert_eq!(traces(&rig), (0, 0), "texts are left");
-    let for_backup = |erased| rig.log().pages_masked_by(erased, (LogIndex(1), 0), LogIndex(ENTRIES), usize::MAX);
+    let for_backup = |erased: &ErasedOrders| rig.log().pages_masked_by(erased, (LogIndex(1), 0), LogIndex(ENTRIES), usize::MAX);
     assert!(for_backup(&ErasedOrders::default()).is_err() && for_backup(&erased).is_ok(), "an older backup gets the erasure");
     assert!(!rig.files_with(story::name(1).as_bytes()).is_empty());
     rig.round();
