@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::order::{is_false, metadata};
-use crate::{Metadata, NewLine, OrderInfo, Problem, whole};
+use crate::order::is_false;
+use crate::{NewKeyedOrder, OrderInfo, Problem};
 
 /// Body of `POST /v1/orders/batch`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -30,62 +30,6 @@ impl<'a> NewOrders<'a> {
     pub fn new(orders: Vec<NewKeyedOrder<'a>>) -> Self {
         Self { joined: false, orders }
     }
-}
-
-/// One order of a batch, with its own key.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = KeyedOrder)]
-#[non_exhaustive]
-pub struct NewKeyedOrder<'a> {
-    /// The order is created at most once per key: 1–255 visible ASCII characters.
-    #[serde(borrow)]
-    #[schema(value_type = String, pattern = "^[!-~]{1,255}$")]
-    pub idempotency_key: Cow<'a, str>,
-    /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
-    #[serde(borrow)]
-    #[schema(value_type = String, pattern = "^[!-~]{1,255}$")]
-    pub buyer: Cow<'a, str>,
-    /// 1–16 lines. Either all of them are accepted or none. Lines with the same SKU are added up, to at most 1,000 units.
-    #[serde(borrow)]
-    #[schema(min_items = 1, max_items = 16)]
-    pub lines: Vec<NewLine<'a>>,
-    /// Confirm the order immediately instead of holding the units.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub confirm: bool,
-    /// How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed immediately.
-    /// Not together with `confirm`. Default: the settings of its SKUs.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
-    pub hold_ttl_ms: Option<u64>,
-    /// The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
-    pub reference: Option<Cow<'a, str>>,
-    /// Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "metadata::optional")]
-    #[schema(value_type = Option<Object>)]
-    pub metadata: Option<Metadata>,
-    /// The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
-    /// claim `presale` instead.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
-    pub presale: Option<Cow<'a, str>>,
-    /// A batch refuses this field and the next four. Without them it would take such an order for a plain one.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::order::present")]
-    #[schema(ignore, value_type = Option<String>)]
-    pub(crate) replaces: Option<Cow<'a, str>>,
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
-    #[schema(ignore)]
-    pub(crate) if_units: Option<u64>,
-    #[serde(default, skip_serializing_if = "is_false")]
-    #[schema(ignore)]
-    pub(crate) house: bool,
-    #[serde(default, skip_serializing_if = "is_false")]
-    #[schema(ignore)]
-    pub(crate) any_age: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(ignore)]
-    pub(crate) restock: Option<bool>,
 }
 
 /// Body of `POST /v1/orders/confirms`.
@@ -152,7 +96,7 @@ pub enum OrderResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{BatchAnswer, BatchResult, ProblemType, limits};
+    use crate::{BatchAnswer, BatchResult, NewLine, NewOrder, ProblemType, limits};
 
     #[test]
     fn each_result_says_which_it_is() {
@@ -167,21 +111,7 @@ mod tests {
         let name = |of: &str| Cow::<'static, str>::Owned(of.repeat(limits::MAX_NAME_BYTES));
         let line = NewLine::new(name("x"), limits::MAX_QUANTITY);
         let lines = vec![line; limits::MAX_LINES];
-        let order = NewKeyedOrder {
-            idempotency_key: name("\\"),
-            buyer: name("\""),
-            lines,
-            confirm: true,
-            hold_ttl_ms: None,
-            reference: None,
-            metadata: None,
-            presale: None,
-            replaces: None,
-            if_units: None,
-            house: false,
-            any_age: false,
-            restock: None,
-        };
+        let order = NewOrder { confirm: true, ..NewOrder::new(name("\""), lines) }.keyed(name("\\"));
         let bytes = serde_json::to_string(&order).unwrap().len() + ",".len();
         assert!(bytes <= limits::MAX_BATCH_ORDER_BYTES && bytes * 10 > limits::MAX_BATCH_ORDER_BYTES * 9, "{bytes}");
     }

@@ -113,21 +113,7 @@ impl<'a> From<CreateOrder<'a>> for NewOrder<'a> {
 
 impl<'a> From<KeyedOrder<'a>> for NewKeyedOrder<'a> {
     fn from(KeyedOrder { idempotency_key, buyer, lines, confirm, hold_ttl_ms, reference, metadata }: KeyedOrder<'a>) -> Self {
-        Self {
-            idempotency_key,
-            buyer,
-            lines: each(lines),
-            confirm,
-            hold_ttl_ms,
-            reference,
-            metadata,
-            presale: None,
-            replaces: None,
-            if_units: None,
-            house: false,
-            any_age: false,
-            restock: None,
-        }
+        NewOrder::from(CreateOrder { buyer, lines, confirm, hold_ttl_ms, reference, metadata }).keyed(idempotency_key)
     }
 }
 

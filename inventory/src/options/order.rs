@@ -95,44 +95,54 @@ pub enum Author {
     Operator(Who),
 }
 
+/// What all values of one variant of [`OrderOption`] have in common.
+struct Traits {
+    /// See [`Optional::rank`].
+    rank: u8,
+    /// See [`Optional::level`].
+    level: Level,
+    /// See [`OrderOption::is_kept`].
+    is_kept: bool,
+    /// See [`OrderOption::is_personal`].
+    is_personal: bool,
+}
+
+impl OrderOption {
+    /// The table of all options. It has no catch-all, so a new option does not compile without its row.
+    #[inline]
+    fn traits(&self) -> Traits {
+        match self {
+            Self::HoldTtl(_) => Traits { rank: 0, level: Level::SHOPS, is_kept: false, is_personal: false },
+            Self::Reference(_) => Traits { rank: 1, level: Level::SHOPS, is_kept: true, is_personal: true },
+            Self::Metadata(_) => Traits { rank: 2, level: Level::SHOPS, is_kept: true, is_personal: true },
+            Self::Payment(_) => Traits { rank: 3, level: Level::SAFEGUARDS, is_kept: true, is_personal: true },
+            Self::By(_) => Traits { rank: 4, level: Level::SAFEGUARDS, is_kept: false, is_personal: false },
+            Self::Presale(_) => Traits { rank: 5, level: Level::SALES, is_kept: false, is_personal: false },
+            Self::Choices(_) => Traits { rank: 6, level: Level::SALES, is_kept: false, is_personal: false },
+            Self::Forgotten { read_at: _, status: _ } => Traits { rank: 7, level: Level::YEARS, is_kept: false, is_personal: false },
+            Self::SeatWish(_) => Traits { rank: 8, level: Level::SEATS, is_kept: false, is_personal: false },
+            Self::Seats(_) => Traits { rank: 9, level: Level::SEATS, is_kept: true, is_personal: false },
+            Self::SeatsBack(_) => Traits { rank: 10, level: Level::SEATS, is_kept: false, is_personal: false },
+            Self::PaymentHash(_) => Traits { rank: 11, level: Level::CHANGES, is_kept: false, is_personal: true },
+            Self::Replaces(_) => Traits { rank: 12, level: Level::CHANGES, is_kept: true, is_personal: false },
+            Self::Former(_) => Traits { rank: 13, level: Level::CHANGES, is_kept: false, is_personal: true },
+            Self::ReplacedBy(_) => Traits { rank: 14, level: Level::CHANGES, is_kept: true, is_personal: false },
+            Self::House => Traits { rank: 15, level: Level::CHANGES, is_kept: false, is_personal: false },
+            Self::WriteOff => Traits { rank: 16, level: Level::CHANGES, is_kept: false, is_personal: false },
+            Self::NewestOrder(_) => Traits { rank: 17, level: Level::CHAINS, is_kept: false, is_personal: false },
+            Self::CartBegan(_) => Traits { rank: 18, level: Level::CHAINS, is_kept: false, is_personal: false },
+            Self::Audited(_) => Traits { rank: 19, level: Level::CHAINS, is_kept: false, is_personal: false },
+        }
+    }
+}
+
 impl Optional for OrderOption {
     fn rank(&self) -> u8 {
-        match self {
-            Self::HoldTtl(_) => 0,
-            Self::Reference(_) => 1,
-            Self::Metadata(_) => 2,
-            Self::Payment(_) => 3,
-            Self::By(_) => 4,
-            Self::Presale(_) => 5,
-            Self::Choices(_) => 6,
-            Self::Forgotten { .. } => 7,
-            Self::SeatWish(_) => 8,
-            Self::Seats(_) => 9,
-            Self::SeatsBack(_) => 10,
-            Self::PaymentHash(_) => 11,
-            Self::Replaces(_) => 12,
-            Self::Former(_) => 13,
-            Self::ReplacedBy(_) => 14,
-            Self::House => 15,
-            Self::WriteOff => 16,
-            Self::NewestOrder(_) => 17,
-            Self::CartBegan(_) => 18,
-            Self::Audited(_) => 19,
-        }
+        self.traits().rank
     }
 
     fn level(&self) -> Level {
-        match self {
-            Self::HoldTtl(_) | Self::Reference(_) | Self::Metadata(_) => Level::SHOPS,
-            Self::Payment(_) | Self::By(_) => Level::SAFEGUARDS,
-            Self::Presale(_) | Self::Choices(_) => Level::SALES,
-            Self::Forgotten { .. } => Level::YEARS,
-            Self::SeatWish(_) | Self::Seats(_) | Self::SeatsBack(_) => Level::SEATS,
-            Self::PaymentHash(_) | Self::Replaces(_) | Self::Former(_) | Self::ReplacedBy(_) | Self::House | Self::WriteOff => {
-                Level::CHANGES
-            }
-            Self::NewestOrder(_) | Self::CartBegan(_) | Self::Audited(_) => Level::CHAINS,
-        }
+        self.traits().level
     }
 
     fn is_in_bounds(&self) -> bool {
@@ -167,23 +177,12 @@ impl OrderOption {
     /// Whether history stores this option with the order. The state does not: a kilobyte for each of ten million orders would not fit
     /// in memory.
     pub fn is_kept(&self) -> bool {
-        match self {
-            Self::Reference(_) | Self::Metadata(_) | Self::Payment(_) | Self::Seats(_) | Self::Replaces(_) | Self::ReplacedBy(_) => true,
-            Self::HoldTtl(_)
-            | Self::By(_)
-            | Self::Presale(_)
-            | Self::Choices(_)
-            | Self::Forgotten { .. }
-            | Self::SeatWish(_)
-            | Self::SeatsBack(_)
-            | Self::PaymentHash(_)
-            | Self::Former(_)
-            | Self::House
-            | Self::WriteOff
-            | Self::NewestOrder(_)
-            | Self::CartBegan(_)
-            | Self::Audited(_) => false,
-        }
+        self.traits().is_kept
+    }
+
+    /// Whether erasing a buyer removes this option from history.
+    pub(crate) fn is_personal(&self) -> bool {
+        self.traits().is_personal
     }
 
     /// Whether history copies this option from the request. Seats are the exception among the stored options: `apply` supplies them.

@@ -1,7 +1,7 @@
 //! Removes personal data from the history of an erased order. The record of the sale stays.
 //!
-//! No match here has a catch-all, and no pattern skips a field. So a new event, option or field does not compile until this file says
-//! whether it is personal. Events keep their kinds and positions, so ids and cursors stay valid.
+//! No match here has a catch-all, and no pattern skips a field. So a new event or field does not compile until this file says whether it
+//! is personal. For an option, the table in `options/order.rs` says so. Events keep their kinds and positions, so ids and cursors stay valid.
 
 use std::sync::Arc;
 
@@ -23,9 +23,9 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
         EventKind::Noted { order, reference, metadata } => erased.contains(*order) && (reference.take(), metadata.take()) != (None, None),
         EventKind::Served { order, buyer, place: _ } => erased.contains(*order) && !std::mem::take(buyer).is_empty(),
         EventKind::Annotated { order, options } | EventKind::Amended { order, options, status: _ } => {
-            let changes = erased.contains(*order) && options.iter().any(is_personal);
+            let changes = erased.contains(*order) && options.iter().any(OrderOption::is_personal);
             if changes {
-                *options = options.only(|option| !is_personal(option));
+                *options = options.only(|option| !option.is_personal());
             }
             changes
         }
@@ -56,29 +56,4 @@ pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
 fn needs_mask(order: &Order, erased: &ErasedOrders) -> bool {
     (erased.contains(order.at) && (!order.is_erased() || order.key != KeyHash(0)))
         || order.previous.is_some_and(|previous| erased.contains(previous))
-}
-
-fn is_personal(option: &OrderOption) -> bool {
-    match option {
-        OrderOption::Reference(_)
-        | OrderOption::Metadata(_)
-        | OrderOption::Payment(_)
-        | OrderOption::PaymentHash(_)
-        | OrderOption::Former(_) => true,
-        OrderOption::HoldTtl(_)
-        | OrderOption::By(_)
-        | OrderOption::Presale(_)
-        | OrderOption::Choices(_)
-        | OrderOption::SeatWish(_)
-        | OrderOption::Seats(_)
-        | OrderOption::SeatsBack(_)
-        | OrderOption::Replaces(_)
-        | OrderOption::ReplacedBy(_)
-        | OrderOption::House
-        | OrderOption::WriteOff
-        | OrderOption::NewestOrder(_)
-        | OrderOption::CartBegan(_)
-        | OrderOption::Audited(_)
-        | OrderOption::Forgotten { read_at: _, status: _ } => false,
-    }
 }
