@@ -1,8 +1,6 @@
 //! Calls of operators: who may ask.
 
-use holdfast_api::{
-    Access, AccessInfo, ActList, ActPage, ActQuery, CreateKey, GivenKey, GivenKeyInfo, NewKey, PatchAccess, RotateKey, paths,
-};
+use holdfast_api::{AccessInfo, ActPage, ActQuery, GivenKeyInfo, NewKey, PatchAccess, RotateKey, paths};
 use http::Method;
 
 use crate::call::Call;
@@ -15,21 +13,11 @@ use crate::{Client, ClientError};
 /// any more, after some seconds: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
 impl Client {
     /// Who may ask, without secrets.
-    pub async fn access(&self) -> Result<Access, ClientError> {
-        self.access_info().await.map(Access::from)
-    }
-
-    /// Like [`access`](Self::access), and knows the roles `merchant` and `backup`.
     pub async fn access_info(&self) -> Result<AccessInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::ACCESS.to_owned())).await
     }
 
     /// Changes the mode, and whose tokens are refused.
-    pub async fn patch_access(&self, patch: &PatchAccess) -> Result<Access, ClientError> {
-        self.patch_access_info(patch).await.map(Access::from)
-    }
-
-    /// Like [`patch_access`](Self::patch_access), and knows the roles `merchant` and `backup`.
     pub async fn patch_access_info(&self, patch: &PatchAccess) -> Result<AccessInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS.to_owned()).with_body(patch)?;
         call.request.method = Method::PATCH;
@@ -37,43 +25,24 @@ impl Client {
     }
 
     /// Makes a key. The same call gives the same key again, as long as it is valid.
-    pub async fn create_key(&self, key: &CreateKey) -> Result<GivenKey, ClientError> {
-        self.create_key_info(&key.clone().into()).await.map(GivenKey::from)
-    }
-
-    /// Like [`create_key`](Self::create_key), and knows the roles `merchant` and `backup`.
     pub async fn create_key_info(&self, key: &NewKey) -> Result<GivenKeyInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS_KEYS.to_owned()).with_body(key)?).await
     }
 
     /// Replaces a key. With a [`number`](RotateKey::number), a repeated call gives the same new key.
-    pub async fn rotate_key(&self, name: &str, rotate: &RotateKey) -> Result<GivenKey, ClientError> {
-        self.rotate_key_info(name, rotate).await.map(GivenKey::from)
-    }
-
-    /// Like [`rotate_key`](Self::rotate_key), and knows the roles `merchant` and `backup`.
     pub async fn rotate_key_info(&self, name: &str, rotate: &RotateKey) -> Result<GivenKeyInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ROTATE_KEY, name)).with_body(rotate)?).await
     }
 
     /// Revokes all keys of a holder (`shop-web`) or one of them (`shop-web.1`), with the tokens that they signed.
-    pub async fn revoke_key(&self, name: &str) -> Result<Access, ClientError> {
-        self.revoke_key_info(name).await.map(Access::from)
-    }
-
-    /// Like [`revoke_key`](Self::revoke_key), and knows the roles `merchant` and `backup`.
     pub async fn revoke_key_info(&self, name: &str) -> Result<AccessInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ACCESS_KEY, name));
         call.request.method = Method::DELETE;
         self.answer(&call).await
     }
 
-    /// One page of what operators did, newest first. Pass the answer's `next` as `before` of the next page.
-    pub async fn acts(&self, query: ActQuery) -> Result<ActList, ClientError> {
-        self.act_page(query).await.map(ActList::from)
-    }
-
-    /// Like [`acts`](Self::acts), and names the accepted gaps in history that may have taken some.
+    /// One page of what operators did, newest first. Pass the answer's `next` as `before` of the next page. The page names the accepted
+    /// gaps in history that may have taken some entries.
     pub async fn act_page(&self, query: ActQuery) -> Result<ActPage, ClientError> {
         let values = [("before", query.before.map(|index| index.to_string())), ("limit", query.limit.map(|limit| limit.to_string()))];
         self.answer(&Call::read(Listener::Admin, with_query(paths::ACCESS_LOG, &values))).await

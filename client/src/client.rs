@@ -16,7 +16,7 @@ use crate::{ClientConfig, ClientError, Trust};
 
 /// Calls the nodes of one cluster. Clones share everything. Needs a tokio runtime with time and IO.
 ///
-/// A shop uses [`Holdfast`](crate::Holdfast) instead. Some methods here return the types of the first release, which have no seats.
+/// A shop uses [`Holdfast`](crate::Holdfast) instead. A method that is described as an older form names its successor.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,

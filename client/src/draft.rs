@@ -1,5 +1,6 @@
 //! An order before it is placed, with the idempotency key that makes it happen at most once.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
@@ -55,40 +56,15 @@ impl fmt::Display for IdempotencyKey {
 #[derive(Debug)]
 pub struct OrderDraft {
     pub(crate) key: IdempotencyKey,
-    pub(crate) buyer: String,
-    pub(crate) lines: Vec<NewLine<'static>>,
-    pub(crate) confirm: bool,
-    pub(crate) hold_ttl_ms: Option<u64>,
-    pub(crate) reference: Option<String>,
-    pub(crate) metadata: Option<Metadata>,
-    pub(crate) presale: Option<String>,
-    replaces: Option<String>,
-    if_units: Option<u64>,
-    any_age: bool,
-    restock: Option<bool>,
-    house: bool,
+    pub(crate) order: NewOrder<'static>,
     pub(crate) fate: Fate,
 }
 
 impl OrderDraft {
     /// An order of `buyer` without lines, to be held, with a new random key.
     pub fn new(buyer: impl Into<String>) -> Self {
-        Self {
-            key: IdempotencyKey::random(),
-            buyer: buyer.into(),
-            lines: Vec::new(),
-            confirm: false,
-            hold_ttl_ms: None,
-            reference: None,
-            metadata: None,
-            presale: None,
-            replaces: None,
-            if_units: None,
-            any_age: false,
-            restock: None,
-            house: false,
-            fate: Fate::Settled,
-        }
+        let buyer: String = buyer.into();
+        Self { key: IdempotencyKey::random(), order: NewOrder::new(buyer, Vec::new()), fate: Fate::Settled }
     }
 
     /// Adds a line. If the SKU has a plan, it gets the best seats side by side, for the whole route.
@@ -101,35 +77,35 @@ impl OrderDraft {
     /// Adds a line that may name seats or a journey, or accept seats apart.
     #[must_use]
     pub fn with_line(mut self, line: NewLine<'static>) -> Self {
-        self.lines.push(line);
+        self.order.lines.push(line);
         self
     }
 
     /// Sells the order at once instead of holding it.
     #[must_use]
     pub fn confirmed(mut self) -> Self {
-        self.confirm = true;
+        self.order.confirm = true;
         self
     }
 
     /// Holds the order for this time instead of that of its SKUs, whose `max_hold_ttl_ms` must allow it.
     #[must_use]
     pub fn held_for(mut self, time: Duration) -> Self {
-        self.hold_ttl_ms = Some(millis(time));
+        self.order.hold_ttl_ms = Some(millis(time));
         self
     }
 
     /// Notes the shop's own number of the order, by which it can be found.
     #[must_use]
     pub fn reference(mut self, reference: impl Into<String>) -> Self {
-        self.reference = Some(reference.into());
+        self.order.reference = Some(Cow::Owned(reference.into()));
         self
     }
 
     /// Notes whatever the shop wants to find on the order again, in at most 1 KiB.
     #[must_use]
     pub fn metadata(mut self, metadata: Metadata) -> Self {
-        self.metadata = Some(metadata);
+        self.order.metadata = Some(metadata);
         self
     }
 
@@ -137,7 +113,7 @@ impl OrderDraft {
     /// must not send this: it names its presale itself.
     #[must_use]
     pub fn presale(mut self, name: impl Into<String>) -> Self {
-        self.presale = Some(name.into());
+        self.order.presale = Some(Cow::Owned(name.into()));
         self
     }
 
@@ -145,7 +121,7 @@ impl OrderDraft {
     /// new order. It must be [`confirmed`](Self::confirmed) exactly if the old one is. Not for a buyer's token, and not in a batch.
     #[must_use]
     pub fn replacing(mut self, id: impl Into<String>) -> Self {
-        self.replaces = Some(id.into());
+        self.order.replaces = Some(Cow::Owned(id.into()));
         self
     }
 
@@ -153,28 +129,28 @@ impl OrderDraft {
     /// partial refund cannot bring the refunded units back.
     #[must_use]
     pub fn if_units(mut self, units: u64) -> Self {
-        self.if_units = Some(units);
+        self.order.if_units = Some(units);
         self
     }
 
     /// Lets it [replace](Self::replacing) an order that is older than the cluster's cancel window.
     #[must_use]
     pub fn any_age(mut self) -> Self {
-        self.any_age = true;
+        self.order.any_age = true;
         self
     }
 
     /// Keeps off sale what the confirmed order that it [replaces](Self::replacing) has, and this one lacks.
     #[must_use]
     pub fn without_restock(mut self) -> Self {
-        self.restock = Some(false);
+        self.order.restock = Some(false);
         self
     }
 
     /// Sells blocked seats. The order must be [`confirmed`](Self::confirmed), and name all its seats. Not in a batch.
     #[must_use]
     pub fn house(mut self) -> Self {
-        self.house = true;
+        self.order.house = true;
         self
     }
 
@@ -196,28 +172,17 @@ impl OrderDraft {
 
     /// Each buyer has keys of their own, and a key is the same in a batch.
     pub(crate) fn identity(&self, successes: &Successes) -> Identity {
-        successes.identify((&self.buyer, &self.key))
+        successes.identify((&self.order.buyer, &self.key))
     }
 
     /// Whether it has none of the fields that a batch refuses.
     pub(crate) fn fits_batch(&self) -> bool {
-        self.replaces.is_none() && self.if_units.is_none() && self.restock.is_none() && !self.any_age && !self.house
-    }
-
-    pub(crate) fn body(&self) -> NewOrder<'_> {
-        let mut order = NewOrder::new(self.buyer.as_str(), self.lines.clone());
-        order.confirm = self.confirm;
-        order.hold_ttl_ms = self.hold_ttl_ms;
-        order.reference = self.reference.as_deref().map(Into::into);
-        order.metadata.clone_from(&self.metadata);
-        order.presale = self.presale.as_deref().map(Into::into);
-        order.replaces = self.replaces.as_deref().map(Into::into);
-        (order.if_units, order.any_age, order.restock, order.house) = (self.if_units, self.any_age, self.restock, self.house);
-        order
+        let order = &self.order;
+        order.replaces.is_none() && order.if_units.is_none() && order.restock.is_none() && !order.any_age && !order.house
     }
 
     pub(crate) fn keyed_body(&self) -> NewKeyedOrder<'_> {
-        self.body().keyed(self.key.as_str())
+        self.order.clone().keyed(self.key.as_str())
     }
 }
 

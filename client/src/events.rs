@@ -8,7 +8,7 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use holdfast_api::{Event, EventId, EventQuery, FeedEvent, headers, paths};
+use holdfast_api::{EventId, EventQuery, FeedEvent, headers, paths};
 
 use crate::call::{Call, give_up, read_body, read_problem};
 use crate::endpoints::{Authority, Listener};
@@ -97,11 +97,6 @@ impl EventStream {
     /// Waits for the next event, however long that takes. Cancel safe: dropping the future loses no event.
     ///
     /// Fails if no node serves the feed for `retry_for`, or if a node refuses it. It can be called again.
-    pub async fn next(&mut self) -> Result<Event, ClientError> {
-        self.next_or_gap().await.map(Event::from)
-    }
-
-    /// Like [`next`](Self::next), which gives an accepted gap in history as an unknown event.
     pub async fn next_or_gap(&mut self) -> Result<FeedEvent, ClientError> {
         self.next_from(|_| Ok(())).await
     }

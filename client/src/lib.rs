@@ -107,7 +107,8 @@
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
 //! | `holdfast` | the calls as the SDKs name them |
-//! | `client`, `orders`, `place`, `place_many`, `skus`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls, with the types of each release |
+//! | `client`, `orders`, `place`, `place_many`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
+//! | `compat` | released methods that have a successor |
 //! | `call`, `verdict`, `copies`, `subject`, `fate`, `open_steps`, `successes`, `pace`, `puzzle` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `join` | concurrent calls in one request |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
@@ -150,7 +151,6 @@ mod reasons;
 mod sales;
 mod seats;
 mod settings;
-mod skus;
 mod sse;
 mod subject;
 mod successes;
@@ -158,14 +158,18 @@ mod transport;
 mod trust;
 mod verdict;
 
+// Last, so that the documentation lists the older methods after the current ones.
+mod compat;
+
 pub use backup::BackupStream;
 pub use client::Client;
+pub use compat::Placed;
 pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::ClientError;
 pub use events::EventStream;
 pub use holdfast::{CancelOptions, Feed, FeedError, Holdfast, Lines, List, Orders, Places, Plans, Skus, WaitOptions};
-pub use place::{Placed, PlacedInfo};
+pub use place::PlacedInfo;
 pub use trust::Trust;
 
 pub use holdfast_api as api;

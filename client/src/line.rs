@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use holdfast_api::{
-    Board, DrawLine, JoinLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, Place, PlacePage, PlacesQuery, Roll, RollPage,
-    SetLine, paths,
-};
+use holdfast_api::{Board, DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlacesQuery, RollPage, paths};
 use http::Method;
 
 use crate::call::Call;
@@ -17,11 +14,6 @@ use crate::{Client, ClientError};
 
 impl Client {
     /// Gives a SKU a line, or replaces the settings of its line.
-    pub async fn set_line(&self, sku: &str, settings: &SetLine) -> Result<Board, ClientError> {
-        self.put_line(sku, &settings.clone().into()).await.map(|shown| shown.board)
-    }
-
-    /// Like [`set_line`](Self::set_line), with the format of the beacon.
     pub async fn put_line(&self, sku: &str, settings: &LineSettings) -> Result<LineBoard, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::LINE, sku)).with_body(settings)?;
         call.request.method = Method::PUT;
@@ -29,11 +21,6 @@ impl Client {
     }
 
     /// Draws a line with the public number that its beacon names. Repeating it with the same number changes nothing.
-    pub async fn draw_line(&self, sku: &str, number: &str) -> Result<Board, ClientError> {
-        self.enter_number(sku, number).await.map(|shown| shown.board)
-    }
-
-    /// Like [`draw_line`](Self::draw_line), with the choices of a sale.
     pub async fn enter_number(&self, sku: &str, number: &str) -> Result<LineBoard, ClientError> {
         let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::DRAW, sku));
         self.answer(&call.with_body(&DrawLine { beacon: number.to_owned() })?).await
@@ -45,41 +32,21 @@ impl Client {
     }
 
     /// The public board of a line.
-    pub async fn board(&self, sku: &str) -> Result<Board, ClientError> {
-        self.line_board(sku).await.map(|shown| shown.board)
-    }
-
-    /// Like [`board`](Self::board), with the format of the beacon, the shortest offer, and the choices of a sale.
     pub async fn line_board(&self, sku: &str) -> Result<LineBoard, ClientError> {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::LINE, sku))).await
     }
 
-    /// One page of receipts. Start at 0, and pass the answer's `next` for the next page.
-    pub async fn roll(&self, sku: &str, from: u32) -> Result<Roll, ClientError> {
-        self.roll_page(sku, from).await.map(|page| page.roll)
-    }
-
-    /// Like [`roll`](Self::roll), with what became of each ticket.
+    /// One page of receipts, with what became of each ticket. Start at 0, and pass the answer's `next` for the next page.
     pub async fn roll_page(&self, sku: &str, from: u32) -> Result<RollPage, ClientError> {
         self.answer(&Call::read(Listener::Api, format!("{}?from={from}", paths::fill(paths::ROLL, sku)))).await
     }
 
     /// Joins a line. After [`ClientError::Unknown`] call again: a buyer who has a place gets that place.
-    pub async fn join_line(&self, sku: &str, join: &JoinLine) -> Result<Place, ClientError> {
-        self.take_place(sku, &join.clone().into()).await.map(|shown| shown.place)
-    }
-
-    /// Like [`join_line`](Self::join_line), with the choices that the line of a sale needs.
     pub async fn take_place(&self, sku: &str, place: &NewPlace) -> Result<LinePlace, ClientError> {
         self.answer(&Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::LINE, sku)).with_body(place)?).await
     }
 
     /// A place's current state. While it is waiting, the node delays its answer for up to `wait`, or [`LONGEST_POLL`] if that is shorter.
-    pub async fn line_place(&self, id: &str, wait: Duration) -> Result<Place, ClientError> {
-        self.read_place(id, wait).await.map(|shown| shown.place)
-    }
-
-    /// Like [`line_place`](Self::line_place), with what became of the place, its choices, and whether it has lost.
     pub async fn read_place(&self, id: &str, wait: Duration) -> Result<LinePlace, ClientError> {
         let (path, wait) = (paths::fill(paths::PLACE, id), wait.min(LONGEST_POLL));
         let target = if wait.is_zero() { path } else { format!("{path}?wait_ms={}", wait.as_millis()) };
@@ -87,11 +54,6 @@ impl Client {
     }
 
     /// Leaves a line. If the turn came first, it is refused with `place-state`: release the order instead.
-    pub async fn leave_line(&self, id: &str) -> Result<Place, ClientError> {
-        self.leave_place(id).await.map(|shown| shown.place)
-    }
-
-    /// Like [`leave_line`](Self::leave_line), with the place's choices and what became of it.
     pub async fn leave_place(&self, id: &str) -> Result<LinePlace, ClientError> {
         let mut call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE, id));
         call.request.method = Method::DELETE;

@@ -1,9 +1,6 @@
 //! Orders after they were placed: read, list, confirm, release, cancel, extend.
 
-use holdfast_api::{
-    Availability, CancelOrder, ConfirmOrder, Consistency, Order, OrderInfo, OrderList, OrderPage, OrderQuery, OrderSearch, ReleaseOrder,
-    ReturnLine, headers, paths,
-};
+use holdfast_api::{CancelOrder, ConfirmOrder, OrderInfo, OrderPage, OrderSearch, ReleaseOrder, ReturnLine, headers, paths};
 
 use crate::call::Call;
 use crate::endpoints::Listener;
@@ -12,31 +9,22 @@ use crate::join::Kind;
 use crate::{Client, ClientError, IdempotencyKey};
 
 impl Client {
-    /// An order's current state, without its payment.
-    pub async fn order(&self, id: &str) -> Result<Order, ClientError> {
-        self.order_info(id).await.map(Order::from)
-    }
-
     /// An order's current state.
     pub async fn order_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::ORDER, id))).await
     }
 
-    /// Sells a held order. If the order is confirmed already, returns it unchanged; the three calls below do the same for their status.
+    /// Sells a held order. If the order is confirmed already, returns it unchanged. Release, cancel and extend do the same for their
+    /// status.
     ///
     /// After [`ClientError::Unknown`] call again. This client remembers the open attempt. For another one a refusal before `until_ms` is
     /// not final.
-    pub async fn confirm(&self, id: &str) -> Result<Order, ClientError> {
-        self.confirm_info(id).await.map(Order::from)
-    }
-
-    /// Like [`confirm`](Self::confirm), with the order's seats.
     pub async fn confirm_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.confirm_call(step(paths::CONFIRM, id), id, None).await
     }
 
-    /// Like [`confirm`](Self::confirm), and names the payment. The order keeps its first payment and refuses any other. Refund a payment if,
-    /// and only if, the error says [`refund_required`](ClientError::refund_required).
+    /// Like [`confirm_info`](Self::confirm_info), and names the payment. The order keeps its first payment and refuses any other. Refund a
+    /// payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
     pub async fn confirm_payment(&self, id: &str, payment: &str) -> Result<OrderInfo, ClientError> {
         self.confirm_order(id, &ConfirmOrder::paid_by(payment)).await
     }
@@ -50,55 +38,30 @@ impl Client {
         Ok(self.order_call(&call, Some((Kind::Confirm, id)), is_own, &mut Fate::Settled).await?.order)
     }
 
-    /// Gives up a held order: its units go back on sale. See [`Client::confirm`].
-    pub async fn release(&self, id: &str) -> Result<Order, ClientError> {
-        self.release_info(id).await.map(Order::from)
-    }
-
-    /// Like [`release`](Self::release), with the order's seats.
+    /// Gives up a held order: its units go back on sale. See [`Client::confirm_info`].
     pub async fn release_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&step(paths::RELEASE, id)).await
     }
 
-    /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm`]. One that is older than the cluster's cancel window is
+    /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm_info`]. One that is older than the cluster's cancel window is
     /// refused as [too old](ClientError::is_too_old), and needs [`cancel_any_age`](Self::cancel_any_age).
-    pub async fn cancel(&self, id: &str) -> Result<Order, ClientError> {
-        self.cancel_info(id).await.map(Order::from)
-    }
-
-    /// Like [`cancel`](Self::cancel), with the order's seats.
     pub async fn cancel_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&step(paths::CANCEL, id)).await
     }
 
-    /// Like [`cancel`](Self::cancel), however long ago the order was confirmed.
+    /// Like [`cancel_info`](Self::cancel_info), however long ago the order was confirmed.
     pub async fn cancel_any_age(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&step(paths::CANCEL, id).with_body(&CancelOrder::any_age(None))?).await
     }
 
-    /// Returns some units of a held order, at most once per `key`: they go back on sale, and the order goes on with the rest. `lines` are
-    /// SKUs and units.
-    pub async fn release_units(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
-        self.release_lines(id, key, return_lines(lines)).await.map(Order::from)
-    }
-
-    /// Returns some units of a confirmed order. See [`Client::release_units`].
-    pub async fn cancel_units(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<Order, ClientError> {
-        self.cancel_lines(id, key, return_lines(lines), false).await.map(Order::from)
-    }
-
-    /// Like [`cancel_units`](Self::cancel_units), however long ago the order was confirmed. An order whose buyer was erased can only be
-    /// cancelled whole.
-    pub async fn cancel_units_any_age(&self, id: &str, key: &IdempotencyKey, lines: &[(&str, u32)]) -> Result<OrderInfo, ClientError> {
-        self.cancel_lines(id, key, return_lines(lines), true).await
-    }
-
-    /// Like [`release_units`](Self::release_units), and a line may name the seats to return. Otherwise its last ones go back.
+    /// Returns some units of a held order, at most once per `key`: they go back on sale, and the order goes on with the rest. A line may
+    /// name the seats to return. Otherwise its last ones go back.
     pub async fn release_lines(&self, id: &str, key: &IdempotencyKey, lines: Vec<ReturnLine<'_>>) -> Result<OrderInfo, ClientError> {
         self.answer(&keyed_step(paths::RELEASE, id, key).with_body(&ReleaseOrder::new(Some(lines)))?).await
     }
 
-    /// Like [`release_lines`](Self::release_lines), for a confirmed order. With `any_age` it may be older than the cancel window.
+    /// Like [`release_lines`](Self::release_lines), for a confirmed order. With `any_age` it may be older than the cancel window. An order
+    /// whose buyer was erased can only be cancelled whole.
     pub async fn cancel_lines(
         &self,
         id: &str,
@@ -122,30 +85,14 @@ impl Client {
         self.answer(&call.with_body(body)?).await
     }
 
-    /// Extends a hold, once. See [`Client::confirm`].
-    pub async fn extend(&self, id: &str) -> Result<Order, ClientError> {
-        self.extend_info(id).await.map(Order::from)
-    }
-
-    /// Like [`extend`](Self::extend), with the order's seats.
+    /// Extends a hold, once. See [`Client::confirm_info`].
     pub async fn extend_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&step(paths::EXTEND, id)).await
     }
 
     /// One page of orders. Pass the answer's `next` as the cursor of the next page. Without a buyer this needs the admin listener.
     ///
-    /// After an operator has accepted a gap in history, the page may be incomplete and does not say so: it lacks the orders of the gap, and
-    /// those whose status is unknown. [`order_page`](Self::order_page) names both.
-    pub async fn orders(&self, query: &OrderQuery) -> Result<OrderList, ClientError> {
-        self.order_page(query).await.map(OrderList::from)
-    }
-
-    /// Like [`orders`](Self::orders), and names the accepted gaps in history and the orders whose status they have taken.
-    pub async fn order_page(&self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
-        self.search_orders(&query.clone().into()).await
-    }
-
-    /// A page of orders, by the query that has all parameters.
+    /// The page names the accepted gaps in history, and the orders whose status is unknown because of them.
     pub async fn search_orders(&self, query: &OrderSearch) -> Result<OrderPage, ClientError> {
         let listener = if query.buyer.is_some() { Listener::Api } else { Listener::Admin };
         let target = with_query(
@@ -165,15 +112,6 @@ impl Client {
         // Without the header a node leaves out metadata that the client of release 0.2.0 cannot read.
         self.answer(&Call::read(listener, target).with_header("holdfast-metadata", "all".to_owned())).await
     }
-
-    /// How many units of a SKU can be bought now. `consistency` says how fresh the answer must be.
-    pub async fn availability(&self, sku: &str, consistency: Consistency) -> Result<Availability, ClientError> {
-        self.availability_info(sku, consistency).await.map(Availability::from)
-    }
-}
-
-fn return_lines<'a>(lines: &[(&'a str, u32)]) -> Vec<ReturnLine<'a>> {
-    lines.iter().map(|(sku, quantity)| ReturnLine::new(*sku, *quantity)).collect()
 }
 
 fn step(pattern: &str, id: &str) -> Call {

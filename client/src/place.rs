@@ -1,6 +1,6 @@
 //! Places one order.
 
-use holdfast_api::{LineInfo, Order, OrderInfo, headers, paths};
+use holdfast_api::{LineInfo, OrderInfo, headers, paths};
 
 use crate::call::Call;
 use crate::endpoints::Listener;
@@ -9,15 +9,6 @@ use crate::join::Kind;
 use crate::{Client, ClientError, OrderDraft};
 
 /// An accepted order: it is durable on a majority of nodes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Placed {
-    /// The order.
-    pub order: Order,
-    /// Whether an earlier attempt or call with the same key had already placed it.
-    pub replayed: bool,
-}
-
-/// Like [`Placed`], with the order's seats and journeys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PlacedInfo {
@@ -32,22 +23,17 @@ impl Client {
     ///
     /// Returns [`ClientError::Refused`] only if no attempt of this draft, in this call or an earlier one, can still take effect. After
     /// [`ClientError::Unknown`], or if the call was dropped, place the same draft again.
-    pub async fn place(&self, draft: &mut OrderDraft) -> Result<Placed, ClientError> {
-        self.place_info(draft).await.map(|placed| Placed { order: placed.order.into(), replayed: placed.replayed })
-    }
-
-    /// Like [`place`](Self::place), with the seats that the order got.
     pub async fn place_info(&self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
         let mut call = Call::write(Listener::Api, Effect::Bounded, paths::ORDERS.to_owned())
-            .with_body(&draft.body())?
+            .with_body(&draft.order)?
             .with_header(headers::IDEMPOTENCY_KEY, draft.key.header());
         call.key = Some(draft.key.as_str().to_owned());
         call.identity = Some(draft.identity(&self.shared.successes));
         let joinable = draft.fits_batch().then_some((Kind::Order, draft.key.as_str()));
-        let (buyer, reference, lines) = (&draft.buyer, &draft.reference, &draft.lines);
+        let (buyer, reference, lines) = (&*draft.order.buyer, draft.order.reference.as_deref(), &draft.order.lines);
         let is_own = |order: &OrderInfo| {
             let is_asked = |line: &LineInfo| lines.iter().any(|asked| asked.sku == line.sku);
-            order.buyer == *buyer && order.reference == *reference && order.lines.iter().all(is_asked)
+            order.buyer == buyer && order.reference.as_deref() == reference && order.lines.iter().all(is_asked)
         };
         self.order_call(&call, joinable, is_own, &mut draft.fate).await
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use holdfast_api::limits::MAX_BATCH_ORDERS;
-use holdfast_api::{BatchResults, NewOrders, Order, OrderInfo, OrderResult, Problem, paths};
+use holdfast_api::{BatchResults, NewOrders, OrderInfo, OrderResult, Problem, paths};
 
 use crate::call::{Attempt, Call, check_subject, give_up, read_body, read_problem};
 use crate::copies::Recheck;
@@ -44,14 +44,10 @@ struct Batch<'a> {
 }
 
 impl Client {
-    /// Places 1–8,192 drafts. Returns one result for each, in the same order: what [`Client::place`] would return, but without `replayed`.
+    /// Places 1–8,192 drafts. Returns one result for each, in the same order: what [`Client::place_info`] would return, but without
+    /// `replayed`.
     ///
     /// Fails as a whole only with [`ClientError::Usage`].
-    pub async fn place_many(&self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<Order, ClientError>>, ClientError> {
-        Ok(self.place_many_info(drafts).await?.into_iter().map(|result| result.map(Order::from)).collect())
-    }
-
-    /// Like [`place_many`](Self::place_many), with the seats that the orders got.
     pub async fn place_many_info(&self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<OrderInfo, ClientError>>, ClientError> {
         if drafts.is_empty() || drafts.len() > MAX_BATCH_ORDERS {
             let detail = format!("a batch has 1 to {MAX_BATCH_ORDERS} orders, not {}", drafts.len());

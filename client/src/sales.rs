@@ -1,30 +1,30 @@
-//! Sales and presales: the calls of SKUs in the types that know them.
+//! The calls of SKUs, sales and presales.
 //!
-//! A sale is a SKU with other SKUs under it, so it has no calls of its own. The methods of `skus` send the same requests in the released types.
+//! A sale is a SKU with other SKUs under it, so it has no calls of its own.
 
-use holdfast_api::{
-    AdjustStock, AuditInfo, AuditPage, AvailabilityInfo, Consistency, NewSku, PageQuery, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths,
-};
+use holdfast_api::{AuditInfo, AuditPage, AvailabilityInfo, Consistency, NewSku, PageQuery, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths};
 use http::Method;
 
 use crate::call::Call;
 use crate::endpoints::Listener;
-use crate::fate::Effect;
+use crate::fate::{Effect, Fate};
 use crate::orders::with_query;
-use crate::{Client, ClientError, IdempotencyKey, seats};
+use crate::{Client, ClientError, seats};
 
 impl Client {
-    /// Like [`create_sku`](Self::create_sku), and also creates a sale, goods in a sale, or a SKU with presales.
+    /// Creates a SKU or a sale. Its name is its only key: if an attempt got no answer, a later `sku-exists` may refer to that very attempt,
+    /// and this call returns [`ClientError::Unknown`]. Read the SKU to find out.
     pub async fn add_sku(&self, sku: &NewSku) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::SKUS.to_owned()).with_body(sku)?).await
     }
 
-    /// Like [`sku`](Self::sku), with its kind, its sale and its presales.
+    /// A SKU's current state.
     pub async fn sku_info(&self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::SKU, sku))).await
     }
 
-    /// Like [`skus`](Self::skus), and can list only the SKUs under a sale, or those of one kind.
+    /// One page of SKUs. Pass the answer's `next` as the cursor of the next page. The query can select the SKUs under a sale, or those of
+    /// one kind.
     pub async fn sku_page(&self, query: &SkuQuery) -> Result<SkuPage, ClientError> {
         let values = [
             ("cursor", query.cursor.clone()),
@@ -35,7 +35,9 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, with_query(paths::SKUS, &values))).await
     }
 
-    /// Like [`patch_sku`](Self::patch_sku), and also moves goods into or out of a sale, and replaces the list of presales.
+    /// Changes the settings of a SKU if they are still at `version`. If an attempt got no answer, a later `version-stale` may refer to that
+    /// very attempt, and this call returns [`ClientError::Unknown`]. A patch can also move goods into or out of a sale, and replace the
+    /// list of presales.
     pub async fn change_sku(&self, sku: &str, version: u64, patch: &SkuPatch) -> Result<SkuInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::SKU, sku))
             .with_body(patch)?
@@ -44,22 +46,25 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Like [`adjust_stock`](Self::adjust_stock). The stock of a sale is its capacity.
-    pub async fn adjust_sku(&self, sku: &str, key: &IdempotencyKey, adjustment: &AdjustStock) -> Result<SkuInfo, ClientError> {
-        self.answer(&seats::adjustment_call(sku, key).with_body(adjustment)?).await
+    /// Removes a SKU of which no order has units. If an attempt got no answer, a later `unknown-sku` may refer to that very attempt, and this
+    /// call returns [`ClientError::Unknown`].
+    pub async fn remove_sku(&self, sku: &str) -> Result<(), ClientError> {
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::SKU, sku));
+        call.request.method = Method::DELETE;
+        self.reply(&call, &mut Fate::default()).await.map(drop)
     }
 
-    /// Like [`close_sku`](Self::close_sku). Stopping a sale stops everything under it, and its presales.
+    /// Stops the sale of a SKU at once. Stopping a sale stops everything under it, and its presales.
     pub async fn stop_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::CLOSE, sku))).await
     }
 
-    /// Like [`open_sku`](Self::open_sku). The hours and stops of the sales above it still apply.
+    /// Resumes the sale of a SKU at once. The hours and stops of the sales above it still apply.
     pub async fn resume_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::OPEN, sku))).await
     }
 
-    /// Like [`audit`](Self::audit). That of a sale also has the units of everything under it, at the same log index.
+    /// Where all units of a SKU are. Linearizable. The audit of a sale also has the units of everything under it, at the same log index.
     pub async fn audit_info(&self, sku: &str) -> Result<AuditInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::AUDIT, sku))).await
     }
@@ -71,7 +76,8 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, with_query(paths::AUDITS, &values))).await
     }
 
-    /// Like [`availability`](Self::availability), with the presales. That of a sale also has everything under it, at the same log index.
+    /// How many units of a SKU can be bought now. `consistency` says how fresh the answer must be. The answer for a sale also has
+    /// everything under it, at the same log index.
     pub async fn availability_info(&self, sku: &str, consistency: Consistency) -> Result<AvailabilityInfo, ClientError> {
         let target = with_query(&paths::fill(paths::AVAILABILITY, sku), &[seats::consistency(consistency)]);
         self.answer(&Call::read(Listener::Api, target)).await

@@ -53,7 +53,7 @@ impl Client {
         self.answer(&Call::read(Listener::Api, with_query(&paths::fill(paths::AVAILABILITY, sku), &values))).await
     }
 
-    /// Like [`adjust_sku`](Self::adjust_sku), and also sets a stock to a number, or blocks or unblocks seats: at most once per `key`.
+    /// Adds, removes or sets stock, or blocks or unblocks seats, at most once per `key`. The stock of a sale is its capacity.
     pub async fn adjust(&self, sku: &str, key: &IdempotencyKey, adjustment: &NewAdjustment) -> Result<SkuInfo, ClientError> {
         self.answer(&adjustment_call(sku, key).with_body(adjustment)?).await
     }
