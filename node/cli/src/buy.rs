@@ -5,12 +5,24 @@ use std::time::Duration;
 use clap::Args;
 use holdfast_client::api::{Consistency, Metadata, NewLine, ProblemType, Seating, parse_metadata};
 use holdfast_client::{Client, ClientError, IdempotencyKey, OrderDraft};
+use thiserror::Error;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::seats::{self, Journey, Names, read_names};
 use crate::values::{read_key, read_line, read_millis};
 use crate::{order, output};
+
+const METADATA_EXAMPLE: &str = r#"write a JSON object in single quotes, for example '{"channel":"web"}'"#;
+
+/// Why an argument is no metadata.
+#[derive(Debug, Error)]
+enum MetadataError {
+    #[error("it is not an object: {METADATA_EXAMPLE}")]
+    NoObject,
+    #[error("it is not JSON, {0}: {METADATA_EXAMPLE}")]
+    NoJson(serde_json::Error),
+}
 
 /// Place an order, or replace one.
 #[derive(Debug, Args)]
@@ -162,11 +174,8 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     draft
 }
 
-fn read_metadata(text: &str) -> Result<Metadata, String> {
-    let example = r#"write a JSON object in single quotes, for example '{"channel":"web"}'"#;
-    parse_metadata(text).map_err(|error| {
-        if error.is_data() { format!("it is not an object: {example}") } else { format!("it is not JSON, {error}: {example}") }
-    })
+fn read_metadata(text: &str) -> Result<Metadata, MetadataError> {
+    parse_metadata(text).map_err(|error| if error.is_data() { MetadataError::NoObject } else { MetadataError::NoJson(error) })
 }
 
 #[cfg(test)]
@@ -177,9 +186,9 @@ mod tests {
     fn only_an_object_is_metadata() {
         assert_eq!(read_metadata(r#" {"channel": "web", "n": [1]} "#).unwrap().len(), 2);
         for text in ["[1]", "null", r#""web""#] {
-            assert!(read_metadata(text).unwrap_err().starts_with("it is not an object: write"), "{text}");
+            assert!(read_metadata(text).unwrap_err().to_string().starts_with("it is not an object: write"), "{text}");
         }
         // What a shell makes of it without single quotes.
-        assert!(read_metadata("{channel:web}").unwrap_err().starts_with("it is not JSON"));
+        assert!(read_metadata("{channel:web}").unwrap_err().to_string().starts_with("it is not JSON"));
     }
 }

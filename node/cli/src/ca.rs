@@ -1,7 +1,19 @@
 //! The option `--ca`.
 
+use std::io;
+
 use clap::Args;
-use holdfast_client::Trust;
+use holdfast_client::{ClientError, Trust};
+use thiserror::Error;
+
+/// Why the file of `--ca` is refused.
+#[derive(Debug, Error)]
+enum CaError {
+    #[error("the file cannot be read: {0}")]
+    Unreadable(#[from] io::Error),
+    #[error(transparent)]
+    Invalid(#[from] ClientError),
+}
 
 #[allow(missing_docs, reason = "clap would show them as help")]
 #[derive(Clone, Debug, Args)]
@@ -18,7 +30,7 @@ impl Ca {
     }
 }
 
-fn read(file: &str) -> Result<Trust, String> {
-    let pem = holdfast_node_process::bounded_file::read_pem(file.as_ref()).map_err(|error| format!("the file cannot be read: {error}"))?;
-    Trust::from_pem(&pem).map_err(|error| error.to_string())
+fn read(file: &str) -> Result<Trust, CaError> {
+    let pem = holdfast_node_process::bounded_file::read_pem(file.as_ref())?;
+    Ok(Trust::from_pem(&pem)?)
 }

@@ -1,5 +1,6 @@
 //! Options shared by all subcommands that call a cluster.
 
+use std::convert::Infallible;
 use std::env;
 use std::ffi::{OsStr, OsString};
 
@@ -7,10 +8,16 @@ use clap::Args;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_client::api::Credential;
 use holdfast_client::{Client, ClientConfig, ClientError};
+use thiserror::Error;
 
 use crate::ca::Ca;
 use crate::limits::{MEMBER_ATTEMPT, MEMBER_RETRY_FOR, STATUS_ATTEMPT, STATUS_RETRY_FOR};
 use crate::list::{self, List};
+
+/// A list of addresses is empty.
+#[derive(Debug, Error)]
+#[error("{0}: name a node, like http://127.0.0.1:7110, or unset the environment variable")]
+pub struct NoAddresses(list::ListError<Infallible>);
 
 /// Addresses of the nodes, and the output format.
 #[derive(Clone, Debug, Args)]
@@ -95,9 +102,8 @@ pub(crate) fn credential_in(variable: &str) -> Option<Credential> {
 }
 
 /// Reads a list of addresses. The client checks each of them.
-pub fn addresses(text: &str) -> Result<List<String>, String> {
-    list::read(text, |address| Ok(address.to_owned()))
-        .map_err(|error| format!("{error}: name a node, like http://127.0.0.1:7110, or unset the environment variable"))
+pub fn addresses(text: &str) -> Result<List<String>, NoAddresses> {
+    list::read(text, str::parse).map_err(NoAddresses)
 }
 
 /// Joins the addresses of a list whose blanks the shell took for the ends of arguments: `--admin http://a:1 http://b:1`.

@@ -1,6 +1,7 @@
 //! How a subcommand reports an error.
 
 use std::borrow::Cow;
+use std::fmt::Display;
 use std::io;
 
 use holdfast_client::ClientError;
@@ -49,6 +50,16 @@ pub enum Failure {
 }
 
 impl Failure {
+    /// The failure that `error` explains.
+    pub(crate) fn failed(error: impl Display) -> Self {
+        Self::Failed(error.to_string())
+    }
+
+    /// A wrong command line, which `error` explains.
+    pub(crate) fn usage(error: impl Display) -> Self {
+        Self::Usage(error.to_string())
+    }
+
     /// The refusal of a command that would end a line in which buyers wait.
     pub(crate) fn would_drop(waiting: u32, with_flag: &str) -> Self {
         let buyers = counted(waiting.into(), "buyer");

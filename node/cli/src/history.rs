@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 use holdfast_api::alarms::in_words;
-use holdfast_client::api::{ClusterHealth, DropHistory, HistoryBegin, HistoryDrop, HistoryGap, MemberHealth, Time};
+use holdfast_client::api::{ClusterHealth, DropHistory, HistoryBegin, HistoryDrop, HistoryGap, MemberHealth, Time, TimeError};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -48,7 +48,7 @@ struct DropArgs {
     endpoints: Endpoints,
 }
 
-fn date_or_time(text: &str) -> Result<Time, String> {
+fn date_or_time(text: &str) -> Result<Time, TimeError> {
     read_time(&format!("{text}T00:00:00Z")).or_else(|_| read_time(text))
 }
 

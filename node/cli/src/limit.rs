@@ -2,11 +2,19 @@
 
 use clap::{ArgAction, Args, Subcommand};
 use holdfast_client::api::{AccessMode, Limits, OrderRate, PatchLimits};
+use thiserror::Error;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 use crate::values::read_seconds;
+
+/// An argument is not the `wanted` kind of value, and not `off`.
+#[derive(Debug, PartialEq, Eq, Error)]
+#[error("write {wanted}, or `off`")]
+struct NeitherValueNorOff {
+    wanted: &'static str,
+}
 
 /// Show and change the limits on new orders.
 ///
@@ -130,7 +138,7 @@ fn fields(limits: &Limits) -> [(&'static str, String); 6] {
     .map(|(name, value)| (name, value.unwrap_or_else(|| "off".to_owned())))
 }
 
-fn read_rate(text: &str) -> Result<OrOff<OrderRate>, String> {
+fn read_rate(text: &str) -> Result<OrOff<OrderRate>, NeitherValueNorOff> {
     let rate = text.split_once('/').and_then(|(orders, time)| {
         let time = if time.len() == 1 { read_seconds(&format!("1{time}")) } else { read_seconds(time) };
         Some(OrderRate { orders: orders.parse().ok()?, seconds: time.ok()?.try_into().ok()? })
@@ -138,16 +146,16 @@ fn read_rate(text: &str) -> Result<OrOff<OrderRate>, String> {
     or_off(text, rate, "orders in a time, such as 10/60s")
 }
 
-fn read_number(text: &str) -> Result<OrOff<u32>, String> {
+fn read_number(text: &str) -> Result<OrOff<u32>, NeitherValueNorOff> {
     or_off(text, text.parse().ok(), "a whole number")
 }
 
-fn read_switch(text: &str) -> Result<bool, String> {
+fn read_switch(text: &str) -> Result<bool, NeitherValueNorOff> {
     or_off(text, (text == "on").then_some(()), "`on`").map(|read| read.0.is_some())
 }
 
-fn or_off<T>(text: &str, value: Option<T>, wanted: &str) -> Result<OrOff<T>, String> {
-    if value.is_some() || text == "off" { Ok(OrOff(value)) } else { Err(format!("write {wanted}, or `off`")) }
+fn or_off<T>(text: &str, value: Option<T>, wanted: &'static str) -> Result<OrOff<T>, NeitherValueNorOff> {
+    if value.is_some() || text == "off" { Ok(OrOff(value)) } else { Err(NeitherValueNorOff { wanted }) }
 }
 
 #[cfg(test)]
@@ -161,7 +169,7 @@ mod tests {
         }
         assert_eq!(read_rate("off"), Ok(OrOff(None)));
         for bad in ["", "10", "10/", "10/6", "/s", "-1/s", "1.5/s", "1/1500ms", "1/4000000000d", "on"] {
-            assert!(read_rate(bad).unwrap_err().contains("such as 10/60s"), "{bad}");
+            assert!(read_rate(bad).unwrap_err().to_string().contains("such as 10/60s"), "{bad}");
         }
     }
 }

@@ -1,14 +1,26 @@
 //! Options that take a list, as people type and paste it: with commas, blanks or both between the items.
 
+use thiserror::Error;
+
+/// Why an argument is no list. `E` is the error of an item.
+#[derive(Debug, Error)]
+pub(crate) enum ListError<E> {
+    #[error("{piece}: {error}")]
+    Item { piece: String, error: E },
+    #[error("the list is empty")]
+    Empty,
+}
+
 /// A list from the command line or from an environment variable.
 #[derive(Clone, Debug, PartialEq)]
 pub struct List<T>(Vec<T>);
 
 /// Reads a list, and each of its items with `item`. A comma too many does no harm.
-pub(crate) fn read<T>(text: &str, item: impl Fn(&str) -> Result<T, String>) -> Result<List<T>, String> {
+pub(crate) fn read<T, E>(text: &str, item: impl Fn(&str) -> Result<T, E>) -> Result<List<T>, ListError<E>> {
     let pieces = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|piece| !piece.is_empty());
-    let items: Vec<T> = pieces.map(|piece| item(piece).map_err(|error| format!("{piece}: {error}"))).collect::<Result<_, _>>()?;
-    if items.is_empty() { Err("the list is empty".to_owned()) } else { Ok(List(items)) }
+    let items: Vec<T> =
+        pieces.map(|piece| item(piece).map_err(|error| ListError::Item { piece: piece.to_owned(), error })).collect::<Result<_, _>>()?;
+    if items.is_empty() { Err(ListError::Empty) } else { Ok(List(items)) }
 }
 
 /// The items of an option that was given once or several times.
@@ -22,11 +34,11 @@ mod tests {
 
     #[test]
     fn items_may_be_separated_by_commas_and_blanks() {
-        let read = |text: &str| read(text, |item| item.parse::<u32>().map_err(|error| error.to_string())).map(|list| list.0);
+        let read = |text: &str| read(text, str::parse::<u32>).map(|list| list.0);
         for text in ["1,20,3", "1 20 3", "1, 20, 3", " 1 ,20\t3,\n", ",1,,20,3"] {
             assert_eq!(read(text).unwrap(), [1, 20, 3], "{text:?}");
         }
-        assert!(read("1,x").unwrap_err().starts_with("x: "));
-        assert!(read(" , ").unwrap_err().contains("empty"));
+        assert!(read("1,x").unwrap_err().to_string().starts_with("x: "));
+        assert!(read(" , ").unwrap_err().to_string().contains("empty"));
     }
 }

@@ -3,10 +3,16 @@
 use clap::Args;
 use holdfast_client::api::{LineInfo, NewSku, PlanRow, Seating, SkuInfo};
 pub(crate) use holdfast_node_export::name_list as list;
+use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::failure::Failure;
 use crate::output::counted;
+
+/// A list of names has an empty one.
+#[derive(Debug, PartialEq, Eq, Error)]
+#[error("a name is empty: write the names with one comma between two")]
+pub(crate) struct EmptyName;
 
 /// The names in one argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,14 +48,10 @@ impl PlanFlags {
 }
 
 /// Reads names between commas. A name's own comma is written `\,`.
-pub(crate) fn read_names(text: &str) -> Result<Names, String> {
+pub(crate) fn read_names(text: &str) -> Result<Names, EmptyName> {
     // No argument has a NUL.
     let names: Vec<String> = text.replace("\\,", "\0").split(',').map(|name| name.trim().replace('\0', ",").nfc().collect()).collect();
-    if names.iter().any(String::is_empty) {
-        Err("a name is empty: write the names with one comma between two".into())
-    } else {
-        Ok(Names(names))
-    }
+    if names.iter().any(String::is_empty) { Err(EmptyName) } else { Ok(Names(names)) }
 }
 
 /// The names of a flag that may be repeated.

@@ -3,11 +3,12 @@
 use clap::{Args, Subcommand};
 use holdfast_client::api::{CapacityUse, ClusterSettings, PatchSettings};
 use serde_json::{Map, Value};
+use thiserror::Error;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
-use crate::values::{read_duration, read_millis};
+use crate::values::{DurationError, read_duration_as_millis, read_millis};
 
 /// The settings that can change, as the API names them.
 const NAMES: [&str; 9] = [
@@ -23,6 +24,21 @@ const NAMES: [&str; 9] = [
 ];
 
 const BYTE_UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
+
+/// Why an argument is not `NAME=VALUE` of a setting.
+#[derive(Debug, PartialEq, Eq, Error)]
+enum ChangeError {
+    #[error("write NAME=VALUE, for example max_skus=2000000")]
+    NoValue,
+    #[error("{typed} is not a setting that can change. These are: {}", NAMES.map(short).join(", "))]
+    UnknownName { typed: String },
+    #[error("{value:?} is not a size: write a whole number of bytes, KiB, MiB or GiB")]
+    Size { value: String },
+    #[error("{value:?} is not a whole number")]
+    Number { value: String },
+    #[error(transparent)]
+    Duration(#[from] DurationError),
+}
 
 /// Show or change the capacities and times of the cluster, while it sells.
 ///
@@ -73,22 +89,22 @@ pub(crate) async fn run(args: SettingsArgs) -> Result<(), Failure> {
 }
 
 /// Reads `NAME=VALUE`. The name may also be written as in the configuration file.
-fn read_change(text: &str) -> Result<(&'static str, u64), String> {
-    let (typed, value) = text.split_once('=').ok_or("write NAME=VALUE, for example max_skus=2000000")?;
+fn read_change(text: &str) -> Result<(&'static str, u64), ChangeError> {
+    let (typed, value) = text.split_once('=').ok_or(ChangeError::NoValue)?;
     let (typed, value) = (typed.trim().replace('-', "_"), value.trim());
     let bare = typed.strip_prefix("orders.").or(typed.strip_prefix("stock.")).unwrap_or(&typed);
     let Some(name) = NAMES.into_iter().find(|name| *name == bare || short(name) == bare) else {
-        return Err(format!("{typed} is not a setting that can change. These are: {}", NAMES.map(short).join(", ")));
+        return Err(ChangeError::UnknownName { typed });
     };
     let value = if name.ends_with("_bytes") {
-        read_bytes(value).ok_or_else(|| format!("{value:?} is not a size: write a whole number of bytes, KiB, MiB or GiB"))?
+        read_bytes(value).ok_or_else(|| ChangeError::Size { value: value.to_owned() })?
     } else if name == short(name) {
-        value.replace('_', "").parse().map_err(|_| format!("{value:?} is not a whole number"))?
+        value.replace('_', "").parse().map_err(|_| ChangeError::Number { value: value.to_owned() })?
     } else if name == bare {
         read_millis(value)?
     } else {
         // A number without a unit may mean seconds or days.
-        u64::try_from(read_duration(value)?.as_millis()).map_err(|error| error.to_string())?
+        read_duration_as_millis(value)?
     };
     Ok((name, value))
 }

@@ -1,29 +1,29 @@
 //! `holdfast bench`: measures the throughput and latency of a cluster.
 
 mod line;
+mod numbers;
 mod progress;
 mod purchase;
 
-use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::str::FromStr;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::limits::{MAX_BATCH_ORDERS, MAX_STOCK};
-use holdfast_client::bench::limits::{AMPLE_STOCK, LADDER_TOP, MAX_CONNECTIONS, MAX_FLASH_REQUESTS, MAX_SECONDS, MAX_SKUS, MAX_THREADS};
+use holdfast_client::api::limits::MAX_STOCK;
+use holdfast_client::bench::limits::{AMPLE_STOCK, LADDER_TOP, MAX_FLASH_REQUESTS};
 use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares};
 use holdfast_node_process::stop;
 use tokio::sync::watch;
 
+use self::numbers::{connections, exponent, percents, pids, rate, rates, seconds, sizes, skus, threads};
 use self::progress::Progress;
 use self::purchase::PurchaseArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
 use crate::output;
-use crate::values::{read_millis, read_seconds};
+use crate::values::read_millis;
 
 /// Measure the throughput and latency of a cluster.
 ///
@@ -315,53 +315,4 @@ impl From<BenchError> for Failure {
             error => Self::Failed(error.to_string()),
         }
     }
-}
-
-fn connections(text: &str) -> Result<usize, String> {
-    within(text, MAX_CONNECTIONS)
-}
-
-fn seconds(text: &str) -> Result<u64, String> {
-    let seconds = text.parse().or_else(|_| read_seconds(text))?;
-    if (1..=MAX_SECONDS).contains(&seconds) { Ok(seconds) } else { Err(format!("must be from 1 to {MAX_SECONDS} seconds")) }
-}
-
-fn threads(text: &str) -> Result<usize, String> {
-    within(text, MAX_THREADS)
-}
-
-fn skus(text: &str) -> Result<usize, String> {
-    within(text, MAX_SKUS)
-}
-
-fn rates(text: &str) -> Result<List<u32>, String> {
-    list::read(text, |rate| within(rate, 1_000))
-}
-
-fn sizes(text: &str) -> Result<List<u64>, String> {
-    list::read(text, |size| within(size, MAX_BATCH_ORDERS as u64))
-}
-
-fn pids(text: &str) -> Result<List<u32>, String> {
-    list::read(text, |pid| within(pid, u32::MAX))
-}
-
-fn percents(text: &str) -> Result<List<f64>, String> {
-    list::read(text, |percent| between(percent, 0.001, 1_000.0))
-}
-
-fn within<T: FromStr + PartialOrd + From<u8> + Display + Copy>(text: &str, most: T) -> Result<T, String> {
-    text.parse().ok().filter(|number| (T::from(1)..=most).contains(number)).ok_or_else(|| format!("must be 1 to {most}"))
-}
-
-fn rate(text: &str) -> Result<f64, String> {
-    between(text, 1.0, 1e9)
-}
-
-fn exponent(text: &str) -> Result<f64, String> {
-    between(text, 0.0, 10.0)
-}
-
-fn between(text: &str, least: f64, most: f64) -> Result<f64, String> {
-    text.parse().ok().filter(|number| (least..=most).contains(number)).ok_or_else(|| format!("must be a number from {least} to {most}"))
 }

@@ -4,7 +4,8 @@ use clap::Args;
 use holdfast_client::bench::limits::{JOINED_BUYERS, MAX_OPEN_HOLDS, PURCHASE_CONNECTIONS};
 use holdfast_client::bench::{joined, purchase};
 
-use super::{Common, Load, connections, rate, within};
+use super::numbers::{connections, rate, within};
+use super::{Common, Load};
 use crate::endpoints::credential_in;
 
 /// Environment variable with the key of joined calls. The key in `HOLDFAST_KEY` must be allowed to create a SKU, which a shop's is not.

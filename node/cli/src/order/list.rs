@@ -10,7 +10,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_ORDERS;
 use crate::progress::Progress;
-use crate::values::read_key;
+use crate::values::{NotOneOf, read_key};
 use crate::{history, output};
 
 #[derive(Debug, Args)]
@@ -101,8 +101,8 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     }
 }
 
-pub(super) fn read_status(text: &str) -> Result<OrderStatus, String> {
+pub(super) fn read_status(text: &str) -> Result<OrderStatus, NotOneOf> {
     let all = [OrderStatus::Held, OrderStatus::Confirmed, OrderStatus::Released, OrderStatus::Expired, OrderStatus::Cancelled];
     let found = all.into_iter().find(|status| status.word() == text);
-    found.ok_or_else(|| format!("must be one of {}", all.map(OrderStatus::word).join(", ")))
+    found.ok_or_else(|| NotOneOf(all.map(OrderStatus::word).into()))
 }

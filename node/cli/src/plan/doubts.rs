@@ -2,6 +2,8 @@
 //!
 //! Each check refuses a cell whose other meaning is the likely one, and gives a note if both are.
 
+use thiserror::Error;
+
 use super::ranges::{self, numbered};
 use crate::sku::import::cells::{is_digits, shown};
 use crate::sku::import::sums;
@@ -9,6 +11,25 @@ use crate::sku::import::sums;
 /// What people write between the ends of a range, or between two names, in lower case.
 const LINKS: &str =
     "to thru through till until bis a à au al até hasta do tm t/m tot til до по 至 到 and und et y e en x , ; & + ~ ～ 〜 …";
+
+/// A cell more likely means something else than what would be read.
+#[derive(Debug, Error)]
+pub(super) enum DoubtError {
+    #[error("{} may have a number with a separator: write 1040 for 1,040, or a range such as 1..12", shown(.cell))]
+    Separator { cell: String },
+    #[error("{} in {} may be no seat: write a range as 1..12, or this seat as {word}..{word}", shown(.word), shown(.cell))]
+    Remark { word: String, cell: String },
+    #[error("{} is a sum, not a row: delete the line", shown(.name))]
+    Sum { name: String },
+    #[error("{} may be one row or many: {}", shown(.name), ranges::ROWS_RULE)]
+    SeveralRows { name: String },
+    #[error("{} is a range of zones: give each zone lines of its own", shown(.name))]
+    SeveralZones { name: String },
+    #[error("{} has decimals: write {number}", shown(.name))]
+    Decimals { name: String, number: String },
+    #[error("{} is no name: format the column as text and enter it again", shown(.name))]
+    NoName { name: String },
+}
 
 fn is_link(text: &str) -> bool {
     let text = text.to_lowercase();
@@ -20,13 +41,13 @@ fn has_digit(text: &str) -> bool {
 }
 
 /// Checks a list of seats for words such as the `a` of `1 a 12`, and for numbers such as `1,040`.
-pub(super) fn seats(cell: &str) -> Result<Option<String>, String> {
+pub(super) fn seats(cell: &str) -> Result<Option<String>, DoubtError> {
     let (text, mut note) = (ranges::with_hyphens(cell), None);
     let (has_numbers, has_capitals) = (has_digit(&text), text.contains(char::is_uppercase));
     for part in text.split('|') {
         let words: Vec<&str> = ranges::words(part).filter(|word| !ranges::is_parity(word)).collect();
         if words.windows(2).any(|pair| is_one_number(pair[0], pair[1], words.len() == 2)) {
-            return Err(format!("{} may have a number with a separator: write 1040 for 1,040, or a range such as 1..12", shown(cell)));
+            return Err(DoubtError::Separator { cell: cell.to_owned() });
         }
         for (at, word) in words.iter().enumerate().filter(|(_, word)| !word.contains('-')) {
             let letters = word.trim_matches(|c: char| c.is_ascii_digit());
@@ -38,11 +59,7 @@ pub(super) fn seats(cell: &str) -> Result<Option<String>, String> {
                 is_between || ((has_numbers || has_capitals) && !word.contains(char::is_uppercase))
             };
             if is_remark {
-                return Err(format!(
-                    "{} in {} may be no seat: write a range as 1..12, or this seat as {word}..{word}",
-                    shown(word),
-                    shown(cell)
-                ));
+                return Err(DoubtError::Remark { word: (*word).to_owned(), cell: cell.to_owned() });
             }
             if has_numbers && !has_digit(word) {
                 note = Some(format!("{} is read as the name of a seat", shown(word)));
@@ -66,25 +83,25 @@ fn is_one_number(left: &str, right: &str, are_alone: bool) -> bool {
 }
 
 /// Checks the name of one row for a sum, and for several rows such as `A bis F`.
-pub(super) fn row(name: &str) -> Result<Option<String>, String> {
+pub(super) fn row(name: &str) -> Result<Option<String>, DoubtError> {
     if sums::is_label(name) {
-        return Err(format!("{} is a sum, not a row: delete the line", shown(name)));
+        return Err(DoubtError::Sum { name: name.to_owned() });
     }
     check_number(name)?;
     let is_doubled = |end: &str| matches!(end.as_bytes(), [one, other] if one == other && one.is_ascii_alphabetic());
     match two_names(name) {
         Some((first, link, last)) if is_link(link) || (is_doubled(first) && is_doubled(last)) => {
-            Err(format!("{} may be one row or many: {}", shown(name), ranges::ROWS_RULE))
+            Err(DoubtError::SeveralRows { name: name.to_owned() })
         }
         found => Ok((found.is_some() || name.split(' ').any(sums::is_label)).then(|| format!("{} is read as one row", shown(name)))),
     }
 }
 
 /// Checks the name of a zone, which is never a range.
-pub(super) fn zone(name: &str) -> Result<Option<String>, String> {
+pub(super) fn zone(name: &str) -> Result<Option<String>, DoubtError> {
     check_number(name)?;
     match two_names(name) {
-        Some((_, ".." | "…", _)) => Err(format!("{} is a range of zones: give each zone lines of its own", shown(name))),
+        Some((_, ".." | "…", _)) => Err(DoubtError::SeveralZones { name: name.to_owned() }),
         found => Ok(found.map(|_| format!("{} is read as one zone", shown(name)))),
     }
 }
@@ -95,11 +112,11 @@ pub(super) fn whole_number(text: &str) -> Option<&str> {
 }
 
 /// Refuses what a program has made of a number, or of an empty cell.
-fn check_number(name: &str) -> Result<(), String> {
+fn check_number(name: &str) -> Result<(), DoubtError> {
     match whole_number(name) {
-        Some(number) => Err(format!("{} has decimals: write {number}", shown(name))),
+        Some(number) => Err(DoubtError::Decimals { name: name.to_owned(), number: number.to_owned() }),
         None if ["NaN", "nan", "inf", "n/a", "N/A", "NULL"].contains(&name) || (name.contains("E+") && name.parse::<f64>().is_ok()) => {
-            Err(format!("{} is no name: format the column as text and enter it again", shown(name)))
+            Err(DoubtError::NoName { name: name.to_owned() })
         }
         None => Ok(()),
     }

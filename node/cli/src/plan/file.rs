@@ -1,9 +1,11 @@
 //! From a file to its plans, or to the places at which it is wrong.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 
 use clap::Args;
 use encoding_rs::Encoding;
+use thiserror::Error;
 
 use super::header::{Columns, Reading};
 use super::pretix::Aisles;
@@ -11,8 +13,40 @@ use super::venue::{Draft, Fault, Point, Ranking, Venue};
 use super::{json, picture, sheet};
 use crate::failure::Failure;
 use crate::sku::import::file::encoding;
-use crate::sku::import::file::workbook::Workbook;
+use crate::sku::import::file::workbook::{Workbook, WorkbookError};
 use crate::sku::import::read_file;
+
+/// Why a file gives no plans.
+#[derive(Debug, Error)]
+pub(super) enum FileError {
+    #[error(transparent)]
+    Workbook(#[from] WorkbookError),
+    #[error(transparent)]
+    Encoding(#[from] encoding::EncodingError),
+    #[error("this is a workbook, and --encoding is for text")]
+    EncodingOfWorkbook,
+    #[error("this is text, and --sheet is for workbooks")]
+    SheetOfText,
+    #[error("this JSON is not UTF-8: name its encoding with --encoding")]
+    JsonNotUtf8,
+    #[error("this is JSON, which has no columns to name")]
+    ColumnsOfJson,
+    #[error("this is a sheet, and --aisle is for plans of pretix: write | at an aisle")]
+    AisleOfSheet,
+    #[error("{}", .0.iter().map(Fault::to_string).collect::<Vec<_>>().join("\n"))]
+    Faults(Vec<Fault>),
+}
+
+/// Why the value of an option is refused.
+#[derive(Debug, Error)]
+enum OptionError {
+    #[error("write a short name, or none")]
+    Stage,
+    #[error("write a number above 0, in the units of the plan")]
+    Width,
+    #[error("write two numbers in the units of the plan, such as 575,0")]
+    Point,
+}
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct PlanFile {
@@ -50,11 +84,11 @@ pub(crate) struct PlanFile {
 
 impl PlanFile {
     pub(super) fn read(&self) -> Result<Venue, Failure> {
-        self.parse(&self.bytes()?).map_err(|reason| self.wrong(&reason))
+        self.parse(&self.bytes()?).map_err(|reason| self.wrong(reason))
     }
 
     pub(super) fn bytes(&self) -> Result<Vec<u8>, Failure> {
-        read_file(&self.file).map_err(|error| self.wrong(&error.to_string()))
+        read_file(&self.file).map_err(|error| self.wrong(error))
     }
 
     /// Reads it as 0.4.0 or 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
@@ -69,43 +103,43 @@ impl PlanFile {
     }
 
     /// The failure of a command that has refused this file.
-    pub(super) fn wrong(&self, reason: &str) -> Failure {
+    pub(super) fn wrong(&self, reason: impl Display) -> Failure {
         Failure::Failed(format!("{}: {reason}. Nothing was changed", self.file.display()))
     }
 
-    pub(super) fn parse(&self, bytes: &[u8]) -> Result<Venue, String> {
+    pub(super) fn parse(&self, bytes: &[u8]) -> Result<Venue, FileError> {
         let mut workbook = match Workbook::open(bytes)? {
-            Some(_) if self.encoding.is_some() => return Err("this is a workbook, and --encoding is for text".into()),
+            Some(_) if self.encoding.is_some() => return Err(FileError::EncodingOfWorkbook),
             Some(workbook) => workbook,
-            None if self.sheet.is_some() => return Err("this is text, and --sheet is for workbooks".into()),
+            None if self.sheet.is_some() => return Err(FileError::SheetOfText),
             None => return self.parse_text(bytes),
         };
         self.parse_sheet(|reading, draft| sheet::read_workbook(&mut workbook, self.sheet.as_deref(), reading, draft))
     }
 
-    fn parse_text(&self, bytes: &[u8]) -> Result<Venue, String> {
+    fn parse_text(&self, bytes: &[u8]) -> Result<Venue, FileError> {
         let decoded = encoding::decode(bytes, self.encoding)?;
         if !decoded.text.trim_start().starts_with('{') {
             return self.parse_sheet(|reading, draft| sheet::read_text(&decoded, reading, draft));
         }
         if decoded.guess.is_some() {
-            return Err("this JSON is not UTF-8: name its encoding with --encoding".into());
+            return Err(FileError::JsonNotUtf8);
         }
         if self.columns.names_any() {
-            return Err("this is JSON, which has no columns to name".into());
+            return Err(FileError::ColumnsOfJson);
         }
         let is_plain = self.focus.is_none() && self.stage.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
         let read = || self.parse_json(&decoded.text, self.aisle.map(Aisles::Wide).or(self.released).unwrap_or(Aisles::Judged));
         is_plain.then(|| Venue::saved(decoded.text.as_bytes())).flatten().map_or_else(read, Ok)
     }
 
-    fn parse_json(&self, text: &str, aisles: Aisles) -> Result<Venue, String> {
+    fn parse_json(&self, text: &str, aisles: Aisles) -> Result<Venue, FileError> {
         self.venue(text, Ranking::Stage, |draft| json::read(text, aisles, draft).map_err(|fault| vec![fault]))
     }
 
-    fn parse_sheet(&self, mut read: impl FnMut(Reading<'_>, &mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
+    fn parse_sheet(&self, mut read: impl FnMut(Reading<'_>, &mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, FileError> {
         if self.aisle.is_some() {
-            return Err("this is a sheet, and --aisle is for plans of pretix: write | at an aisle".into());
+            return Err(FileError::AisleOfSheet);
         }
         let is_plain = !self.columns.names_any() && self.off_sale.is_empty();
         let basic = is_plain.then(|| self.venue("", Ranking::Middle, |draft| read(Reading::Basic, draft)).ok()).flatten();
@@ -113,28 +147,25 @@ impl PlanFile {
     }
 
     /// `text` has the lines of the faults of a JSON file.
-    fn venue(&self, text: &str, ranking: Ranking, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, String> {
+    fn venue(&self, text: &str, ranking: Ranking, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, FileError> {
         let mut draft = Draft::new(&self.off_sale);
         draft.ranking = if self.file_order || self.focus.is_some() { Ranking::File } else { ranking };
         draft.is_as_released = self.released.is_some();
         let venue = read(&mut draft).and_then(|()| draft.finish(self.focus, self.stage.as_deref()).map_err(|fault| vec![fault]));
-        venue.map_err(|faults| faults.iter().map(|fault| fault.shown(text)).collect::<Vec<_>>().join("\n"))
+        venue.map_err(|faults| FileError::Faults(faults.into_iter().map(|fault| fault.in_text(text)).collect()))
     }
 }
 
-fn read_stage(text: &str) -> Result<String, String> {
-    picture::text(text).ok_or_else(|| "write a short name, or none".to_owned())
+fn read_stage(text: &str) -> Result<String, OptionError> {
+    picture::text(text).ok_or(OptionError::Stage)
 }
 
-fn read_width(text: &str) -> Result<f64, String> {
-    text.parse()
-        .ok()
-        .filter(|width: &f64| width.is_finite() && *width > 0.0)
-        .ok_or_else(|| "write a number above 0, in the units of the plan".to_owned())
+fn read_width(text: &str) -> Result<f64, OptionError> {
+    text.parse().ok().filter(|width: &f64| width.is_finite() && *width > 0.0).ok_or(OptionError::Width)
 }
 
-fn read_point(text: &str) -> Result<Point, String> {
+fn read_point(text: &str) -> Result<Point, OptionError> {
     let number = |text: &str| text.trim().parse::<f64>().ok().filter(|number| number.is_finite());
     let point = text.split_once(',').and_then(|(x, y)| Some([number(x)?, number(y)?]));
-    point.ok_or_else(|| "write two numbers in the units of the plan, such as 575,0".to_owned())
+    point.ok_or(OptionError::Point)
 }

@@ -1,6 +1,7 @@
 //! Finds the columns of a sheet of seats: by the options, then by the basic headings, then by other usual ones.
 
 use clap::Args;
+use thiserror::Error;
 
 use crate::output::word;
 use crate::sku::import::cells::{shown, shown_list};
@@ -47,6 +48,15 @@ const USUAL: [&str; 8] = [
 const PLURALS: &str = "seats seatnumbers seatrange plätze sitze sitzplätze";
 
 // The headings that a user names.
+/// Two columns of a sheet say the same thing.
+#[derive(Debug, Error)]
+pub(super) enum AmbiguousColumns {
+    #[error("the column {} means the same as another one: choose with --{}-column", shown(.heading), .option)]
+    Twice { heading: String, option: &'static str },
+    #[error("seats are either in the column seats, or in from and to: choose with --seat-column or --from-column")]
+    SeatsAndRange,
+}
+
 #[derive(Clone, Debug, Default, Args)]
 #[allow(clippy::struct_field_names, reason = "they are the names of the options")]
 pub(super) struct Columns {
@@ -173,7 +183,7 @@ impl Header {
     }
 
     /// Notes on the columns that mean nothing here. One that could be meant instead of another is refused, unless options have chosen.
-    pub(super) fn unread_columns(&self) -> Result<Vec<String>, String> {
+    pub(super) fn unread_columns(&self) -> Result<Vec<String>, AmbiguousColumns> {
         let unread =
             self.headings.iter().enumerate().filter(|(column, heading)| !heading.is_empty() && self.used().all(|used| used != *column));
         let unread: Vec<String> = unread.map(|(_, heading)| heading.clone()).collect();
@@ -183,10 +193,10 @@ impl Header {
         if let Some((second, part)) =
             unread.iter().find_map(|heading| Some((heading, part_of(BASIC, heading).filter(|part| !is_chosen(*part))?)))
         {
-            return Err(format!("the column {} means the same as another one: choose with --{}-column", shown(second), OPTIONS[part]));
+            return Err(AmbiguousColumns::Twice { heading: second.clone(), option: OPTIONS[part] });
         }
         if matches!(self.columns, [_, Some(_), Some(_), ..] | [_, Some(_), _, Some(_), ..]) {
-            return Err("seats are either in the column seats, or in from and to: choose with --seat-column or --from-column".into());
+            return Err(AmbiguousColumns::SeatsAndRange);
         }
         let offers = unread.iter().filter_map(|heading| {
             let part = part_of(USUAL, heading).filter(|part| *part >= ZONE && self.columns[*part].is_none())?;

@@ -11,16 +11,17 @@ use holdfast_client::Client;
 use holdfast_inventory::{MAX_LEGS, MAX_MAP_WORDS};
 use serde::Serialize;
 
+use super::conflict::ImportError;
 use super::file::PlanFile;
 use super::picture::NO_STAGE;
-use super::sale_picture;
-use super::venue::{self, Category, Venue};
+use super::venue::{Category, Venue};
+use super::{names, sale_picture};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted, word};
 use crate::seats::{self, Names, read_names};
 use crate::sku::hazards::{Survey, way_to_add_seats};
-use crate::sku::import::cells::{self, shown};
+use crate::sku::import::cells;
 use crate::sku::import::into_sale::Target;
 use crate::sku::{self, Terms};
 
@@ -92,13 +93,13 @@ impl ImportArgs {
             self.file.file_order = true;
         }
         let bytes = self.file.bytes()?;
-        let (venue, client) = (self.file.parse(&bytes).map_err(|reason| self.file.wrong(&reason))?, self.endpoints.admin_client()?);
+        let (venue, client) = (self.file.parse(&bytes).map_err(|reason| self.file.wrong(reason))?, self.endpoints.admin_client()?);
         let existing = sku::all(&client).await?;
         let of_sale = existing.iter().filter(|sku| sku.sale.as_ref() == Some(&self.sale));
         let stored: Vec<&str> = of_sale.filter_map(|sku| Some(sku.seating.as_ref()?.plan.as_str())).collect();
         let venue = self.file.as_imported(&bytes, &venue, &stored).unwrap_or(venue);
-        let target = Target::find(&self.sale, &existing).map_err(Failure::Failed)?;
-        let mut report = self.report(&venue, &target, &existing).map_err(|reason| self.file.wrong(&reason))?;
+        let target = Target::find(&self.sale, &existing).map_err(Failure::failed)?;
+        let mut report = self.report(&venue, &target, &existing).map_err(|reason| self.file.wrong(reason))?;
         self.refuse_sold_seats(&client, &venue, &report, &existing).await?;
         let warnings = warnings(&client, target.sale, &venue, &report).await?;
         report.notes.extend(warnings.iter().map(|warning| format!("Warning: {warning}")));
@@ -117,14 +118,12 @@ impl ImportArgs {
         if self.endpoints.json { output::json(&report) } else { output::lines(&report.shown(&venue, !self.apply)) }.and(outcome)
     }
 
-    fn report<'a>(&self, venue: &'a Venue, target: &Target<'_>, existing: &[SkuInfo]) -> Result<Report<'a>, String> {
+    fn report<'a>(&self, venue: &'a Venue, target: &Target<'_>, existing: &[SkuInfo]) -> Result<Report<'a>, ImportError> {
         if let Some(sale) = target.seated() {
-            let way_out = way_to_add_seats(sale.sale.as_deref().unwrap_or("SALE"));
-            let which = if sale.sale.is_none() { " with a sale that has no plan" } else { "" };
-            return Err(format!("the sale {} has a plan itself, so no SKU in it can have one. {way_out}{which}", sale.sku));
+            return Err(ImportError::SaleHasPlan { sale: sale.sku.clone(), parent: sale.sale.clone() });
         }
         if !self.kinds.is_empty() && !target.may_have_sales() {
-            return Err(format!("--kinds makes a sale of each category, and {} is too deep in other sales for that", self.sale));
+            return Err(ImportError::TooDeep { sale: self.sale.clone() });
         }
         let stops = seats::all(&self.stops);
         check_stops(&stops)?;
@@ -132,10 +131,10 @@ impl ImportArgs {
         let mut report = Report { skus: skus.collect::<Result<_, _>>()?, picture: None, notes: venue.notes.clone() };
         let mut names = HashSet::new();
         if let Some((twice, _)) = report.all().find(|(sku, _)| !names.insert(*sku)) {
-            return Err(format!("two SKUs would have the name {twice}"));
+            return Err(ImportError::SameName { twice: twice.clone() });
         }
         if let Some(reason) = target.lack_of_room(report.count(Action::New)) {
-            return Err(format!("it {reason}"));
+            return Err(ImportError::NoRoom { reason });
         }
         if report.count(Action::New) > 0 {
             let order = "The file shows no stage, so the best seats are in the middle, near its first row. To choose, add --focus X,Y.";
@@ -145,10 +144,10 @@ impl ImportArgs {
         Ok(report)
     }
 
-    fn entry<'a>(&self, category: &'a Category, stops: &[String], existing: &[SkuInfo]) -> Result<Entry<'a>, String> {
+    fn entry<'a>(&self, category: &'a Category, stops: &[String], existing: &[SkuInfo]) -> Result<Entry<'a>, ImportError> {
         let name = cells::name(&format!("{}-{}", self.sale, category.name))?;
         if category.checked.word_count() * stops.len().saturating_sub(1) > MAX_MAP_WORDS {
-            return Err(format!("the category {} has too many seats for {} stops: split it", shown(&category.name), stops.len()));
+            return Err(ImportError::TooManySeats { category: category.name.clone(), stops: stops.len() });
         }
         let is_same = |sku: &SkuInfo| {
             sku.sale.as_ref() == Some(&self.sale) && sku.seating.as_ref().is_some_and(|its| its.plan == category.id && its.stops == stops)
@@ -156,20 +155,12 @@ impl ImportArgs {
         let action = match existing.iter().find(|sku| sku.sku == name) {
             None => Action::New,
             Some(sku) if is_same(sku) && sku.kind == SkuKind::Goods && !self.kinds.is_empty() => {
-                let way_out = format!("If it has sold nothing, first run `holdfast sku remove {}`", word(&name));
-                return Err(format!("{name} was imported without --kinds, and cannot get any. {way_out}"));
+                return Err(ImportError::WithoutKinds { name });
             }
             Some(sku) if is_same(sku) => Action::Exists,
             Some(sku) => {
                 let is_unsold = sku.held + sku.confirmed == 0 && sku.sale.as_ref() == Some(&self.sale);
-                let kinds = if sku.kind == SkuKind::Sale { ", after the same for its kinds" } else { "" };
-                let anew = if is_unsold {
-                    format!(". To begin again, first run `holdfast sku remove {}`{kinds}", word(&name))
-                } else {
-                    String::new()
-                };
-                let ways = format!("{}. To drop seats, use `holdfast sku block`{anew}", way_to_add_seats(&self.sale));
-                return Err(format!("{name} exists with other seats, another --focus, other stops or in another sale. {ways}"));
+                return Err(ImportError::OtherSeats { name, sale: self.sale.clone(), is_unsold, has_kinds: sku.kind == SkuKind::Sale });
             }
         };
         let kinds = seats::all(&self.kinds).into_iter().map(|kind| Kind::of(&name, kind, existing)).collect::<Result<_, _>>()?;
@@ -188,7 +179,7 @@ impl ImportArgs {
                     word(&self.sale)
                 );
                 let way_out = format!("{}. Only another date gets a sale of its own. {picture}", way_to_add_seats(&self.sale));
-                return Err(self.file.wrong(&format!("{} in the sale {} sells the seat {seat} already. {way_out}", other.sku, self.sale)));
+                return Err(self.file.wrong(format!("{} in the sale {} sells the seat {seat} already. {way_out}", other.sku, self.sale)));
             }
         }
         Ok(())
@@ -251,28 +242,28 @@ async fn warnings(client: &Client, sale: &SkuInfo, venue: &Venue, report: &Repor
     survey.warnings(client).await
 }
 
-fn check_stops(stops: &[String]) -> Result<(), String> {
+fn check_stops(stops: &[String]) -> Result<(), ImportError> {
     if stops.len() == 1 || stops.len() > MAX_LEGS + 1 {
-        return Err(format!("--stops needs 2 to {} stops", MAX_LEGS + 1));
+        return Err(ImportError::StopCount);
     }
     for (number, stop) in stops.iter().enumerate() {
-        venue::name("stop", stop)?;
+        names::name("stop", stop)?;
         if stops[..number].contains(stop) {
-            return Err(format!("--stops has {stop} twice"));
+            return Err(ImportError::StopTwice { stop: stop.clone() });
         }
     }
     Ok(())
 }
 
 impl Kind {
-    fn of(category: &str, name: String, existing: &[SkuInfo]) -> Result<Self, String> {
-        let sku = cells::name(&format!("{category}-{}", venue::name("kind", &name)?))?;
+    fn of(category: &str, name: String, existing: &[SkuInfo]) -> Result<Self, ImportError> {
+        let sku = cells::name(&format!("{category}-{}", names::name("kind", &name)?))?;
         let is_twin = |other: &&SkuInfo| other.sale.as_deref() == Some(category) && other.sku.eq_ignore_ascii_case(&sku);
         let action = match existing.iter().find(|other| other.sku == sku).or_else(|| existing.iter().find(is_twin)) {
             None => Action::New,
-            Some(other) if other.sku != sku => return Err(format!("{} exists: write the kind {name} as it is there", other.sku)),
+            Some(other) if other.sku != sku => return Err(ImportError::KindSpelling { existing: other.sku.clone(), name }),
             Some(other) if other.kind == SkuKind::Goods && other.sale.as_deref() == Some(category) => Action::Exists,
-            Some(_) => return Err(format!("{sku} exists, and is no ticket kind of {category}")),
+            Some(_) => return Err(ImportError::NoKind { sku, category: category.to_owned() }),
         };
         Ok(Self { sku, name, action })
     }

@@ -9,8 +9,9 @@ use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
 use super::limits::MAX_FILE_SEATS;
+use super::names;
 use super::pretix;
-use super::venue::{self, Draft, Fault, NO_CATEGORY, Place, Ranking, Seat};
+use super::venue::{Draft, Fault, NO_CATEGORY, Place, Ranking, Seat};
 use crate::sku::import::cells::shown;
 
 /// The text of a file.
@@ -89,8 +90,8 @@ impl<'a> Json<'a> {
         if part.get().bytes().all(|byte| byte.is_ascii_digit()) { Ok(part.get().to_owned()) } else { self.parse(part) }
     }
 
-    pub(super) fn name(self, what: &str, part: &'a RawValue) -> Result<String, Fault> {
-        venue::name(what, &self.text(part)?).map_err(|reason| self.place(part).fault(reason))
+    pub(super) fn name(self, what: &'static str, part: &'a RawValue) -> Result<String, Fault> {
+        names::name(what, &self.text(part)?).map_err(|reason| self.place(part).fault(reason))
     }
 
     pub(super) fn place(self, part: &RawValue) -> Place {

@@ -1,5 +1,15 @@
 //! Fills a column whose cells are merged: such a cell has its text in its first line only.
 
+use thiserror::Error;
+
+/// The line `empty` was filled like a merged cell, but its column has none.
+#[derive(Debug, Error)]
+#[error("this line repeats its {what}, so the empty one in line {empty} is no merged cell: fill it in")]
+pub(super) struct NotMerged {
+    what: &'static str,
+    empty: u64,
+}
+
 /// One column. If it ever repeats a text in the next line, it is not merged, and an empty cell is a mistake.
 #[derive(Default)]
 pub(super) struct Merged {
@@ -13,7 +23,7 @@ pub(super) struct Merged {
 
 impl Merged {
     /// The text that counts for this line. It is empty if it is missing.
-    pub(super) fn fill(&mut self, what: &str, cell: &str, line: u64) -> Result<String, String> {
+    pub(super) fn fill(&mut self, what: &'static str, cell: &str, line: u64) -> Result<String, NotMerged> {
         let follows_written = std::mem::replace(&mut self.is_written, !cell.is_empty());
         if cell.is_empty() {
             if self.has_repeat || self.above.is_empty() {
@@ -25,7 +35,7 @@ impl Merged {
         self.has_repeat |= follows_written && cell == self.above;
         cell.clone_into(&mut self.above);
         match self.first_filled.take_if(|_| self.has_repeat) {
-            Some(empty) => Err(format!("this line repeats its {what}, so the empty one in line {empty} is no merged cell: fill it in")),
+            Some(empty) => Err(NotMerged { what, empty }),
             None => Ok(cell.to_owned()),
         }
     }

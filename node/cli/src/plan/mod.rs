@@ -12,6 +12,7 @@
 //! | a plan back to a file | `remove` |
 
 mod best;
+mod conflict;
 mod doubts;
 mod file;
 mod header;
@@ -21,6 +22,7 @@ mod layout;
 mod limits;
 mod list;
 mod merged;
+mod names;
 mod picture;
 mod pretix;
 pub(crate) mod preview;
@@ -114,7 +116,7 @@ impl AddArgs {
         let venue = self.file.read()?;
         let picture = || venue.picture.as_ref().ok_or_else(|| "the hall is too large for one picture".to_owned());
         let category = if self.picture { picture() } else { venue.one(self.category.as_deref()) };
-        let category = category.map_err(|reason| self.file.wrong(&reason))?;
+        let category = category.map_err(|reason| self.file.wrong(reason))?;
         let added = self.endpoints.client()?.add_plan(&category.plan).await;
         let added = added.map_err(|error| Failure::of_newer_change(error, "Repeat the command: a plan is stored only once"))?;
         for note in &venue.notes {

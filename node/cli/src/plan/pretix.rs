@@ -11,8 +11,9 @@ use serde_json::value::RawValue;
 
 use super::json::{Json, List};
 use super::limits::{MAX_CATEGORIES, MAX_FILE_SEATS};
+use super::names::row_name;
 use super::picture::Signs;
-use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, median, row_name};
+use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, median};
 use crate::sku::import::cells::{shown, shown_list};
 
 /// A gap of this many times the usual one is an aisle.

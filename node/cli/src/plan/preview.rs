@@ -16,7 +16,7 @@ pub(crate) fn of(bytes: &[u8], options: &PlanFile) -> PlanPreview {
             preview.categories = venue.categories.into_iter().map(named).collect();
             (preview.picture, preview.notes) = (venue.picture.map(named), venue.notes);
         }
-        Err(problem) => preview.problem = Some(problem),
+        Err(problem) => preview.problem = Some(problem.to_string()),
     }
     preview
 }

@@ -1,23 +1,50 @@
 //! Reads the cells of a sheet that name many seats or rows. What a spreadsheet has made a date, or what has two meanings, is refused.
 
+use thiserror::Error;
+
 use super::limits::MAX_RANGE;
 use crate::sku::import::cells::{is_digits, shown};
 
 const AS_TEXT: &str = "A spreadsheet turns 1-12 into a date, but not 1..12";
 pub(super) const ROWS_RULE: &str = "write a range like 1..20 or A..F, or give each row a line of its own";
 
+/// Why a cell is no list or range of seats or rows.
+#[derive(Debug, Error)]
+pub(super) enum RangeError {
+    #[error("the seats are missing")]
+    NoSeats,
+    #[error("{} may be a seat, a number of seats or a date: write all neighbours in one line, such as 1..12, or for a seat without any {}. {AS_TEXT}", shown(.cell), shown(.as_range))]
+    LoneWord { cell: String, as_range: String },
+    #[error("{} is no list of seats like 1-12, A-C | D-F or 1-9 odd. {AS_TEXT}", shown(.cell))]
+    NoList { cell: String },
+    #[error("{} has more than {MAX_RANGE} seats", shown(.cell))]
+    TooManySeats { cell: String },
+    #[error("{} is no step: write a number such as 1 or 2", shown(.step))]
+    NoStep { step: String },
+    #[error("steps of {step} do not reach the last seat of {}: correct one of them", shown(.cell))]
+    StepMissesEnd { step: usize, cell: String },
+    #[error("a step counts for one range only: write the ranges of {} like 1..9 odd", shown(.cell))]
+    StepOfSeveral { cell: String },
+    #[error("{} may be one row or many: write {}, or use the column zone", shown(.cell), .as_range)]
+    RowOrRows { cell: String, as_range: String },
+    #[error("{} is no range of rows: {ROWS_RULE}", shown(.cell))]
+    NoRows { cell: String },
+    #[error("{} is not one seat: write its name or number without separators", shown(.end))]
+    EndIsList { end: String },
+    #[error("the range from {from} to {to} has more than {MAX_RANGE} numbers")]
+    TooManyNumbers { from: u32, to: u32 },
+}
+
 /// The runs of `1-4 | 5-9 odd, 8-6 even, W1`: `|` is an aisle.
-pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, String> {
+pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, RangeError> {
     let text = with_hyphens(cell);
     if text.is_empty() {
-        return Err("the seats are missing".into());
+        return Err(RangeError::NoSeats);
     }
     if text != "1" && text.chars().all(char::is_alphanumeric) {
-        let rule =
-            format!("write all neighbours in one line, such as 1..12, or for a seat without any {}", shown(&format!("{text}..{text}")));
-        return Err(format!("{} may be a seat, a number of seats or a date: {rule}. {AS_TEXT}", shown(cell)));
+        return Err(RangeError::LoneWord { cell: cell.to_owned(), as_range: format!("{text}..{text}") });
     }
-    let wrong = || format!("{} is no list of seats like 1-12, A-C | D-F or 1-9 odd. {AS_TEXT}", shown(cell));
+    let wrong = || RangeError::NoList { cell: cell.to_owned() };
     let (mut runs, mut count) = (Vec::new(), 0);
     for part in text.split('|') {
         let (mut run, mut words) = (Vec::new(), words(part).peekable());
@@ -29,7 +56,7 @@ pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, String> {
             };
             run.extend(names.ok_or_else(wrong)?);
             if count + run.len() > MAX_RANGE {
-                return Err(format!("{} has more than {MAX_RANGE} seats", shown(cell)));
+                return Err(RangeError::TooManySeats { cell: cell.to_owned() });
             }
         }
         count += run.len();
@@ -39,7 +66,7 @@ pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, String> {
 }
 
 /// Like [`seats`]. If the cell is one plain range, only every `step`th seat of it exists. A list must say that itself, by `odd` or `even`.
-pub(super) fn stepped(cell: &str, step: &str) -> Result<Vec<Vec<String>>, String> {
+pub(super) fn stepped(cell: &str, step: &str) -> Result<Vec<Vec<String>>, RangeError> {
     let (mut runs, text) = (seats(cell)?, with_hyphens(cell));
     if step.is_empty() || runs.iter().all(|run| run.len() == 1) {
         return Ok(runs);
@@ -49,36 +76,36 @@ pub(super) fn stepped(cell: &str, step: &str) -> Result<Vec<Vec<String>>, String
         .map(isize::unsigned_abs)
         .ok()
         .filter(|step| *step > 0)
-        .ok_or_else(|| format!("{} is no step: write a number such as 1 or 2", shown(step)))?;
+        .ok_or_else(|| RangeError::NoStep { step: step.to_owned() })?;
     let words: Vec<&str> = text.split('|').flat_map(words).collect();
     if let ([_], [run]) = (&words[..], &mut runs[..]) {
         if !(run.len() - 1).is_multiple_of(step) {
-            return Err(format!("steps of {step} do not reach the last seat of {}: correct one of them", shown(cell)));
+            return Err(RangeError::StepMissesEnd { step, cell: cell.to_owned() });
         }
         *run = run.iter().step_by(step).cloned().collect();
     } else if step > 1 && words.iter().filter(|word| word.contains('-')).count() > words.iter().filter(|word| is_parity(word)).count() {
-        return Err(format!("a step counts for one range only: write the ranges of {} like 1..9 odd", shown(cell)));
+        return Err(RangeError::StepOfSeveral { cell: cell.to_owned() });
     }
     Ok(runs)
 }
 
 /// The rows of `1..20` or `A to F`. Any other cell is the name of one row.
-pub(super) fn rows(cell: &str) -> Result<Vec<String>, String> {
+pub(super) fn rows(cell: &str) -> Result<Vec<String>, RangeError> {
     let text = with_hyphens(cell);
     let names = text.split_once('-').map(|(first, last)| range(first, last, None)).transpose()?.flatten();
     let is_range = cell.contains("..") || cell.contains('…') || cell.to_ascii_lowercase().contains(" to ");
     match names {
         Some(names) if is_range => Ok(names),
-        Some(_) => Err(format!("{} may be one row or many: write {}, or use the column zone", shown(cell), text.replace('-', ".."))),
-        None if cell.contains("..") => Err(format!("{} is no range of rows: {ROWS_RULE}", shown(cell))),
+        Some(_) => Err(RangeError::RowOrRows { cell: cell.to_owned(), as_range: text.replace('-', "..") }),
+        None if cell.contains("..") => Err(RangeError::NoRows { cell: cell.to_owned() }),
         None => Ok(vec![cell.to_owned()]),
     }
 }
 
 /// The range from a first to a last seat. A list in either would add seats: `1,001` is not 1 and 001.
-pub(super) fn between(first: &str, last: &str) -> Result<String, String> {
+pub(super) fn between(first: &str, last: &str) -> Result<String, RangeError> {
     match [first, last].into_iter().find(|end| words(end).filter(|word| !is_parity(word)).count() > 1) {
-        Some(end) => Err(format!("{} is not one seat: write its name or number without separators", shown(end))),
+        Some(end) => Err(RangeError::EndIsList { end: end.to_owned() }),
         None => Ok(format!("{first}-{last}")),
     }
 }
@@ -110,7 +137,7 @@ pub(super) fn is_seat(word: &str) -> bool {
 }
 
 /// The names from one to the other, up or down: letters, or numbers behind the same letters. `None` if these are no such ends.
-fn range(first: &str, last: &str, parity: Option<&str>) -> Result<Option<Vec<String>>, String> {
+fn range(first: &str, last: &str, parity: Option<&str>) -> Result<Option<Vec<String>>, RangeError> {
     let is_letter = |text: &str| text.len() == 1 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
     let between = |from: u32, to: u32| (0..=from.abs_diff(to)).map(move |step| if from <= to { from + step } else { from - step });
     if first == last && parity.is_none() {
@@ -126,7 +153,7 @@ fn range(first: &str, last: &str, parity: Option<&str>) -> Result<Option<Vec<Str
         return Ok(None);
     }
     if from.abs_diff(to) as usize >= MAX_RANGE {
-        return Err(format!("the range from {from} to {to} has more than {MAX_RANGE} numbers"));
+        return Err(RangeError::TooManyNumbers { from, to });
     }
     let is_wanted = |number: &u32| parity.is_none_or(|parity| parity.eq_ignore_ascii_case("even") == number.is_multiple_of(2));
     let width = width.max(other_width);

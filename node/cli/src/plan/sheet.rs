@@ -1,21 +1,75 @@
 //! Reads a sheet with a line for each row of seats, best first, or for each seat. No line with a row or with seats is dropped silently.
 
+use std::fmt::Display;
+
+use thiserror::Error;
+
 use super::header::{CATEGORY, FIRST, Header, LAST, ROW, Reading, SEATS, STATUS, STEP, ZONE};
 use super::limits::MAX_FAULTS;
 use super::list::SeatList;
-use super::merged::Merged;
-use super::venue::{self, Draft, Fault, NO_CATEGORY, OFF_SALE, Place, Seat};
-use super::{doubts, ranges, status, unread};
+use super::merged::{Merged, NotMerged};
+use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Place, Seat};
+use super::{doubts, names, ranges, status, unread};
 use crate::output::word;
 use crate::sku::import::cells::{FORMULA_ERRORS, shown, shown_list};
 use crate::sku::import::file::encoding::{Decoded, Guess};
+use crate::sku::import::file::quotes::QuotesError;
 use crate::sku::import::file::text::{self, SEPARATORS};
-use crate::sku::import::file::workbook::Workbook;
+use crate::sku::import::file::workbook::{Workbook, WorkbookError};
 use crate::sku::import::file::{Doubt, Row};
 use crate::sku::import::limits::{HEADER_WITHIN_ROWS, MAX_SHEET_ROWS};
 
 /// The columns whose cells may be merged.
 const NAMES: [(usize, &str); 3] = [(ROW, "row"), (ZONE, "zone"), (CATEGORY, "category")];
+
+/// Why a line of a sheet is refused.
+#[derive(Debug, Error)]
+enum LineError {
+    #[error(transparent)]
+    Quotes(#[from] QuotesError),
+    #[error(transparent)]
+    Name(#[from] names::BadName),
+    #[error(transparent)]
+    Range(#[from] ranges::RangeError),
+    #[error(transparent)]
+    Doubt(#[from] doubts::DoubtError),
+    #[error(transparent)]
+    Status(#[from] status::EmptyStatus),
+    #[error(transparent)]
+    Merged(#[from] NotMerged),
+    #[error(transparent)]
+    Unread(#[from] unread::Contradiction),
+    /// It has its place already, or concerns the whole file.
+    #[error(transparent)]
+    Located(#[from] Fault),
+    #[error("{} is not one seat, as on the first line: give each seat a line, or each line a list", shown(.seats))]
+    NotOneSeat { seats: String },
+    #[error("{} is too long", shown(.cell))]
+    TooLong { cell: String },
+    #[error("the spreadsheet has made the date {} of a cell: write a range as 1..12", shown(.cell))]
+    Date { cell: String },
+    #[error("the formula {} has no result", shown(.cell))]
+    NoResult { cell: String },
+    #[error("{} is the error of a formula", shown(.cell))]
+    Formula { cell: String },
+    #[error("write the value in place of a ditto mark")]
+    Ditto,
+    #[error("format the number {} as text", shown(.cell))]
+    Number { cell: String },
+    #[error("more cells than headings: put a cell that contains {separator:?} in quotation marks")]
+    TooManyCells { separator: char },
+    #[error("{} looks like seats, but is in the next column: put a cell that contains {separator:?} in quotation marks", shown(.cell))]
+    SplitSeats { cell: String, separator: char },
+}
+
+impl LineError {
+    fn at(self, place: Place) -> Fault {
+        match self {
+            Self::Located(fault) => fault,
+            error => place.fault(error),
+        }
+    }
+}
 
 /// Reads the lines under a header.
 struct Reader<'a> {
@@ -71,8 +125,8 @@ fn narrow(text: &str) -> String {
         .collect()
 }
 
-fn of_file(reason: String) -> Vec<Fault> {
-    vec![reason.into()]
+fn of_file(reason: impl Display) -> Vec<Fault> {
+    vec![reason.to_string().into()]
 }
 
 impl<'a> Reader<'a> {
@@ -80,7 +134,7 @@ impl<'a> Reader<'a> {
         Self { header, guess, draft, merged: Default::default(), is_list: None, list: SeatList::default() }
     }
 
-    fn read<'r>(mut self, rows: impl Iterator<Item = Result<Row<'r>, String>>) -> Result<(), Vec<Fault>> {
+    fn read<'r>(mut self, rows: impl Iterator<Item = Result<Row<'r>, WorkbookError>>) -> Result<(), Vec<Fault>> {
         let header = self.header;
         self.draft.notes.extend(header.unread_columns().map_err(|reason| vec![Place::Line(header.line).fault(reason)])?);
         self.draft.signs.has_coaches = header.has_coaches();
@@ -96,7 +150,7 @@ impl<'a> Reader<'a> {
                 for (_, cell) in row.cells.iter_mut().enumerate().filter(|(column, _)| numbers.contains(&Some(*column))) {
                     *cell = narrow(cell);
                 }
-                faults.extend(self.read_line(&row).err());
+                faults.extend(self.read_line(&row).err().map(|error| error.at(Place::Line(row.line))));
             }
             if faults.len() == MAX_FAULTS {
                 break;
@@ -112,43 +166,42 @@ impl<'a> Reader<'a> {
         if self.is_list == Some(true) { self.list.finish(self.draft).map_err(|fault| vec![fault]) } else { Ok(()) }
     }
 
-    fn read_line(&mut self, row: &Row<'_>) -> Result<(), Fault> {
+    fn read_line(&mut self, row: &Row<'_>) -> Result<(), LineError> {
         let (header, place) = (self.header, Place::Line(row.line));
-        let wrong = |reason: String| place.fault(reason);
         let is_line = |line: &str, separator| line.split(separator).count() >= header.headings.len();
-        let mut notes = vec![row.check_quotes(header.used(), is_line).map_err(wrong)?];
-        header.check_shape(row).map_err(wrong)?;
+        let mut notes = vec![row.check_quotes(header.used(), is_line)?];
+        header.check_shape(row)?;
         if header.used().all(|column| row.cell(column).is_empty()) {
             return Ok(());
         }
         for column in header.used() {
-            self.guess.map(|guess| guess.check(row.line, row.cell(column))).transpose()?;
+            self.guess.map(|guess| guess.check(row.line, row.cell(column))).transpose().map_err(|error| Fault::from(error.to_string()))?;
         }
         let seats = header.cell(row, SEATS);
         let is_list = !seats.is_empty() && *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(seats));
-        let is_sold = self.is_sold(row).map_err(wrong)?;
-        let [name, zone, category] = self.names(row, is_list, is_sold).map_err(wrong)?;
-        let names = ranges::rows(&name).map_err(wrong)?;
-        notes.extend([doubts::zone(&zone).map_err(wrong)?, doubts::row(&names[0]).map_err(wrong)?]);
-        let (runs, note) = header.runs(row, is_list).map_err(wrong)?;
+        let is_sold = self.is_sold(row)?;
+        let [name, zone, category] = self.names(row, is_list, is_sold)?;
+        let names = ranges::rows(&name)?;
+        notes.extend([doubts::zone(&zone)?, doubts::row(&names[0])?]);
+        let (runs, note) = header.runs(row, is_list)?;
         notes.push(note);
         for (column, (heading, cell)) in header.headings.iter().zip(&row.cells).enumerate() {
             if is_sold && !cell.is_empty() && header.used().all(|used| used != column) {
-                unread::check(heading, cell, &runs, names.len()).map_err(wrong)?;
+                unread::check(heading, cell, &runs, names.len())?;
             }
         }
-        if runs.concat().len() == 1 && self.draft.ends_with_lone_seat(&venue::row_name(&zone, &names[0]).map_err(wrong)?) {
+        if runs.concat().len() == 1 && self.draft.ends_with_lone_seat(&names::row_name(&zone, &names[0])?) {
             notes.push(Some("this seat is not beside that of the line before: write neighbours in one line".into()));
         }
         for note in notes.into_iter().flatten() {
             self.draft.note(format!("Line {}: {note}.", row.line));
         }
         for name in names {
-            let name = venue::row_name(&zone, &name).map_err(wrong)?;
+            let name = names::row_name(&zone, &name)?;
             self.draft.signs.note_zone(&name, &zone);
             for run in &runs {
-                let seats = run.iter().map(|seat| venue::name("seat", seat).map(|name| Seat { name, at: None, place }));
-                let seats: Vec<Seat> = seats.collect::<Result<_, _>>().map_err(wrong)?;
+                let seats = run.iter().map(|seat| names::name("seat", seat).map(|name| Seat { name, at: None, place }));
+                let seats: Vec<Seat> = seats.collect::<Result<_, _>>()?;
                 if is_list {
                     seats.into_iter().try_for_each(|seat| self.list.add(&name, &category, seat))?;
                 } else {
@@ -159,7 +212,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, String> {
+    fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, LineError> {
         let cell = self.header.cell(row, STATUS);
         if self.draft.is_named_off_sale(cell) {
             return Ok(false);
@@ -174,7 +227,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The row, the zone and the category. The zone is empty without its column.
-    fn names(&mut self, row: &Row<'_>, is_list: bool, is_sold: bool) -> Result<[String; 3], String> {
+    fn names(&mut self, row: &Row<'_>, is_list: bool, is_sold: bool) -> Result<[String; 3], LineError> {
         let (header, mut names) = (self.header, ["", "", NO_CATEGORY].map(String::from));
         for ((name, merged), (part, what)) in names.iter_mut().zip(&mut self.merged).zip(NAMES) {
             let cell = header.cell(row, part);
@@ -183,7 +236,7 @@ impl<'a> Reader<'a> {
             }
             let text = if header.is_full && (part != ROW || is_list) { merged.fill(what, cell, row.line)? } else { cell.to_owned() };
             // That of a row may be a range.
-            *name = if part == ROW { text } else { self.draft.spelled(what, venue::name(what, &text)?) };
+            *name = if part == ROW { text } else { self.draft.spelled(what, names::name(what, &text)?) };
         }
         if !is_sold {
             // Its category may be named too.
@@ -202,10 +255,10 @@ impl Header {
     }
 
     /// The seats of a line, with a note on them.
-    fn runs(&self, row: &Row<'_>, is_list: bool) -> Result<(Vec<Vec<String>>, Option<String>), String> {
+    fn runs(&self, row: &Row<'_>, is_list: bool) -> Result<(Vec<Vec<String>>, Option<String>), LineError> {
         let [seats, first, last, step] = [SEATS, FIRST, LAST, STEP].map(|part| self.cell(row, part));
         if is_list {
-            let other = || format!("{} is not one seat, as on the first line: give each seat a line, or each line a list", shown(seats));
+            let other = || LineError::NotOneSeat { seats: seats.to_owned() };
             return if ranges::is_seat(seats) { Ok((vec![vec![seats.to_owned()]], None)) } else { Err(other()) };
         }
         let seats = if self.columns[SEATS].is_some() { seats.to_owned() } else { ranges::between(first, last)? };
@@ -213,19 +266,19 @@ impl Header {
     }
 
     /// Refuses a line whose cells may not be under their headings, or may not be what somebody entered.
-    fn check_shape(&self, row: &Row<'_>) -> Result<(), String> {
+    fn check_shape(&self, row: &Row<'_>) -> Result<(), LineError> {
         for column in self.used() {
-            let cell = shown(row.cell(column));
+            let cell = row.cell(column);
             match row.doubt(column) {
-                _ if row.is_cut(column) => return Err(format!("{cell} is too long")),
-                Some(Doubt::Date) => return Err(format!("the spreadsheet has made the date {cell} of a cell: write a range as 1..12")),
-                Some(Doubt::Error | Doubt::Uncalculated) => return Err(format!("the formula {cell} has no result")),
-                _ if FORMULA_ERRORS.contains(&row.cell(column)) => return Err(format!("{cell} is the error of a formula")),
-                _ if ["\"", "''", "〃", "”", "ditto"].contains(&row.cell(column)) => {
-                    return Err("write the value in place of a ditto mark".into());
+                _ if row.is_cut(column) => return Err(LineError::TooLong { cell: cell.to_owned() }),
+                Some(Doubt::Date) => return Err(LineError::Date { cell: cell.to_owned() }),
+                Some(Doubt::Error | Doubt::Uncalculated) => return Err(LineError::NoResult { cell: cell.to_owned() }),
+                _ if FORMULA_ERRORS.contains(&cell) => return Err(LineError::Formula { cell: cell.to_owned() }),
+                _ if ["\"", "''", "〃", "”", "ditto"].contains(&cell) => {
+                    return Err(LineError::Ditto);
                 }
                 Some(Doubt::NumberAsName) if !self.columns[CATEGORY..].contains(&Some(column)) => {
-                    return Err(format!("format the number {cell} as text"));
+                    return Err(LineError::Number { cell: cell.to_owned() });
                 }
                 _ => {}
             }
@@ -233,12 +286,12 @@ impl Header {
         let Some(written) = row.written else { return Ok(()) };
         let behind_seats = row.cell(self.columns[SEATS].map(|seats| seats + 1).filter(|next| Some(*next) != self.columns[ROW]));
         let is_split = behind_seats.contains(['-', '.']) && ranges::seats(behind_seats).is_ok();
-        let advice = || format!("put a cell that contains {:?} in quotation marks", char::from(written.separator));
+        let separator = char::from(written.separator);
         if row.is_too_wide || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
-            return Err(format!("more cells than headings: {}", advice()));
+            return Err(LineError::TooManyCells { separator });
         }
         if is_split {
-            return Err(format!("{} looks like seats, but is in the next column: {}", shown(behind_seats), advice()));
+            return Err(LineError::SplitSeats { cell: behind_seats.to_owned(), separator });
         }
         Ok(())
     }

@@ -1,5 +1,7 @@
 //! Reads the column that says whether the seats of a line are for sale.
 
+use thiserror::Error;
+
 use super::header::is_among;
 use super::unread::is_off_sale;
 use crate::sku::import::cells::shown;
@@ -15,8 +17,15 @@ const NOT_OPEN: &str = "soldout taken booked reserved house comp verkauft reserv
 const STATES: &str = "status seatstatus state 状态 座位状态";
 const QUESTIONS: &str = "availability sellable";
 
+/// A column that asks for yes or no has an empty cell.
+#[derive(Debug, Error)]
+#[error("an empty cell under {} may mean yes or no: write one of them", shown(.heading))]
+pub(super) struct EmptyStatus {
+    heading: String,
+}
+
 /// None if the word is unknown, or a yes or no under an unknown heading. Under one such as `Blocked`, a yes means that it is not sold.
-pub(super) fn is_sold(heading: &str, cell: &str) -> Result<Option<bool>, String> {
+pub(super) fn is_sold(heading: &str, cell: &str) -> Result<Option<bool>, EmptyStatus> {
     let (column, word) = (folded(heading), folded(cell));
     let is_closed = |text: &str| is_off_sale(text) || is_among(NOT_OPEN, &folded(text));
     let asks_if_open = is_among(OPEN, &column) || is_among(QUESTIONS, &column);
@@ -25,7 +34,7 @@ pub(super) fn is_sold(heading: &str, cell: &str) -> Result<Option<bool>, String>
         return Ok(yes_sells.map(|yes_sells| is_among(YES, &word) == yes_sells));
     }
     if cell.is_empty() && asks_if_open {
-        return Err(format!("an empty cell under {} may mean yes or no: write one of them", shown(heading)));
+        return Err(EmptyStatus { heading: heading.to_owned() });
     }
     Ok(if is_closed(cell) { Some(false) } else { (cell.is_empty() || is_among(OPEN, &word)).then_some(true) })
 }

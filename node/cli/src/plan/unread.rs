@@ -1,5 +1,7 @@
 //! Refuses a line of a sheet if a column that is not read contradicts its seats: a step, a count, an exception or a status.
 
+use thiserror::Error;
+
 use super::header::is_among;
 use super::ranges::numbered;
 use crate::sku::import::cells::shown;
@@ -14,13 +16,23 @@ const NO: &str = "no n false 0 none -";
 const NOT_OPEN: &str = "closed blocked hold held sold inactive unavailable gesperrt";
 const OFF_SALE: &str = "kill killed removed notforsale notonsale offsale nosale donotsell";
 
+/// A column that is not read contradicts the seats of its line.
+#[derive(Debug, Error)]
+#[error("the column {} says {}, but is not read, so all {} seats would be sold: {way_out}", shown(.heading), shown(.cell), .seats)]
+pub(super) struct Contradiction {
+    heading: String,
+    cell: String,
+    seats: usize,
+    way_out: &'static str,
+}
+
 /// Whether a status or a category says that its seats are not sold.
 pub(super) fn is_off_sale(text: &str) -> bool {
     [OFF_SALE, NOT_OPEN].iter().any(|words| is_among(words, &folded(text)))
 }
 
 /// Checks one cell against the `runs` of seats that each of the line's `rows` has.
-pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize) -> Result<(), String> {
+pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize) -> Result<(), Contradiction> {
     let (column, word, number) =
         (folded(heading), folded(cell), cell.trim_end_matches(".0").parse::<isize>().ok().map(isize::unsigned_abs));
     let number_of = |seat: &String| numbered(seat).map(|(_, number, _)| number);
@@ -48,10 +60,5 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
     } else {
         return Ok(());
     };
-    Err(format!(
-        "the column {} says {}, but is not read, so all {} seats would be sold: {way_out}",
-        shown(heading),
-        shown(cell),
-        count * rows
-    ))
+    Err(Contradiction { heading: heading.to_owned(), cell: cell.to_owned(), seats: count * rows, way_out })
 }

@@ -1,10 +1,12 @@
 //! The seats of a file, whatever its format: checks their names, and makes a plan of each category.
 
 use std::collections::HashMap;
+use std::fmt::{self, Display};
 
 use holdfast_api::{LabelKind, NewPlan, PlanLabel, PlanRow};
-use holdfast_inventory::{Label, MAX_ROW_SEATS, MAX_SEAT_NAME_BYTES, Plan, PlanError, Row, check_sku_text};
+use holdfast_inventory::{Label, MAX_ROW_SEATS, Plan, PlanError, Row};
 use serde::Serialize;
+use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::best;
@@ -13,7 +15,6 @@ use super::picture::Signs;
 use super::unread::is_off_sale;
 use crate::output::{counted, word};
 use crate::sku::import::cells::{shown, shown_list};
-use crate::sku::import::file::encoding::is_decoded_twice;
 
 /// The category of a file that has none.
 pub(super) const NO_CATEGORY: &str = "seats";
@@ -29,10 +30,15 @@ pub(super) enum Place {
     Line(u64),
     /// Of the decoded text. Its line is only counted for a message.
     Byte(usize),
+    /// A byte whose line has been counted.
+    Column {
+        line: usize,
+        column: usize,
+    },
 }
 
 /// What is wrong with a file.
-#[derive(Debug)]
+#[derive(Debug, Error)]
 pub(super) struct Fault {
     place: Option<Place>,
     reason: String,
@@ -113,18 +119,24 @@ pub(super) struct Category {
 }
 
 impl Place {
-    pub(super) fn fault(self, reason: impl Into<String>) -> Fault {
-        Fault { place: Some(self), reason: reason.into(), first: None }
+    pub(super) fn fault(self, reason: impl Display) -> Fault {
+        Fault { place: Some(self), reason: reason.to_string(), first: None }
     }
 
-    fn shown(self, text: &str) -> String {
+    /// Turns a byte of `text` into a line and a column.
+    fn in_text(self, text: &str) -> Self {
+        let Self::Byte(at) = self else { return self };
+        let before = &text[..text.floor_char_boundary(at)];
+        Self::Column { line: before.matches('\n').count() + 1, column: before.chars().rev().take_while(|c| *c != '\n').count() + 1 }
+    }
+}
+
+impl Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Line(line) => format!("line {line}"),
-            Self::Byte(at) => {
-                let before = &text[..text.floor_char_boundary(at)];
-                let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
-                format!("line {}, column {column}", before.matches('\n').count() + 1)
-            }
+            Self::Line(line) => write!(f, "line {line}"),
+            Self::Byte(at) => write!(f, "byte {at}"),
+            Self::Column { line, column } => write!(f, "line {line}, column {column}"),
         }
     }
 }
@@ -136,33 +148,18 @@ impl From<String> for Fault {
 }
 
 impl Fault {
-    pub(super) fn shown(&self, text: &str) -> String {
-        let place = self.place.map(|place| place.shown(text) + ": ").unwrap_or_default();
-        let first = self.first.map(|place| format!(", first in {}", place.shown(text))).unwrap_or_default();
-        format!("{place}{}{first}", self.reason)
+    /// Counts the lines and columns of its places in `text`.
+    pub(super) fn in_text(self, text: &str) -> Self {
+        Self { place: self.place.map(|place| place.in_text(text)), first: self.first.map(|place| place.in_text(text)), ..self }
     }
 }
 
-/// The name of a row, a seat or a category, as the cluster keeps it.
-pub(super) fn name(what: &str, text: &str) -> Result<String, String> {
-    let name: String = text.trim().nfc().map(|c| if c == '\u{a0}' { ' ' } else { c }).take(MAX_SEAT_NAME_BYTES + 1).collect();
-    if name.is_empty() {
-        return Err(format!("the {what} is missing"));
+impl Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let place = self.place.map(|place| format!("{place}: ")).unwrap_or_default();
+        let first = self.first.map(|place| format!(", first in {place}")).unwrap_or_default();
+        write!(f, "{place}{}{first}", self.reason)
     }
-    if name.len() > MAX_SEAT_NAME_BYTES {
-        return Err(format!("the {what} {} is longer than {MAX_SEAT_NAME_BYTES} bytes", shown(text)));
-    }
-    if name.contains(char::REPLACEMENT_CHARACTER) || is_decoded_twice(&name) {
-        return Err(format!("the {what} {} is garbled by a wrong encoding: enter it again, or try another --encoding", shown(text)));
-    }
-    check_sku_text(&name).map_err(|error| format!("the {what} {} {error}", shown(text)))?;
-    Ok(name)
-}
-
-/// The name of a row in its zone, which may be empty.
-pub(super) fn row_name(zone: &str, row: &str) -> Result<String, String> {
-    let row = name("row", row)?;
-    if zone.trim().is_empty() { Ok(row) } else { name("row with its zone", &format!("{}-{row}", name("zone", zone)?)) }
 }
 
 /// Equal for names that differ only in case, width, blanks or a last full stop.

@@ -60,7 +60,7 @@ pub(crate) struct Rules {
     #[arg(long, value_name = "TIME", value_parser = |text: &str| or_none(text, read_time))]
     closes_at: Option<OrNone<Time>>,
     /// The plan that pages draw for the whole venue, or `none`. `holdfast plan add --picture` prints the id.
-    #[arg(long, value_name = "ID", value_parser = |text: &str| or_none(text, |id| Ok(id.to_owned())))]
+    #[arg(long, value_name = "ID", value_parser = |text: &str| or_none(text, str::parse::<String>))]
     picture: Option<OrNone<String>>,
 }
 

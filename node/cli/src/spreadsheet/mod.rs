@@ -15,6 +15,7 @@ use holdfast_node_export::Cell;
 use holdfast_node_export::csv::{self, BYTE_ORDER_MARK};
 use holdfast_node_process::terminal;
 use serde::Serialize;
+use thiserror::Error;
 
 use self::workbook::Workbook;
 use crate::failure::Failure;
@@ -24,6 +25,11 @@ use crate::progress::Progress;
 use crate::whole_file::{WholeFile, folder_of};
 
 // Where an export goes.
+/// An argument names no separator of cells.
+#[derive(Debug, Error)]
+#[error("must be comma, semicolon or tab")]
+struct UnknownSeparator;
+
 #[derive(Debug, Default, Args)]
 pub(crate) struct Target {
     /// Write to this file, which appears only when it is complete. A name that ends with .xlsx gives a workbook. Default: standard output.
@@ -175,11 +181,11 @@ fn refuse_other_file(path: &Path, first_heading: &str) -> io::Result<()> {
     Err(io::Error::other("it exists, and is not an earlier export: name another file"))
 }
 
-fn read_separator(text: &str) -> Result<u8, String> {
+fn read_separator(text: &str) -> Result<u8, UnknownSeparator> {
     match text {
         "comma" | "," => Ok(b','),
         "semicolon" | ";" => Ok(b';'),
         "tab" | "\t" => Ok(b'\t'),
-        _ => Err("must be comma, semicolon or tab".into()),
+        _ => Err(UnknownSeparator),
     }
 }

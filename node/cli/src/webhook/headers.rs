@@ -1,6 +1,7 @@
 //! The file of headers that a receiver asks for, such as its password.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
+use thiserror::Error;
 
 use super::limits::MAX_HEADERS;
 
@@ -17,21 +18,34 @@ const OWN: [&str; 9] = [
     "webhook-timestamp",
 ];
 
+/// Why a file of headers is refused. No variant has a value, which may be a secret.
+#[derive(Debug, Error)]
+pub(super) enum HeadersError {
+    #[error("line {number} is not like `Authorization: Bearer 123`, in ASCII")]
+    Malformed { number: u64 },
+    #[error("line {number} has {name}, which the sender sets itself")]
+    Reserved { number: u64, name: HeaderName },
+    #[error("the file may have {MAX_HEADERS} headers")]
+    TooMany,
+    #[error("the file has no header")]
+    Empty,
+}
+
 /// Reads `Name: value` from each line that is not empty and no comment. An error never repeats the text.
-pub(super) fn read(text: &str) -> Result<HeaderMap, String> {
+pub(super) fn read(text: &str) -> Result<HeaderMap, HeadersError> {
     let mut headers = HeaderMap::new();
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1_u64..);
     for (line, number) in lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#')) {
-        let (name, value) = header(line).ok_or_else(|| format!("line {number} is not like `Authorization: Bearer 123`, in ASCII"))?;
+        let (name, value) = header(line).ok_or(HeadersError::Malformed { number })?;
         if OWN.contains(&name.as_str()) {
-            return Err(format!("line {number} has {name}, which the sender sets itself"));
+            return Err(HeadersError::Reserved { number, name });
         }
         if headers.len() == MAX_HEADERS {
-            return Err(format!("the file may have {MAX_HEADERS} headers"));
+            return Err(HeadersError::TooMany);
         }
         headers.append(name, value);
     }
-    if headers.is_empty() { Err("the file has no header".into()) } else { Ok(headers) }
+    if headers.is_empty() { Err(HeadersError::Empty) } else { Ok(headers) }
 }
 
 fn header(line: &str) -> Option<(HeaderName, HeaderValue)> {
@@ -55,7 +69,7 @@ mod tests {
     fn a_bad_line_is_refused_without_showing_it() {
         let many = "X: s3cret\n".repeat(MAX_HEADERS + 1);
         for text in ["", "s3cret", "A b: s3cret", "X: s3cret\u{a0}1", "X: s3cret\0", "s3cret:", "Webhook-Id: s3cret", &many] {
-            assert!(!read(text).unwrap_err().contains("s3cret"), "{text}");
+            assert!(!read(text).unwrap_err().to_string().contains("s3cret"), "{text}");
         }
     }
 }

@@ -41,7 +41,7 @@ use self::signer::Signer;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
-use crate::values::read_duration;
+use crate::values::{NotOneOf, read_duration};
 
 const TYPES: [&str; 13] = [
     "order-held",
@@ -106,14 +106,14 @@ impl WebhookArgs {
 }
 
 pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
-    let url = receiver::read_url(&args.url).map_err(Failure::Usage)?;
+    let url = receiver::read_url(&args.url).map_err(Failure::usage)?;
     let signer = read_file(&args.secret_file, Signer::new)?;
     let headers = args.header_file.as_deref().map(|file| read_file(file, headers::read)).transpose()?.unwrap_or_default();
-    let proxy = proxy::of_environment(&url).map_err(Failure::Usage)?;
+    let proxy = proxy::of_environment(&url).map_err(Failure::usage)?;
     let through = proxy.as_ref().map(|proxy| proxy.uri().to_string());
     let route = Route { authorities: args.receiver_ca.as_deref(), proxy, headers };
     let courier = Arc::new(Courier {
-        receiver: Receiver::new(url.clone(), signer, route).map_err(Failure::Failed)?,
+        receiver: Receiver::new(url.clone(), signer, route).map_err(Failure::failed)?,
         pauses: list::all(&args.retry_after),
         places: Semaphore::new(args.parallel.into()),
         most_refusals: args.set_aside.is_some().then_some(args.set_aside_after),
@@ -137,7 +137,7 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     Relay::new(courier, cursor, list::all(&args.only), aside).run(&client).await
 }
 
-fn read_file<T>(file: &Path, read: impl FnOnce(&str) -> Result<T, String>) -> Result<T, Failure> {
+fn read_file<T, E: Display>(file: &Path, read: impl FnOnce(&str) -> Result<T, E>) -> Result<T, Failure> {
     let bytes = bounded_file::read(file, MAX_SMALL_FILE_BYTES).map_err(about(file))?;
     read(&String::from_utf8_lossy(&bytes)).map_err(about(file))
 }
@@ -155,6 +155,6 @@ fn about<E: Display>(file: &Path) -> impl FnOnce(E) -> Failure {
     move |error| Failure::Failed(format!("{}: {error}", file.display()))
 }
 
-fn read_type(text: &str) -> Result<String, String> {
-    if TYPES.contains(&text) { Ok(text.to_owned()) } else { Err(format!("must be one of {}", TYPES.join(", "))) }
+fn read_type(text: &str) -> Result<String, NotOneOf> {
+    if TYPES.contains(&text) { Ok(text.to_owned()) } else { Err(NotOneOf(TYPES.into())) }
 }

@@ -4,9 +4,15 @@ use std::net::IpAddr;
 
 use http::Uri;
 use hyper_util::client::proxy::matcher::{Intercept, Matcher};
+use thiserror::Error;
+
+/// `HTTPS_PROXY` cannot be used.
+#[derive(Debug, PartialEq, Eq, Error)]
+#[error("HTTPS_PROXY must be like http://proxy.example:3128, with or without user:password@")]
+pub(super) struct BadProxy;
 
 /// The proxy that the environment names for `url`.
-pub(super) fn of_environment(url: &Uri) -> Result<Option<Intercept>, String> {
+pub(super) fn of_environment(url: &Uri) -> Result<Option<Intercept>, BadProxy> {
     let variable = |name: &str| {
         [name.to_owned(), name.to_ascii_lowercase()].iter().find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
     };
@@ -14,7 +20,7 @@ pub(super) fn of_environment(url: &Uri) -> Result<Option<Intercept>, String> {
 }
 
 /// An error never repeats `proxy`, which may have a password.
-fn choose(url: &Uri, proxy: &str, exceptions: &str) -> Result<Option<Intercept>, String> {
+fn choose(url: &Uri, proxy: &str, exceptions: &str) -> Result<Option<Intercept>, BadProxy> {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     // A proxy would take these for its own machine.
     let is_local = host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|address: IpAddr| address.is_loopback());
@@ -24,14 +30,14 @@ fn choose(url: &Uri, proxy: &str, exceptions: &str) -> Result<Option<Intercept>,
         return Ok(None);
     }
     let usable = through(proxy).filter(|proxy| proxy.uri().scheme_str() == Some("http"));
-    usable.map(Some).ok_or_else(|| "HTTPS_PROXY must be like http://proxy.example:3128, with or without user:password@".into())
+    usable.map(Some).ok_or(BadProxy)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn chosen(url: &'static str, proxy: &str) -> Result<Option<String>, String> {
+    fn chosen(url: &'static str, proxy: &str) -> Result<Option<String>, BadProxy> {
         Ok(choose(&Uri::from_static(url), proxy, "inner.example, 10.0.0.0/8")?.map(|proxy| proxy.uri().to_string()))
     }
 
@@ -44,7 +50,7 @@ mod tests {
             assert_eq!(chosen(url, "socks5://p.example"), Ok(None), "{url}");
         }
         for proxy in ["socks5://ann:s3cret@p.example", "https://p.example", "not a s3cret url"] {
-            assert!(!chosen("https://shop.example", proxy).unwrap_err().contains("s3cret"));
+            assert!(!chosen("https://shop.example", proxy).unwrap_err().to_string().contains("s3cret"));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! One attempt: posts a signed event and judges the answer. Redirects are not followed.
 
 use std::error::Error;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -16,12 +16,30 @@ use hyper_util::client::legacy::connect::proxy::Tunnel;
 use hyper_util::client::proxy::matcher::Intercept;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::{ClientConfig, RootCertStore};
 use tokio::time::{Instant, timeout_at};
 
 use super::limits::{ANSWER_WITHIN, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_ASKED_PAUSE};
 use super::signer::Signer;
+
+/// The address of the receiver cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[error("--url must be like https://shop.example/hooks, without a user or password: put those into --header-file")]
+pub(super) struct BadUrl;
+
+/// Why TLS to the receiver cannot be set up.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum TlsError {
+    #[error("--receiver-ca needs a URL with https")]
+    AuthorityWithoutHttps,
+    #[error("{}: {error}", .file.display())]
+    Unreadable { file: PathBuf, error: pem::Error },
+    #[error("there is no certificate to trust: install ca-certificates, or name a PEM file with --receiver-ca")]
+    NoAuthority,
+    #[error(transparent)]
+    Versions(#[from] rustls::Error),
+}
 
 /// The server that gets the events.
 pub(super) struct Receiver {
@@ -77,27 +95,26 @@ pub(super) fn payload(event: &FeedEvent) -> serde_json::Value {
 }
 
 /// Checks a receiver's address. An error never repeats it: its path may be a secret.
-pub(super) fn read_url(text: &str) -> Result<Uri, String> {
+pub(super) fn read_url(text: &str) -> Result<Uri, BadUrl> {
     let url = text.trim().parse::<Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
     // Anything besides host and port would be ignored: a password, or a port that is no number.
     let is_plain = |url: &Uri| {
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
         url.authority().is_some_and(|all| !all.host().is_empty() && all.as_str() == format!("{}{port}", all.host()))
     };
-    url.filter(is_plain)
-        .ok_or_else(|| "--url must be like https://shop.example/hooks, without a user or password: put those into --header-file".into())
+    url.filter(is_plain).ok_or(BadUrl)
 }
 
 impl Receiver {
-    pub(super) fn new(url: Uri, signer: Signer, Route { authorities, proxy, headers }: Route<'_>) -> Result<Self, String> {
+    pub(super) fn new(url: Uri, signer: Signer, Route { authorities, proxy, headers }: Route<'_>) -> Result<Self, TlsError> {
         let roots = match (url.scheme_str(), authorities) {
             (Some("https"), _) => roots(authorities)?,
             (_, None) => RootCertStore::empty(),
-            (_, Some(_)) => return Err("--receiver-ca needs a URL with https".into()),
+            (_, Some(_)) => return Err(TlsError::AuthorityWithoutHttps),
         };
         #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
         let tls = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
-        let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
+        let tls = tls.with_safe_default_protocol_versions()?;
         let tls = tls.with_root_certificates(roots).with_no_client_auth();
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
@@ -152,17 +169,17 @@ impl Receiver {
     }
 }
 
-fn roots(file: Option<&Path>) -> Result<RootCertStore, String> {
+fn roots(file: Option<&Path>) -> Result<RootCertStore, TlsError> {
     let certificates: Vec<CertificateDer<'_>> = match file {
-        Some(file) => {
-            CertificateDer::pem_file_iter(file).and_then(Iterator::collect).map_err(|error| format!("{}: {error}", file.display()))?
-        }
+        Some(file) => CertificateDer::pem_file_iter(file)
+            .and_then(Iterator::collect)
+            .map_err(|error| TlsError::Unreadable { file: file.to_owned(), error })?,
         None => rustls_native_certs::load_native_certs().certs,
     };
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(certificates);
     if roots.is_empty() {
-        return Err("there is no certificate to trust: install ca-certificates, or name a PEM file with --receiver-ca".into());
+        return Err(TlsError::NoAuthority);
     }
     Ok(roots)
 }

@@ -4,22 +4,30 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
+use thiserror::Error;
 
 use super::limits::SECRET_BYTES;
 
 const MAKE_ONE: &str = "make one with: echo whsec_$(openssl rand -base64 32)";
+
+/// Why a file of secrets is refused.
+#[derive(Debug, Error)]
+pub(super) enum SecretsError {
+    #[error("line {number} is not whsec_ and {least} to {most} bytes in Base64; {MAKE_ONE}", least = SECRET_BYTES.start(), most = SECRET_BYTES.end())]
+    Malformed { number: u64 },
+    #[error("the file has no secret; {MAKE_ONE}")]
+    Empty,
+}
 
 /// Signs with every secret, so that a receiver can change from one to the next.
 pub(super) struct Signer(Vec<Hmac<Sha256>>);
 
 impl Signer {
     /// Reads one secret from each line. An error never repeats the text.
-    pub(super) fn new(text: &str) -> Result<Self, String> {
+    pub(super) fn new(text: &str) -> Result<Self, SecretsError> {
         let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty());
-        let (least, most) = SECRET_BYTES.into_inner();
-        let wrong = |number: u64| format!("line {number} is not whsec_ and {least} to {most} bytes in Base64; {MAKE_ONE}");
-        let keys: Vec<_> = lines.map(|(line, number)| key(line).ok_or_else(|| wrong(number))).collect::<Result<_, _>>()?;
-        if keys.is_empty() { Err(format!("the file has no secret; {MAKE_ONE}")) } else { Ok(Self(keys)) }
+        let keys: Vec<_> = lines.map(|(line, number)| key(line).ok_or(SecretsError::Malformed { number })).collect::<Result<_, _>>()?;
+        if keys.is_empty() { Err(SecretsError::Empty) } else { Ok(Self(keys)) }
     }
 
     /// The value of `webhook-signature`.
@@ -54,7 +62,7 @@ mod tests {
     #[test]
     fn a_bad_secret_is_refused_without_showing_it() {
         for text in ["", "whsec_c2hvcnQ=", "c2hvcnQ is no Base64"] {
-            let error = Signer::new(text).err().unwrap();
+            let error = Signer::new(text).err().unwrap().to_string();
             assert!(error.contains("openssl") && !error.contains("c2hvcnQ"), "{error}");
         }
     }

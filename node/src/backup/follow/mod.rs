@@ -54,12 +54,16 @@ pub(super) struct Pace {
 
 fn read_every(text: &str) -> Result<Duration, String> {
     let (least, most) = (FOLLOW_EVERY.start().as_secs(), FOLLOW_EVERY.end().as_secs());
-    Some(read_duration(text)?).filter(|every| FOLLOW_EVERY.contains(every)).ok_or_else(|| format!("must be {least} to {most} seconds"))
+    Some(read_duration(text).map_err(|error| error.to_string())?)
+        .filter(|every| FOLLOW_EVERY.contains(every))
+        .ok_or_else(|| format!("must be {least} to {most} seconds"))
 }
 
 fn read_base_every(text: &str) -> Result<Duration, String> {
     let least = FOLLOW_EVERY.start();
-    Some(read_duration(text)?).filter(|every| every >= least).ok_or_else(|| format!("must be at least {} second", least.as_secs()))
+    Some(read_duration(text).map_err(|error| error.to_string())?)
+        .filter(|every| every >= least)
+        .ok_or_else(|| format!("must be at least {} second", least.as_secs()))
 }
 
 struct Follower {

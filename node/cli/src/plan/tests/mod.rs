@@ -13,7 +13,7 @@ use super::limits::MAX_FILE_SEATS;
 use super::venue::{Point, Venue};
 
 /// In the order of the file. `best` tests the ranking.
-fn parse(bytes: impl AsRef<[u8]>, focus: Option<Point>) -> Result<Venue, String> {
+fn parse(bytes: impl AsRef<[u8]>, focus: Option<Point>) -> Result<Venue, super::file::FileError> {
     let mut file = PlanFile::default();
     (file.focus, file.file_order) = (focus, true);
     file.parse(bytes.as_ref())
@@ -30,7 +30,7 @@ fn read(bytes: impl AsRef<[u8]>) -> Vec<String> {
 }
 
 fn refused(bytes: impl AsRef<[u8]>) -> String {
-    parse(bytes, None).unwrap_err()
+    parse(bytes, None).unwrap_err().to_string()
 }
 
 /// A row at `y`, with the number, the `x` and the category of each seat.
@@ -65,7 +65,7 @@ fn rows_are_sorted_by_their_distance_from_the_focus() {
     let venue = parse(file, Some([110.0, 240.0])).unwrap();
     assert_eq!(runs(&venue), ["a/Z-2:1", "a/Z-3:1", "a/Z-1:1"]);
     assert_eq!(venue.notes, ["Categories without seats: \"b\"."]);
-    assert!(parse("row,seats\nA,1-2", Some([0.0; 2])).unwrap_err().starts_with("line 2: these seats have no positions"));
+    assert!(parse("row,seats\nA,1-2", Some([0.0; 2])).unwrap_err().to_string().starts_with("line 2: these seats have no positions"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::{pretix, read, refused, row, runs};
 use crate::plan::file::PlanFile;
 use crate::plan::venue::Venue;
 
-fn with(options: &str, file: &str) -> Result<Venue, String> {
+fn with(options: &str, file: &str) -> Result<Venue, crate::plan::file::FileError> {
     let words = ["plan", "-", "--file-order"].into_iter().chain(options.split_whitespace());
     let matches = PlanFile::augment_args(clap::Command::new("plan")).try_get_matches_from(words).unwrap();
     PlanFile::from_arg_matches(&matches).unwrap().parse(file.as_bytes())
@@ -69,7 +69,7 @@ fn seats_that_are_not_for_sale_are_in_no_plan() {
     assert_eq!(runs(&venue), ["gold/A:1 2", "tin/C:1 2", "Crew/D:1 2"]);
     assert!(has_note(&venue, "in no plan: 2 seats, such as B-1") && has_note(&venue, "add --off-sale press"), "{:?}", venue.notes);
     assert_eq!(runs(&with("--off-sale press --off-sale crew", file).unwrap()), ["gold/A:1 2"]);
-    assert!(with("--off-sale pres", file).unwrap_err().contains("no seat has the category or status \"pres\""));
+    assert!(with("--off-sale pres", file).unwrap_err().to_string().contains("no seat has the category or status \"pres\""));
     assert_eq!(runs(&with("--status-column blocked", "row,seats,Blocked\nA,1..2,yes\nB,1..2,no").unwrap()), ["seats/B:1 2"]);
     for heading in ["Reserved", "SoldOut"] {
         let file = format!("row,seat,{heading}\nA,1,no\nA,2,yes\nA,3,no");
@@ -85,9 +85,9 @@ fn options_name_the_columns() {
     let file = "Fila,Butaca,Zona,Tarifa,class\n1,2,Patio,A,x\n1,4,Patio,A,y";
     let options = "--row-column fila --seat-column butaca --zone-column zona --category-column tarifa";
     assert_eq!(runs(&with(options, file).unwrap()), ["A/Patio-1:2 4"]);
-    assert!(with(&options.replace("zona", "sona"), file).unwrap_err().contains("together with \"fila; butaca; sona; tarifa\""));
+    assert!(with(&options.replace("zona", "sona"), file).unwrap_err().to_string().contains("together with \"fila; butaca; sona; tarifa\""));
     assert_eq!(runs(&with("--from-column lo --to-column hi --step-column by", "row,seats,lo,hi,by\nA,2,1,4,3").unwrap()), ["seats/A:1 4"]);
-    assert!(with("--row-column a", &pretix(&[])).unwrap_err().contains("no columns"));
+    assert!(with("--row-column a", &pretix(&[])).unwrap_err().to_string().contains("no columns"));
 }
 
 #[test]

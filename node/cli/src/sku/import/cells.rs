@@ -2,11 +2,50 @@
 
 use clap::ValueEnum;
 use holdfast_api::limits::{MAX_STOCK, MAX_TITLE_CHARS};
-use holdfast_inventory::check_sku_text;
+use holdfast_inventory::{NameError, check_sku_text};
+use thiserror::Error;
 use unicode_normalization::UnicodeNormalization;
 
 use super::file::encoding::is_decoded_twice;
 use super::limits::MAX_SHOWN_CHARS;
+
+pub(super) const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
+
+/// Why a cell is no name of a SKU.
+#[derive(Debug, Error)]
+pub(crate) enum SkuError {
+    #[error("{} is a number that the spreadsheet has rounded: format the column as text and enter it again", shown(.cell))]
+    Rounded { cell: String },
+    #[error("{} is garbled by a wrong encoding: enter it again, or try another --encoding", shown(.cell))]
+    Garbled { cell: String },
+    #[error("{name} is the error of a formula, not a SKU")]
+    FormulaText { name: String },
+    #[error("the SKU {} {error}", shown(.cell))]
+    Invalid { cell: String, error: NameError },
+    #[error("the spreadsheet has made the date {} of this SKU: format the column as text and enter it again", shown(.name))]
+    Date { name: String },
+    #[error("the number {} may not be what the spreadsheet shows: format the column as text and enter it again", shown(.name))]
+    Number { name: String },
+    #[error("{} is the error of a formula, not a SKU", shown(.name))]
+    Formula { name: String },
+    #[error("{UNCALCULATED}")]
+    Uncalculated,
+}
+
+/// Why a cell is no number of units.
+#[derive(Debug, PartialEq, Eq, Error)]
+pub(super) enum QuantityError {
+    #[error("{} looks like a change: write the total, with the units that are sold already", shown(.cell))]
+    Change { cell: String },
+    #[error("{} may be rounded: write all its digits", shown(.cell))]
+    Rounded { cell: String },
+    #[error("{} is not a whole number of units", shown(.cell))]
+    NotWhole { cell: String },
+    #[error("{number} is {before}{after} or {small}: write it without the {mark}, or add --decimal-mark")]
+    Ambiguous { number: String, before: String, after: String, small: String, mark: &'static str },
+    #[error("{} is more than a SKU can have: {MAX_STOCK}", shown(.cell))]
+    TooLarge { cell: String },
+}
 
 /// What separates the whole part of a number from its fraction. The other sign then separates thousands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -53,18 +92,18 @@ pub(crate) const FORMULA_ERRORS: [&str; 16] = [
 ];
 
 /// The name of a SKU, as the cluster keeps it. It stays text: `00123` keeps its zeros.
-pub(crate) fn name(cell: &str) -> Result<String, String> {
+pub(crate) fn name(cell: &str) -> Result<String, SkuError> {
     let name: String = unguarded(cell).nfc().map(|c| if c == '\u{a0}' { ' ' } else { c }).collect();
     if is_rounded(&name) {
-        return Err(format!("{} is a number that the spreadsheet has rounded: format the column as text and enter it again", shown(cell)));
+        return Err(SkuError::Rounded { cell: cell.to_owned() });
     }
     if name.contains(char::REPLACEMENT_CHARACTER) || is_decoded_twice(&name) {
-        return Err(format!("{} is garbled by a wrong encoding: enter it again, or try another --encoding", shown(cell)));
+        return Err(SkuError::Garbled { cell: cell.to_owned() });
     }
     if FORMULA_ERRORS.contains(&name.as_str()) {
-        return Err(format!("{name} is the error of a formula, not a SKU"));
+        return Err(SkuError::FormulaText { name });
     }
-    check_sku_text(&name).map_err(|error| format!("the SKU {} {error}", shown(cell)))?;
+    check_sku_text(&name).map_err(|error| SkuError::Invalid { cell: cell.to_owned(), error })?;
     Ok(name)
 }
 
@@ -75,23 +114,29 @@ pub(super) fn title(cell: &str) -> Option<String> {
 }
 
 /// A whole number in any country's notation, unless two countries would read it differently and no `decimal_mark` decides.
-pub(super) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64, String> {
+pub(super) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64, QuantityError> {
     let text = unguarded(cell);
     if text.starts_with('+') {
-        return Err(format!("{} looks like a change: write the total, with the units that are sold already", shown(cell)));
+        return Err(QuantityError::Change { cell: cell.to_owned() });
     }
     if is_rounded(text) {
-        return Err(format!("{} may be rounded: write all its digits", shown(cell)));
+        return Err(QuantityError::Rounded { cell: cell.to_owned() });
     }
     let (sign, number) = text.strip_prefix(['-', '−']).map_or((1, text), |rest| (-1, rest));
-    let not_whole = || format!("{} is not a whole number of units", shown(cell));
+    let not_whole = || QuantityError::NotWhole { cell: cell.to_owned() };
     let whole = match number.rfind(['.', ',']).map(|at| (&number[..at], &number[at..=at], &number[at + 1..])) {
         Some((before, mark, _)) if before.contains(mark) => number,
         Some((before, mark, _)) if may_be_thousands(before) && decimal_mark.is_some_and(|decimal| decimal.sign() != mark) => number,
         Some((before, mark, after)) if may_be_thousands(before) && is_digits(after) && after.len() == 3 && decimal_mark.is_none() => {
             let small = number.trim_end_matches('0').trim_end_matches(mark);
             let mark = if mark == "." { "point" } else { "comma" };
-            return Err(format!("{number} is {before}{after} or {small}: write it without the {mark}, or add --decimal-mark"));
+            return Err(QuantityError::Ambiguous {
+                number: number.to_owned(),
+                before: before.to_owned(),
+                after: after.to_owned(),
+                small: small.to_owned(),
+                mark,
+            });
         }
         Some((before, _, after)) if after.bytes().all(|digit| digit == b'0') => before,
         Some(_) => return Err(not_whole()),
@@ -102,7 +147,7 @@ pub(super) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64
         return Err(not_whole());
     }
     let units = groups.concat().parse::<i64>().ok().filter(|units| units.unsigned_abs() <= MAX_STOCK);
-    units.map(|units| sign * units).ok_or_else(|| format!("{} is more than a SKU can have: {MAX_STOCK}", shown(cell)))
+    units.map(|units| sign * units).ok_or_else(|| QuantityError::TooLarge { cell: cell.to_owned() })
 }
 
 /// A status or a switch in one spelling: in lower case, and `1` or `0` for yes and no. Programs write `1.0`, spreadsheets `WAHR`.

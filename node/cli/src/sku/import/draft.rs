@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::cells::{self, shown};
+use super::cells::{self, SkuError, UNCALCULATED};
 use super::file::{Doubt, Row};
 use super::header::{Header, PlacedRule};
 use super::hints::Hints;
@@ -10,7 +10,6 @@ use super::plan::{Action, Entry, NO_SKU_IN_SHOPIFY};
 use super::source::{BACKORDERS_ALLOWED, Effect, UNCOUNTED, UNLIMITED};
 use super::sums;
 
-const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
 const VARIANTS_UNREAD: &str = "not for sale, but its list of variants is too long to be read: delete its row and theirs";
 
 /// An entry whose units are not read yet.
@@ -98,24 +97,23 @@ impl<'a> Drafts<'a> {
         };
         Some(match name {
             Ok(sku) => self.judged(row, Entry { sku, ..entry }),
-            Err(reason) => entry.with(Action::Wrong, reason),
+            Err(error) => entry.with(Action::Wrong, error.to_string()),
         })
     }
 
     /// `None` if the row has no name.
-    fn name(&self, row: &Row<'_>) -> Option<Result<String, String>> {
+    fn name(&self, row: &Row<'_>) -> Option<Result<String, SkuError>> {
         let name = row.cell(self.header.sku);
         if name.is_empty() {
             let handle = row.cell(self.header.product);
             let is_named = self.hints.name_by_handle && !handle.is_empty() && !row.cell(self.header.stock).is_empty();
             return is_named.then(|| cells::name(&self.with_options(handle, row, "-")));
         }
-        let way_out = "format the column as text and enter it again";
         Some(match row.doubt(self.header.sku) {
-            Some(Doubt::Date) => Err(format!("the spreadsheet has made the date {} of this SKU: {way_out}", shown(name))),
-            Some(Doubt::NumberAsName) => Err(format!("the number {} may not be what the spreadsheet shows: {way_out}", shown(name))),
-            Some(Doubt::Error) => Err(format!("{} is the error of a formula, not a SKU", shown(name))),
-            Some(Doubt::Uncalculated) => Err(UNCALCULATED.into()),
+            Some(Doubt::Date) => Err(SkuError::Date { name: name.to_owned() }),
+            Some(Doubt::NumberAsName) => Err(SkuError::Number { name: name.to_owned() }),
+            Some(Doubt::Error) => Err(SkuError::Formula { name: name.to_owned() }),
+            Some(Doubt::Uncalculated) => Err(SkuError::Uncalculated),
             None => cells::name(format!("{name} {}", row.cell(self.header.date)).trim_end()),
         })
     }

@@ -1,6 +1,7 @@
 //! Finds the header of a sheet, and with it the separator, the source and the columns.
 
 use clap::ValueEnum;
+use thiserror::Error;
 use unicode_normalization::UnicodeNormalization;
 
 use super::cells::shown_list;
@@ -43,7 +44,8 @@ pub(super) struct PlacedRule {
 }
 
 /// Why a row is not the header.
-#[derive(Debug)]
+#[derive(Debug, Error)]
+#[error("{reason}")]
 pub(super) struct Mismatch {
     /// Columns found, then cells. The user hears about the row that came closest.
     pub(super) closeness: (usize, usize),

@@ -4,9 +4,19 @@ use std::collections::HashMap;
 
 use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{SaleState, SkuInfo, SkuKind};
+use thiserror::Error;
 
 use super::plan::{Action, Entry, Plan};
 use crate::output::{counted, word};
+
+/// Why the name in `--sale` is no sale.
+#[derive(Debug, Error)]
+pub(crate) enum TargetError {
+    #[error("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales")]
+    NotASale { name: String },
+    #[error("there is no sale {name}: first run `holdfast sale create {}`", word(.name))]
+    Missing { name: String },
+}
 
 /// The sale that gets the new SKUs.
 pub(crate) struct Target<'a> {
@@ -18,12 +28,12 @@ pub(crate) struct Target<'a> {
 }
 
 impl<'a> Target<'a> {
-    pub(crate) fn find(name: &str, existing: &'a [SkuInfo]) -> Result<Self, String> {
+    pub(crate) fn find(name: &str, existing: &'a [SkuInfo]) -> Result<Self, TargetError> {
         let sales = existing.iter().filter(|sku| sku.kind == SkuKind::Sale).map(|sale| (sale.sku.as_str(), sale)).collect();
         match existing.iter().find(|sku| sku.sku == name) {
             Some(sale) if sale.kind == SkuKind::Sale => Ok(Self { sale, existing, sales }),
-            Some(_) => Err(format!("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales")),
-            None => Err(format!("there is no sale {name}: first run `holdfast sale create {}`", word(name))),
+            Some(_) => Err(TargetError::NotASale { name: name.to_owned() }),
+            None => Err(TargetError::Missing { name: name.to_owned() }),
         }
     }
 

@@ -2,10 +2,12 @@
 //!
 //! Without headings a row is `title, units` or `SKU, title, units`. If a column may be a price, the user must name that of the units.
 
+use thiserror::Error;
+
 use super::cells::{self, is_number};
 use super::draft::Draft;
 use super::file::{Row, sample};
-use super::header::{self, Header, folded};
+use super::header::{self, Header, Mismatch, folded};
 use super::hints::Hints;
 use super::limits::HEADER_WITHIN_ROWS;
 use super::plan::Action;
@@ -16,6 +18,21 @@ const TITLES: &str = "title name itemname item size ticket kind titel größe";
 const UNITS: &str = "stock units quantity qty available bestand menge anzahl";
 
 const CURRENCIES: [&str; 9] = ["€", "$", "£", "¥", "₹", "EUR", "USD", "GBP", "CHF"];
+
+/// Why the columns of a plain list are not known.
+#[derive(Debug, Error)]
+pub(super) enum ColumnsError {
+    #[error("a column may be a price: choose the column of the units with --stock-column")]
+    MayBePrice,
+    #[error("no heading shows the units: choose the column of the units with --stock-column")]
+    NoUnits,
+    #[error("choose the column of the titles with --title-column")]
+    NoTitles,
+    #[error("the units need a column of their own: choose another --stock-column or --title-column")]
+    SharedColumn,
+    #[error(transparent)]
+    Header(#[from] Mismatch),
+}
 
 /// What the form around a list says.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -41,7 +58,7 @@ pub(super) fn find_header(rows: &[Row<'_>], hints: &Hints) -> Option<usize> {
 }
 
 /// The header of a list with these rows, which `separator` has split unless they are a workbook's. `None` for an export of a shop.
-pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> Option<Result<Header, String>> {
+pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> Option<Result<Header, ColumnsError>> {
     let (line, headings, usual) = match find_header(rows, hints).map(|at| &rows[at]) {
         Some(row) if header::source(row).is_shop() => return None,
         Some(row) => {
@@ -65,17 +82,17 @@ pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> 
 }
 
 /// An option outranks the `usual` headings of SKUs, titles and units. An empty one means that there is no such column.
-fn with_columns(row: Row<'_>, [sku, title, units]: [Option<String>; 3], hints: &Hints) -> Result<Header, String> {
+fn with_columns(row: Row<'_>, [sku, title, units]: [Option<String>; 3], hints: &Hints) -> Result<Header, ColumnsError> {
     let chosen = |named: &Option<String>, usual| named.clone().or(usual).filter(|heading| !heading.is_empty());
     let (sku, title) = (chosen(&hints.sku_column, sku), chosen(&hints.title_column, title));
-    let doubt = if row.line == 0 { "a column may be a price" } else { "no heading shows the units" };
-    let units = chosen(&hints.stock_column, units).ok_or_else(|| format!("{doubt}: choose the column of the units with --stock-column"))?;
-    let names = sku.clone().or_else(|| title.clone()).ok_or("choose the column of the titles with --title-column")?;
+    let doubt = if row.line == 0 { ColumnsError::MayBePrice } else { ColumnsError::NoUnits };
+    let units = chosen(&hints.stock_column, units).ok_or(doubt)?;
+    let names = sku.clone().or_else(|| title.clone()).ok_or(ColumnsError::NoTitles)?;
     if [&sku, &title].into_iter().flatten().any(|other| folded(other) == folded(&units)) {
-        return Err("the units need a column of their own: choose another --stock-column or --title-column".into());
+        return Err(ColumnsError::SharedColumn);
     }
     let resolved = Hints { sku_column: Some(names), stock_column: Some(units), title_column: title, ..Hints::default() };
-    let header = header::find([row].into_iter(), &resolved).map_err(|mismatch| mismatch.reason)?;
+    let header = header::find([row].into_iter(), &resolved)?;
     Ok(Header { is_named_by_title: sku.is_none(), ..header })
 }
 
@@ -112,7 +129,7 @@ impl Form {
             match cells::name(&name) {
                 _ if own.is_empty() => entry.leave_out(Action::Wrong, "the title has no letter or digit"),
                 Ok(name) => entry.sku = name,
-                Err(reason) => entry.leave_out(Action::Wrong, reason),
+                Err(error) => entry.leave_out(Action::Wrong, error.to_string()),
             }
         }
     }

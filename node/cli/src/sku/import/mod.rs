@@ -32,6 +32,7 @@ pub(crate) mod sums;
 #[cfg(test)]
 mod tests;
 
+use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -80,17 +81,18 @@ pub(super) struct ImportArgs {
 
 impl ImportArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let read = read_file(&self.file).map_err(|error| error.to_string()).and_then(|bytes| {
+        let refused = |error: &dyn Display| Failure::Failed(format!("{}: {error}", self.file.display()));
+        let mut plan = {
+            let bytes = read_file(&self.file).map_err(|error| refused(&error))?;
             let _progress = Progress::of_time("reading the sheet");
-            sheet::read(&bytes, &self.hints)
-        });
-        let mut plan = read.map_err(|reason| Failure::Failed(format!("{}: {reason}", self.file.display())))?;
+            sheet::read(&bytes, &self.hints).map_err(|error| refused(&error))?
+        };
         if self.update && plan.source.is_shop() {
             let reason = "its numbers fall with every sale, so sold units would be taken away twice";
             return Err(Failure::Usage(format!("--update is for your own sheets, not for {}: {reason}", plan.source.layout().name)));
         }
         let existing = super::all(client).await?;
-        let target = self.sale.as_deref().map(|name| Target::find(name, &existing)).transpose().map_err(Failure::Failed)?;
+        let target = self.sale.as_deref().map(|name| Target::find(name, &existing)).transpose().map_err(Failure::failed)?;
         plan.compare(&existing, self.update, self.close_if_short);
         if self.skip_wrong_lines {
             plan.skip_wrong();

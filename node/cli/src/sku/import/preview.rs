@@ -43,7 +43,7 @@ pub(crate) fn of(bytes: &[u8], Options { hints, form }: Options) -> ItemsPreview
             preview.unread_columns = sample::bounded(plan.unread_columns.iter());
             preview.entries = plan.entries.into_iter().map(shown).collect();
         }
-        Err(problem) => preview.problem = Some(problem),
+        Err(problem) => preview.problem = Some(problem.to_string()),
     }
     preview
 }

@@ -35,7 +35,7 @@ fn with_units(Draft { mut entry, units, .. }: Draft, source: Source, mark: Optio
         Ok(units @ 0..) => entry.stock = Some(units.unsigned_abs()),
         Ok(units) if source.is_shop() => entry = Entry { stock: Some(0), ..entry }.with(Action::New, format!("the shop has {units}")),
         Ok(units) => return entry.with(Action::Wrong, format!("{units} is less than 0")),
-        Err(reason) => return entry.with(Action::Wrong, reason),
+        Err(error) => return entry.with(Action::Wrong, error.to_string()),
     }
     if entry.sku.contains("??") {
         entry.add_note("a spreadsheet saves letters that its encoding lacks as question marks: check the name");
@@ -53,7 +53,7 @@ fn add_events(drafts: &mut [Draft]) {
         let Draft { entry, event, .. } = &mut drafts[at];
         match cells::name(&format!("{} {event}", entry.sku)) {
             Ok(longer) => entry.shorter_name = Some(std::mem::replace(&mut entry.sku, longer)),
-            Err(reason) => (entry.action, entry.note) = (Action::Wrong, reason),
+            Err(error) => (entry.action, entry.note) = (Action::Wrong, error.to_string()),
         }
     }
 }

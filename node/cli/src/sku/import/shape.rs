@@ -14,7 +14,8 @@ pub(super) fn check(row: &Row<'_>, header: &Header) -> Result<Option<String>, Bo
         return Err(wrong("a second header with other columns: make each table a file of its own".into(), true));
     }
     let read = [header.sku, header.stock].into_iter().chain(header.title);
-    let remark = row.check_quotes(read, |line, separator| is_row(line, separator, header)).map_err(|reason| wrong(reason, true))?;
+    let remark =
+        row.check_quotes(read, |line, separator| is_row(line, separator, header)).map_err(|error| wrong(error.to_string(), true))?;
     shifted(row, header).map_or_else(|| Ok(remark.or_else(|| split_units(row, header))), |reason| Err(wrong(reason, false)))
 }
 

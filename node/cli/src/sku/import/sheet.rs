@@ -3,17 +3,49 @@
 use std::collections::BTreeSet;
 
 use holdfast_api::limits::MAX_UPLOAD_ROWS;
+use thiserror::Error;
 
 use super::cells::{self, shown, shown_list};
 use super::draft::Drafts;
 use super::file::text::{self, SEPARATORS};
-use super::file::workbook::Workbook;
+use super::file::workbook::{Workbook, WorkbookError};
 use super::file::{Row, encoding, sample};
 use super::header::{self, Header, Mismatch};
 use super::hints::Hints;
 use super::limits::{HEADER_WITHIN_ROWS, MAX_PLAN_TEXT_BYTES, MAX_SHEET_ROWS};
 use super::plan::{Action, Entry, Plan};
 use super::{list, settle, shape};
+
+/// Why a whole file of SKUs is refused.
+#[derive(Debug, Error)]
+pub(super) enum SheetError {
+    #[error(transparent)]
+    Workbook(#[from] WorkbookError),
+    #[error(transparent)]
+    Encoding(#[from] encoding::EncodingError),
+    #[error(transparent)]
+    Header(#[from] Mismatch),
+    #[error(transparent)]
+    Columns(#[from] list::ColumnsError),
+    #[error("this is a workbook, and --encoding is for CSV")]
+    EncodingOfWorkbook,
+    #[error("this is CSV, and --sheet is for workbooks")]
+    SheetOfText,
+    #[error("choose the sheet with the items with --sheet")]
+    NoSheetChosen,
+    #[error("several sheets have SKUs and units: choose one with --sheet. They are {}", shown_list(.names, "; "))]
+    SeveralSheets { names: Vec<String> },
+    #[error("the sheet has more than {MAX_SHEET_ROWS} rows: split it")]
+    TooManyRows,
+    #[error("its names and titles have more than {} MiB: split it", MAX_PLAN_TEXT_BYTES >> 20)]
+    TooMuchText,
+    #[error("there is no SKU below the header in line {}", .line)]
+    NoSku { line: u64 },
+    #[error("no row has the location {wanted:?}. The locations are {}", shown_list(.locations, "; "))]
+    UnknownLocation { wanted: String, locations: Vec<String> },
+    #[error("choose a location with --location. The locations are {}", shown_list(.locations, "; "))]
+    NoLocationChosen { locations: Vec<String> },
+}
 
 /// What is known of a file, also if it is refused later.
 #[derive(Default)]
@@ -23,20 +55,20 @@ pub(super) struct Found {
 }
 
 /// The plan for a cluster without SKUs. An error concerns the whole file.
-pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<Plan, String> {
+pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<Plan, SheetError> {
     read_finding(bytes, hints, &mut Found::default())
 }
 
-pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, String> {
+pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, SheetError> {
     match Workbook::open(bytes)? {
-        Some(_) if hints.encoding.is_some() => Err("this is a workbook, and --encoding is for CSV".into()),
+        Some(_) if hints.encoding.is_some() => Err(SheetError::EncodingOfWorkbook),
         Some(workbook) => read_workbook(workbook, hints, found),
-        None if hints.sheet.is_some() => Err("this is CSV, and --sheet is for workbooks".into()),
+        None if hints.sheet.is_some() => Err(SheetError::SheetOfText),
         None => read_text(bytes, hints, found),
     }
 }
 
-fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, String> {
+fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, SheetError> {
     let decoded = encoding::decode(bytes, hints.encoding)?;
     let mut candidates = SEPARATORS.map(|separator| text::rows(&decoded.text, separator).take(HEADER_WITHIN_ROWS).peekable());
     // In the order of their lines, and few at a time: each may be as large as the file.
@@ -51,7 +83,7 @@ fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, Str
             let separator = sample::separator(&decoded.text);
             list::header(&text::rows(&decoded.text, separator).take(MAX_UPLOAD_ROWS).collect::<Vec<_>>(), Some(separator), hints)
         });
-        of_list.unwrap_or(Err(mismatch.reason))
+        of_list.unwrap_or(Err(mismatch.into()))
     })?;
     let mut plan = plan(text::rows(&decoded.text, header.separator.unwrap_or(b',')).map(Ok), &header, hints, found)?;
     if let Some(guess) = decoded.guess {
@@ -62,7 +94,7 @@ fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, Str
     Ok(Plan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.guess.is_some(), ..plan })
 }
 
-fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -> Result<Plan, String> {
+fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -> Result<Plan, SheetError> {
     let (mut sheets, mut closest) = (Vec::new(), Mismatch { closeness: (0, 0), reason: "the workbook is empty".into() });
     let names = workbook.worksheets(hints.sheet.as_deref())?;
     for name in names.iter().cloned() {
@@ -78,12 +110,12 @@ fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -
         damage.map_or(Ok(()), Err)?;
     }
     if sheets.is_empty() && hints.form.is_some() {
-        let [name] = &names[..] else { return Err("choose the sheet with the items with --sheet".into()) };
+        let [name] = &names[..] else { return Err(SheetError::NoSheetChosen) };
         let rows: Vec<Row<'_>> = workbook.rows(name)?.take(MAX_UPLOAD_ROWS).collect::<Result<_, _>>()?;
         sheets.extend(list::header(&rows, None, hints).transpose()?.map(|header| (name.clone(), header)));
     }
     match sheets.as_slice() {
-        [] => Err(closest.reason),
+        [] => Err(closest.into()),
         [(name, header)] => {
             let (hidden, mut plan) = (workbook.hidden_rows(name), plan(workbook.rows(name)?, header, hints, found)?);
             plan.entries.iter_mut().for_each(|entry| entry.is_hidden = hidden.contains(&entry.line));
@@ -91,24 +123,24 @@ fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -
         }
         _ => {
             let names: Vec<String> = sheets.into_iter().map(|(name, _)| name).collect();
-            Err(format!("several sheets have SKUs and units: choose one with --sheet. They are {}", shown_list(&names, "; ")))
+            Err(SheetError::SeveralSheets { names })
         }
     }
 }
 
 fn plan<'a>(
-    rows: impl Iterator<Item = Result<Row<'a>, String>>,
+    rows: impl Iterator<Item = Result<Row<'a>, WorkbookError>>,
     header: &Header,
     hints: &Hints,
     found: &mut Found,
-) -> Result<Plan, String> {
+) -> Result<Plan, SheetError> {
     found.header = Some(header.clone());
     let (mut drafts, locations) = (Drafts::new(header, hints), &mut found.locations);
     let is_data = |row: &Row<'_>| row.line > header.line && !header.is_repeated_in(row);
     for (number, row) in rows.filter(|row| row.as_ref().map_or(true, is_data)).enumerate() {
         let row = row?;
         if number == MAX_SHEET_ROWS {
-            return Err(format!("the sheet has more than {MAX_SHEET_ROWS} rows: split it"));
+            return Err(SheetError::TooManyRows);
         }
         let remark = match shape::check(&row, header) {
             Ok(remark) => remark,
@@ -132,13 +164,13 @@ fn plan<'a>(
             _ => drafts.add(&row, remark.as_deref()),
         }
         if drafts.text_bytes > MAX_PLAN_TEXT_BYTES {
-            return Err(format!("its names and titles have more than {} MiB: split it", MAX_PLAN_TEXT_BYTES >> 20));
+            return Err(SheetError::TooMuchText);
         }
     }
     check_locations(locations, header, hints)?;
     let entries = settle::entries(drafts.finish(), header, hints);
     if entries.is_empty() {
-        return Err(format!("there is no SKU below the header in line {}", header.line));
+        return Err(SheetError::NoSku { line: header.line });
     }
     let [sku_column, stock_column] = [header.sku, header.stock].map(|column| header.headings[column].clone());
     Ok(Plan {
@@ -157,15 +189,14 @@ fn is_same(one: &str, other: &str) -> bool {
     cells::title(&one.to_lowercase()) == cells::title(&other.to_lowercase())
 }
 
-fn check_locations(locations: &BTreeSet<String>, header: &Header, hints: &Hints) -> Result<(), String> {
+fn check_locations(locations: &BTreeSet<String>, header: &Header, hints: &Hints) -> Result<(), SheetError> {
     let locations: Vec<String> = locations.iter().filter(|location| !location.is_empty()).cloned().collect();
-    let all = shown_list(&locations, "; ");
     match &hints.location {
         Some(wanted) if header.location.is_some() && !locations.iter().any(|location| is_same(wanted, location)) => {
-            Err(format!("no row has the location {wanted:?}. The locations are {all}"))
+            Err(SheetError::UnknownLocation { wanted: wanted.clone(), locations })
         }
         None if header.source.is_shop() && locations.iter().any(|location| !is_same(location, &locations[0])) => {
-            Err(format!("choose a location with --location. The locations are {all}"))
+            Err(SheetError::NoLocationChosen { locations })
         }
         _ => Ok(()),
     }

@@ -6,8 +6,7 @@ use quick_xml::events::Event;
 use zip::ZipArchive;
 
 use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_SETTINGS_BYTES, MAX_UNPACKED_BYTES, STYLE_BYTES};
-
-const NO_WORKBOOK: &str = "this is a ZIP archive, but no .xlsx workbook: unpack it, or save the sheet as .xlsx or as \"CSV UTF-8\"";
+use super::workbook::WorkbookError;
 
 /// What calamine does not tell about a workbook.
 pub(super) struct Survey {
@@ -16,10 +15,10 @@ pub(super) struct Survey {
 }
 
 /// Unpacks every part once, because the sizes that an archive states may be false. That also verifies their checksums.
-pub(super) fn survey(bytes: &[u8]) -> Result<Survey, String> {
+pub(super) fn survey(bytes: &[u8]) -> Result<Survey, WorkbookError> {
     let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(damaged)?;
     if archive.len() > MAX_ARCHIVE_PARTS {
-        return Err(format!("the workbook has more than {MAX_ARCHIVE_PARTS} parts: copy the sheet into a new one"));
+        return Err(WorkbookError::TooManyParts);
     }
     let (mut left, mut survey) = (MAX_UNPACKED_BYTES, None);
     for index in 0..archive.len() {
@@ -35,20 +34,20 @@ pub(super) fn survey(bytes: &[u8]) -> Result<Survey, String> {
         } else {
             io::copy(&mut part, &mut io::sink()).map_err(damaged)?;
         }
-        left = part.limit().checked_sub(1).ok_or_else(too_large)?;
+        left = part.limit().checked_sub(1).ok_or(WorkbookError::TooLarge)?;
     }
-    survey.ok_or_else(|| NO_WORKBOOK.to_owned())
+    survey.ok_or(WorkbookError::OtherArchive)
 }
 
 /// A part that calamine keeps in memory, in many times its size.
-fn settings(part: impl Read) -> Result<Vec<u8>, String> {
+fn settings(part: impl Read) -> Result<Vec<u8>, WorkbookError> {
     let mut bytes = Vec::new();
     part.take(MAX_SETTINGS_BYTES + 1).read_to_end(&mut bytes).map_err(damaged)?;
-    if bytes.len() as u64 > MAX_SETTINGS_BYTES { Err(too_many_styles()) } else { Ok(bytes) }
+    if bytes.len() as u64 > MAX_SETTINGS_BYTES { Err(WorkbookError::TooManyStyles) } else { Ok(bytes) }
 }
 
 /// Each style gets a copy of the names of its font and its number format.
-fn check_styles(xml: &[u8]) -> Result<(), String> {
+fn check_styles(xml: &[u8]) -> Result<(), WorkbookError> {
     let mut reader = quick_xml::Reader::from_reader(xml);
     reader.config_mut().check_end_names = false;
     let (mut styles, mut longest) = (0, 0);
@@ -58,21 +57,14 @@ fn check_styles(xml: &[u8]) -> Result<(), String> {
                 styles += u64::from(tag.local_name().as_ref() == "xf");
                 longest = longest.max(tag.len() as u64);
             }
-            Event::Eof => return if styles * (STYLE_BYTES + longest) > MAX_UNPACKED_BYTES { Err(too_many_styles()) } else { Ok(()) },
+            Event::Eof => {
+                return if styles * (STYLE_BYTES + longest) > MAX_UNPACKED_BYTES { Err(WorkbookError::TooManyStyles) } else { Ok(()) };
+            }
             _ => {}
         }
     }
 }
 
-fn too_many_styles() -> String {
-    "the workbook has too many styles or names: copy the values into a new one".into()
-}
-
-pub(super) fn too_large() -> String {
-    format!("the workbook unpacks to more than {} MiB: split it", MAX_UNPACKED_BYTES >> 20)
-}
-
-pub(super) fn damaged(error: impl std::fmt::Display) -> String {
-    let cause = super::super::cells::shown(&error.to_string());
-    format!("the workbook cannot be read, {cause}: save it again as .xlsx or as \"CSV UTF-8\"")
+pub(super) fn damaged(error: impl std::fmt::Display) -> WorkbookError {
+    WorkbookError::Damaged { cause: error.to_string() }
 }

@@ -7,6 +7,7 @@ use std::collections::HashSet;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, MACINTOSH, UTF_8, WINDOWS_1250, WINDOWS_1252, WINDOWS_1257};
+use thiserror::Error;
 
 use super::super::cells::shown;
 use super::super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
@@ -14,6 +15,25 @@ use super::super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
 const WAY_OUT: &str = "name its encoding with --encoding, or save the sheet as .xlsx or as \"CSV UTF-8\"";
 /// Signs that Western names have, and that are not letters in a neighboring encoding.
 const WESTERN_SIGNS: &str = "€–—’×°®™©·½²\u{a0}";
+
+/// The value of `--encoding` names no encoding.
+#[derive(Debug, Error)]
+#[error("write a name such as utf-8, utf-16le, windows-1250, windows-1251, windows-1252, macintosh, shift_jis or gbk")]
+pub(crate) struct UnknownEncoding;
+
+/// Why a text file cannot be decoded with certainty.
+#[derive(Debug, Error)]
+pub(crate) enum EncodingError {
+    #[error("line {} has a NUL byte, so this is not text in a known encoding: {WAY_OUT}", .line)]
+    Nul { line: usize },
+    #[error("line {line} is not text in {}, unlike the start of the file: correct it, or {WAY_OUT}", .encoding)]
+    Damaged { line: usize, encoding: &'static str },
+    #[error("line {utf8} is UTF-8 and line {other} is not, as if two files were joined: correct one of them, or choose with --encoding")]
+    Mixed { utf8: u64, other: u64 },
+    #[error("the file is not UTF-8, and its encoding is uncertain. As {encoding}, line {line} has the name {}. If that is right, \
+                 add --encoding {encoding}. If not, {WAY_OUT}", shown(.name))]
+    Uncertain { line: u64, name: String, encoding: &'static str },
+}
 
 /// The text of a file.
 pub(crate) struct Decoded {
@@ -31,7 +51,7 @@ pub(crate) struct Guess {
 }
 
 /// Reads the value of `--encoding`.
-pub(crate) fn named(label: &str) -> Result<&'static Encoding, String> {
+pub(crate) fn named(label: &str) -> Result<&'static Encoding, UnknownEncoding> {
     // Windows calls Shift_JIS, GBK and the others by their code pages.
     let label = match label.to_ascii_lowercase().as_str() {
         "cp932" => "shift_jis",
@@ -41,36 +61,33 @@ pub(crate) fn named(label: &str) -> Result<&'static Encoding, String> {
         "macroman" => "macintosh",
         _ => label,
     };
-    let unknown = "write a name such as utf-8, utf-16le, windows-1250, windows-1251, windows-1252, macintosh, shift_jis or gbk";
-    Encoding::for_label_no_replacement(label.as_bytes()).ok_or_else(|| unknown.to_owned())
+    Encoding::for_label_no_replacement(label.as_bytes()).ok_or(UnknownEncoding)
 }
 
 /// With a `named` encoding, bytes that it does not have become U+FFFD, which no name may contain.
-pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Decoded, String> {
+pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Decoded, EncodingError> {
     let known = Encoding::for_bom(bytes).map(|(encoding, _)| encoding).or(named).or_else(|| str::from_utf8(bytes).ok().map(|_| UTF_8));
     let guess = known.is_none().then(|| Guess::of(bytes)).transpose()?;
     let (text, encoding, is_damaged) = known.or(guess.map(|guess| guess.encoding)).unwrap_or(UTF_8).decode(bytes);
     let text = with_line_feeds(text.into_owned());
     let line_with = |c: char| text.lines().position(|line| line.contains(c)).unwrap_or(0) + 1;
     if text.contains('\0') {
-        return Err(format!("line {} has a NUL byte, so this is not text in a known encoding: {WAY_OUT}", line_with('\0')));
+        return Err(EncodingError::Nul { line: line_with('\0') });
     }
     if is_damaged && named.is_none() {
         let line = line_with(char::REPLACEMENT_CHARACTER);
-        return Err(format!("line {line} is not text in {}, unlike the start of the file: correct it, or {WAY_OUT}", encoding.name()));
+        return Err(EncodingError::Damaged { line, encoding: encoding.name() });
     }
     Ok(Decoded { text, encoding, guess })
 }
 
 impl Guess {
     /// Reads only lines that are not ASCII: the others say nothing.
-    fn of(bytes: &[u8]) -> Result<Self, String> {
+    fn of(bytes: &[u8]) -> Result<Self, EncodingError> {
         let lines = || (1_u64..).zip(lines(bytes)).filter(|(_, line)| !line.is_ascii());
         let first = |is_utf8: bool| lines().find(|(_, line)| str::from_utf8(line).is_ok() == is_utf8).map(|(number, _)| number);
         if let Some((utf8, other)) = first(true).zip(first(false)) {
-            return Err(format!(
-                "line {utf8} is UTF-8 and line {other} is not, as if two files were joined: correct one of them, or choose with --encoding"
-            ));
+            return Err(EncodingError::Mixed { utf8, other });
         }
         let sample: Vec<u8> = lines().flat_map(|(_, line)| line.iter().copied().chain(*b"\n")).take(MAX_GUESSED_BYTES).collect();
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
@@ -83,17 +100,13 @@ impl Guess {
 
     /// Refuses a name that may be garbled. With little text only Western names pass, which are read as in Windows-1252. If their bytes
     /// also spell a word of a neighboring encoding, as `crème` and `crčme` do, it returns a note with those readings.
-    pub(crate) fn check(self, line: u64, name: &str) -> Result<Option<String>, String> {
+    pub(crate) fn check(self, line: u64, name: &str) -> Result<Option<String>, EncodingError> {
         if name.is_ascii() || (self.has_much_text && !looks_garbled(name)) {
             return Ok(None);
         }
         let bytes = self.encoding.encode(name).0;
         if looks_garbled(name) || !looks_western(name) || WINDOWS_1252.decode(&bytes).0 != name {
-            let (name, encoding) = (shown(name), self.encoding.name());
-            return Err(format!(
-                "the file is not UTF-8, and its encoding is uncertain. As {encoding}, line {line} has the name {name}. If that is right, \
-                 add --encoding {encoding}. If not, {WAY_OUT}"
-            ));
+            return Err(EncodingError::Uncertain { line, name: name.to_owned(), encoding: self.encoding.name() });
         }
         let readings = [WINDOWS_1250, WINDOWS_1257, MACINTOSH].into_iter().filter_map(|other| {
             let reading = other.decode(&bytes).0;

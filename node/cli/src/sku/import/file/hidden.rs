@@ -14,8 +14,8 @@ type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 /// The numbers of the hidden rows, in a workbook that is [bounded](super::archive::survey). `None` if its parts have unusual names.
 pub(super) fn rows(workbook: &[u8], worksheet: &str) -> Option<HashSet<u64>> {
     let mut archive = ZipArchive::new(Cursor::new(workbook)).ok()?;
-    let id = look_up(&mut archive, "xl/workbook.xml", ("name", worksheet), "id")?;
-    let target = look_up(&mut archive, "xl/_rels/workbook.xml.rels", ("Id", &id), "Target")?;
+    let id = look_up(&mut archive, "xl/workbook.xml", "name", worksheet, "id")?;
+    let target = look_up(&mut archive, "xl/_rels/workbook.xml.rels", "Id", &id, "Target")?;
     let part = target.strip_prefix('/').map_or_else(|| format!("xl/{target}"), str::to_owned);
     let mut hidden = HashSet::new();
     each_tag(&mut archive, &part, |tag| {
@@ -28,7 +28,7 @@ pub(super) fn rows(workbook: &[u8], worksheet: &str) -> Option<HashSet<u64>> {
 }
 
 /// The attribute `wanted` of the first tag whose attribute `key` has this value.
-fn look_up(archive: &mut Archive<'_>, part: &str, (key, value): (&str, &str), wanted: &str) -> Option<String> {
+fn look_up(archive: &mut Archive<'_>, part: &str, key: &str, value: &str, wanted: &str) -> Option<String> {
     let mut found = None;
     each_tag(archive, part, |tag| {
         if found.is_none() && attribute(tag, key).as_deref() == Some(value) {

@@ -10,7 +10,7 @@
 mod archive;
 pub(crate) mod encoding;
 mod hidden;
-mod quotes;
+pub(crate) mod quotes;
 pub(crate) mod sample;
 pub(crate) mod text;
 pub(crate) mod workbook;

@@ -3,7 +3,22 @@
 //! Two stray marks can make valid CSV, and the lines of a note can look like rows. So a well-formed cell in a column that is not read is
 //! believed, with a remark. The console has the same rules, in `sheet/read.js`.
 
+use thiserror::Error;
+
 use super::Row;
+
+/// How quotation marks have damaged a row. `last` is the last line that they take in.
+#[derive(Debug, Error)]
+pub(crate) enum QuotesError {
+    #[error("a quotation mark is not closed; is the file cut off?")]
+    CutOff,
+    #[error("a quotation mark is not closed, so the lines up to {last} are read as one")]
+    NotClosed { last: u64 },
+    #[error("quotation marks join the lines up to {last}: write the values in place of ditto marks")]
+    Ditto { last: u64 },
+    #[error("quotation marks join the lines up to {last}, which look like rows: remove the marks or the line breaks")]
+    JoinedRows { last: u64 },
+}
 
 /// How a cell is quoted, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,22 +62,20 @@ impl Row<'_> {
         &self,
         read: impl IntoIterator<Item = usize>,
         is_row: impl Fn(&str, char) -> bool,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, QuotesError> {
         let Some(written) = self.written else { return Ok(None) };
         let text = written.text.trim_end_matches('\n');
         let last = self.line + text.matches('\n').count() as u64;
         let mut rows = text.lines().map(|line| is_row(line, written.separator.into()));
         let has_rows = last > self.line && rows.next() == Some(true) && rows.any(|is_row| is_row);
-        let not_closed = || Err(format!("a quotation mark is not closed, so the lines up to {last} are read as one"));
+        let not_closed = || Err(QuotesError::NotClosed { last });
         match written.quotes {
-            Quotes::Open if last == self.line => Err("a quotation mark is not closed; is the file cut off?".into()),
+            Quotes::Open if last == self.line => Err(QuotesError::CutOff),
             Quotes::Open => not_closed(),
             Quotes::Stray if has_rows || text.matches('"').count() % 2 == 1 => not_closed(),
             _ if !has_rows => Ok(None),
-            Quotes::Ditto => Err(format!("quotation marks join the lines up to {last}: write the values in place of ditto marks")),
-            _ if read.into_iter().any(|column| self.cell(column).contains('\n')) => {
-                Err(format!("quotation marks join the lines up to {last}, which look like rows: remove the marks or the line breaks"))
-            }
+            Quotes::Ditto => Err(QuotesError::Ditto { last }),
+            _ if read.into_iter().any(|column| self.cell(column).contains('\n')) => Err(QuotesError::JoinedRows { last }),
             _ => Ok(Some(format!("a quoted cell goes on to line {last}, so these lines are one row"))),
         }
     }

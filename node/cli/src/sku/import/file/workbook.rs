@@ -4,9 +4,10 @@ use std::collections::HashSet;
 use std::io::Cursor;
 
 use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxCellReader};
+use thiserror::Error;
 
 use super::super::cells::{is_digits, shown, shown_list};
-use super::super::limits::{MAX_CELL_BYTES, MAX_COLUMNS, MAX_SHEET_ROWS, MAX_UNPACKED_BYTES, MAX_WORKSHEETS};
+use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_CELL_BYTES, MAX_COLUMNS, MAX_SHEET_ROWS, MAX_UNPACKED_BYTES, MAX_WORKSHEETS};
 use super::archive::{self, damaged};
 use super::{Doubt, Row, hidden, kept, trimmed};
 
@@ -16,6 +17,29 @@ const FIRST_ROUNDED: f64 = 1e15;
 /// Row and column, from 0.
 type Position = (u32, u32);
 
+/// Why a workbook cannot be read.
+#[derive(Debug, Error)]
+pub(crate) enum WorkbookError {
+    #[error("this is an .xls workbook, or one with a password: save the sheet as .xlsx or as \"CSV UTF-8\"")]
+    OldFormat,
+    #[error("the workbook has more than {MAX_WORKSHEETS} sheets: choose one with --sheet")]
+    TooManySheets,
+    #[error("there is no sheet {}. The sheets are {}", shown(.wanted), shown_list(.names, "; "))]
+    NoSuchSheet { wanted: String, names: Vec<String> },
+    #[error("its formulas have no results yet: open the workbook in a spreadsheet, and save it")]
+    Uncalculated,
+    #[error("this is a ZIP archive, but no .xlsx workbook: unpack it, or save the sheet as .xlsx or as \"CSV UTF-8\"")]
+    OtherArchive,
+    #[error("the workbook has more than {MAX_ARCHIVE_PARTS} parts: copy the sheet into a new one")]
+    TooManyParts,
+    #[error("the workbook has too many styles or names: copy the values into a new one")]
+    TooManyStyles,
+    #[error("the workbook unpacks to more than {} MiB: split it", MAX_UNPACKED_BYTES >> 20)]
+    TooLarge,
+    #[error("the workbook cannot be read, {}: save it again as .xlsx or as \"CSV UTF-8\"", shown(.cause))]
+    Damaged { cause: String },
+}
+
 pub(crate) struct Workbook<'a> {
     bytes: &'a [u8],
     book: Xlsx<Cursor<&'a [u8]>>,
@@ -24,9 +48,9 @@ pub(crate) struct Workbook<'a> {
 
 impl<'a> Workbook<'a> {
     /// `None` for a file that is no workbook.
-    pub(crate) fn open(bytes: &'a [u8]) -> Result<Option<Self>, String> {
+    pub(crate) fn open(bytes: &'a [u8]) -> Result<Option<Self>, WorkbookError> {
         if bytes.starts_with(b"\xd0\xcf\x11\xe0") {
-            return Err("this is an .xls workbook, or one with a password: save the sheet as .xlsx or as \"CSV UTF-8\"".into());
+            return Err(WorkbookError::OldFormat);
         }
         if !bytes.starts_with(b"PK\x03\x04") {
             return Ok(None);
@@ -36,23 +60,25 @@ impl<'a> Workbook<'a> {
     }
 
     /// The name of the `wanted` worksheet, or the names of all that are not hidden.
-    pub(crate) fn worksheets(&self, wanted: Option<&str>) -> Result<Vec<String>, String> {
+    pub(crate) fn worksheets(&self, wanted: Option<&str>) -> Result<Vec<String>, WorkbookError> {
         let all = || self.book.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
         let Some(wanted) = wanted else {
             let visible: Vec<String> =
                 all().filter(|sheet| sheet.visible == SheetVisible::Visible).map(|sheet| sheet.name.clone()).collect();
-            let too_many = format!("the workbook has more than {MAX_WORKSHEETS} sheets: choose one with --sheet");
-            return if visible.len() > MAX_WORKSHEETS { Err(too_many) } else { Ok(visible) };
+            return if visible.len() > MAX_WORKSHEETS { Err(WorkbookError::TooManySheets) } else { Ok(visible) };
         };
         let names: Vec<String> = all().map(|sheet| sheet.name.clone()).collect();
         match names.iter().find(|name| name.trim().to_lowercase() == wanted.trim().to_lowercase()) {
             Some(name) => Ok(vec![name.clone()]),
-            None => Err(format!("there is no sheet {}. The sheets are {}", shown(wanted), shown_list(&names, "; "))),
+            None => Err(WorkbookError::NoSuchSheet { wanted: wanted.to_owned(), names }),
         }
     }
 
     /// The rows of a worksheet, also hidden ones. The first error ends them.
-    pub(crate) fn rows(&mut self, worksheet: &str) -> Result<impl Iterator<Item = Result<Row<'static>, String>> + use<'_, 'a>, String> {
+    pub(crate) fn rows(
+        &mut self,
+        worksheet: &str,
+    ) -> Result<impl Iterator<Item = Result<Row<'static>, WorkbookError>> + use<'_, 'a>, WorkbookError> {
         let uncalculated = if self.is_uncalculated { self.formulas_without_result(worksheet)? } else { HashSet::new() };
         let cells = self.book.worksheet_cells_reader(worksheet).map_err(damaged)?;
         let mut reader = Reader { cells, uncalculated, row: Row::default(), last: None, bytes: 0, has_ended: false };
@@ -65,14 +91,14 @@ impl<'a> Workbook<'a> {
     }
 
     /// Libraries write 0, or nothing, for the result of a formula.
-    fn formulas_without_result(&mut self, worksheet: &str) -> Result<HashSet<Position>, String> {
+    fn formulas_without_result(&mut self, worksheet: &str) -> Result<HashSet<Position>, WorkbookError> {
         let (mut cells, mut found) = (self.book.worksheet_cells_reader(worksheet).map_err(damaged)?, HashSet::new());
         while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(damaged)? {
             if cell.formula.is_some() && [DataRef::Empty, DataRef::Float(0.0)].contains(&cell.value) {
                 found.insert(cell.pos);
             }
             if found.len() > MAX_SHEET_ROWS {
-                return Err("its formulas have no results yet: open the workbook in a spreadsheet, and save it".into());
+                return Err(WorkbookError::Uncalculated);
             }
         }
         Ok(found)
@@ -92,7 +118,7 @@ struct Reader<'a, 'b> {
 
 impl Reader<'_, '_> {
     /// A row is complete when a cell of a later one is read.
-    fn row(&mut self) -> Result<Option<Row<'static>>, String> {
+    fn row(&mut self) -> Result<Option<Row<'static>>, WorkbookError> {
         while !self.has_ended {
             let Some((cell, style)) = self.cells.next_cell_with_style_id().map_err(damaged)? else {
                 self.has_ended = true;
@@ -118,7 +144,7 @@ impl Reader<'_, '_> {
         Ok(None)
     }
 
-    fn put(&mut self, column: usize, text: String, doubt: Option<Doubt>) -> Result<(), String> {
+    fn put(&mut self, column: usize, text: String, doubt: Option<Doubt>) -> Result<(), WorkbookError> {
         if text.is_empty() {
             return Ok(());
         }
@@ -128,7 +154,7 @@ impl Reader<'_, '_> {
         }
         self.bytes += (column - self.row.cells.len() + text.len()) as u64;
         if self.bytes > MAX_UNPACKED_BYTES {
-            return Err(archive::too_large());
+            return Err(WorkbookError::TooLarge);
         }
         self.row.cells.resize(column, String::new());
         self.row.cells.push(text);

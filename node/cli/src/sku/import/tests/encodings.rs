@@ -18,7 +18,7 @@ fn file(names: &[&str], encoding: &'static Encoding) -> Vec<u8> {
     bytes.into_owned()
 }
 
-fn names(bytes: &[u8], encoding: Option<&'static Encoding>) -> Result<Vec<String>, String> {
+fn names(bytes: &[u8], encoding: Option<&'static Encoding>) -> Result<Vec<String>, sheet::SheetError> {
     Ok(sheet::read(bytes, &Hints { encoding, ..Hints::default() })?.entries.into_iter().map(|entry| entry.sku).collect())
 }
 
@@ -48,7 +48,9 @@ fn one_name_or_many_are_never_silently_garbled() {
         for meant in words.chunks(1).chain([&words[..]]) {
             let bytes = file(meant, encoding);
             assert_eq!(names(&bytes, Some(encoding)).unwrap(), meant);
-            let read = sheet::read(&bytes, &Hints::default()).and_then(|plan| plan.fault().map_or(Ok(plan.entries), Err));
+            let read = sheet::read(&bytes, &Hints::default())
+                .map_err(|error| error.to_string())
+                .and_then(|plan| plan.fault().map_or(Ok(plan.entries), Err));
             match read {
                 Ok(entries) => garbled.extend(entries.into_iter().zip(meant).filter_map(|(entry, meant)| {
                     let is_noted = entry.note.contains(&format!("{meant} with --encoding"));

@@ -28,7 +28,7 @@ fn outline(text: impl AsRef<[u8]>, hints: &Hints) -> Vec<String> {
 }
 
 fn refusal(text: impl AsRef<[u8]>) -> String {
-    sheet::read(text.as_ref(), &Hints::default()).unwrap_err()
+    sheet::read(text.as_ref(), &Hints::default()).unwrap_err().to_string()
 }
 
 fn at(location: &str) -> Hints {
@@ -69,7 +69,7 @@ fn shopify_inventory_gives_the_available_units_of_one_location() {
     assert_eq!(outline(text, &at("warehouse")), ["2 New tee-m 480", "4 New cap 0", "6 Skipped  -"]);
     assert_eq!(outline(text, &at("Pop-up")), ["3 New tee-m 30", "5 Skipped cap -"]);
     for hints in [Hints::default(), at("Attic")] {
-        assert!(sheet::read(text.as_bytes(), &hints).unwrap_err().contains("Pop-up; Warehouse"));
+        assert!(sheet::read(text.as_bytes(), &hints).unwrap_err().to_string().contains("Pop-up; Warehouse"));
     }
     assert_eq!(outline("Handle,Option1 Value,SKU,Warehouse,Pop-up\ntee,M,tee-m,480,30", &at("Pop-up")), ["2 New tee-m 30"]);
 }
@@ -148,7 +148,7 @@ fn a_file_that_cannot_be_read_says_what_to_do() {
         ("sku,stock,qty\na,1,2", "several columns of units"),
         ("Handle,Variant SKU\na,a", "export the inventory"),
     ] {
-        let error = sheet::read(text.as_bytes(), &Hints::default()).unwrap_err();
+        let error = sheet::read(text.as_bytes(), &Hints::default()).unwrap_err().to_string();
         assert!(error.contains(advice), "{text:?}: {error}");
     }
 }
@@ -177,12 +177,12 @@ fn a_wide_row_or_a_long_cell_takes_little_memory_and_is_never_misread() {
         (format!("sku,stock\na{marks},7"), Ok(Action::Wrong)),
         (format!("sku,title,stock\na,\"{words}\",7"), Ok(Action::New)),
     ] {
-        let mut read = Err(String::new());
+        let mut read = Err(sheet::SheetError::TooManyRows);
         let peak = allocation_counter::measure(|| read = sheet::read(text.as_bytes(), &Hints::default())).bytes_max;
         assert!(peak < 4 * text.len() as u64, "{peak} bytes for {text:.30}");
         match (read, outcome) {
             (Ok(plan), Ok(action)) => assert_eq!(plan.entries.iter().map(|entry| entry.action).collect::<Vec<_>>(), [action], "{text:.30}"),
-            (Err(error), Err(reason)) => assert!(error.contains(reason), "{error}"),
+            (Err(error), Err(reason)) => assert!(error.to_string().contains(reason), "{error}"),
             (read, _) => panic!("{text:.30}: {read:?}"),
         }
     }
