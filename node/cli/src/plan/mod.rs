@@ -5,9 +5,9 @@
 //! | step | files |
 //! |---|---|
 //! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
-//! | runs to a plan for each category | `venue`, `best` |
+//! | runs to a plan for each category | `venue`, `names`, `best` |
 //! | runs to the picture of all categories | `picture`, `layout` |
-//! | plans to SKUs | `import`, `sale_picture` |
+//! | plans to SKUs | `import`, `conflict`, `sale_picture` |
 //! | the same reading for the console | `preview` |
 //! | a plan back to a file | `remove` |
 
