@@ -5,13 +5,14 @@
 //! | step | files |
 //! |---|---|
 //! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
-//! | runs to a plan for each category | `venue`, `best` |
+//! | runs to a plan for each category | `venue`, `names`, `best` |
 //! | runs to the picture of all categories | `picture`, `layout` |
-//! | plans to SKUs | `import`, `sale_picture` |
+//! | plans to SKUs | `import`, `conflict`, `sale_picture` |
 //! | the same reading for the console | `preview` |
 //! | a plan back to a file | `remove` |
 
 mod best;
+mod conflict;
 mod doubts;
 mod file;
 mod header;
@@ -21,6 +22,7 @@ mod layout;
 mod limits;
 mod list;
 mod merged;
+mod names;
 mod picture;
 mod pretix;
 pub(crate) mod preview;
@@ -114,7 +116,7 @@ impl AddArgs {
         let venue = self.file.read()?;
         let picture = || venue.picture.as_ref().ok_or_else(|| "the hall is too large for one picture".to_owned());
         let category = if self.picture { picture() } else { venue.one(self.category.as_deref()) };
-        let category = category.map_err(|reason| self.file.wrong(&reason))?;
+        let category = category.map_err(|reason| self.file.wrong(reason))?;
         let added = self.endpoints.client()?.add_plan(&category.plan).await;
         let added = added.map_err(|error| Failure::of_newer_change(error, "Repeat the command: a plan is stored only once"))?;
         for note in &venue.notes {
