@@ -1,6 +1,6 @@
 //! The events of an entry, and the SKUs that it touches.
 
-use super::write_ahead::write_ahead;
+use super::prefetch::prefetch_ahead;
 use super::{BatchHashes, Sku};
 use crate::planted::{self, Planted};
 use crate::{Event, EventKind, LogIndex, MAX_CHANGES, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
@@ -65,7 +65,7 @@ impl EntryContext {
         }
         let position = self.next_position();
         if let Some(last) = self.events.last() {
-            write_ahead(&last.position, size_of::<Event>());
+            prefetch_ahead(&last.position, size_of::<Event>());
         }
         self.events.push(Event { position, kind });
     }

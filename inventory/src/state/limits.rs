@@ -60,7 +60,7 @@ pub(super) const READ_AHEAD: usize = 8;
 /// The records that confirms need are prefetched for this many requests at a time.
 pub(super) const STEPS_AHEAD: usize = 32;
 /// How many bytes past the end of a list memory is prefetched for the next orders.
-pub(super) const WRITE_AHEAD_BYTES: usize = 512;
+pub(super) const PREFETCH_DISTANCE_BYTES: usize = 512;
 /// A list of records in a snapshot is cut into parts of about this many bytes.
 pub(super) const SNAPSHOT_PART_BYTES: usize = 1 << 20;
 /// Length of a snapshot's chunks in bytes. The last one may be shorter.

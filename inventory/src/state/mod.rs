@@ -21,7 +21,7 @@
 //! | `lines` | the lines of SKUs: places, draw, serving |
 //! | `maps` | plans, and the maps of seats: search, parties, steps |
 //! | `sweep` | expiry of holds, keys and other records |
-//! | `tables`, `write_ahead` | the records, and the collections that hold them; fetching their memory early |
+//! | `tables`, `prefetch` | the records, and the collections that hold them; fetching their memory early |
 //! | `snapshot` | writing and reading snapshots |
 //! | `restore` | the first state of a cluster that is made from a backup |
 //! | `hashes`, `hashing`, `sip`, `digest` | keyed hashes; the digest by which replicas are compared |
@@ -39,6 +39,7 @@ mod hashing;
 mod limits;
 mod lines;
 mod maps;
+mod prefetch;
 mod read;
 mod requests;
 mod restore;
@@ -47,7 +48,6 @@ mod sip;
 mod snapshot;
 mod sweep;
 mod tables;
-mod write_ahead;
 
 use std::sync::Arc;
 

@@ -3,7 +3,7 @@
 use std::io;
 
 use holdfast_inventory::{ErasedOrders, Inventory, LogIndex, NodeId, SnapshotChunks, codec};
-use holdfast_storage::{ClusterId, DataDir, Missing, OpenError, OrderLog, Place};
+use holdfast_storage::{ClusterId, DataDir, LogPosition, Missing, OpenError, OrderLog};
 
 use super::file::{Kind, PartWriter};
 use super::{LogEnd, Manifest};
@@ -27,7 +27,7 @@ pub struct BackupChunks {
 enum Next {
     Manifest(Box<Inventory>),
     State(Box<SnapshotChunks>),
-    Pages(Place),
+    Pages(LogPosition),
     End,
     Nothing,
 }
@@ -91,7 +91,7 @@ impl BackupChunks {
     }
 
     /// Skips the gap in the order log at `from`. Fails unless the manifest lists that gap.
-    fn after_gap(&self, from: Place) -> io::Result<Next> {
+    fn after_gap(&self, from: LogPosition) -> io::Result<Next> {
         let gap = self.manifest.gaps.iter().find(|gap| gap.from <= from && from.0 <= gap.through);
         let gap = gap.ok_or_else(|| io::Error::other(format!("the order log lacks the history from index {} on", from.0)))?;
         Ok(if gap.through < self.manifest.index { Next::Pages((LogIndex(gap.through.0 + 1), 0)) } else { Next::End })

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{LogIndex, NodeId};
-use holdfast_storage::{OrderLog, Place};
+use holdfast_storage::{LogPosition, OrderLog};
 
 use crate::wire::HeldHistory;
 
@@ -29,7 +29,7 @@ struct Gap {
 }
 
 /// Packs a log index and a position within that entry into one number, so that a partly missing entry counts too.
-fn position((index, within): Place) -> u128 {
+fn position((index, within): LogPosition) -> u128 {
     u128::from(index.0) << u16::BITS | u128::from(within)
 }
 

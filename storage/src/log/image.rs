@@ -17,13 +17,13 @@ use crate::limits::RECORD_OVERHEAD_BYTES;
 
 /// The location of an entry on disk. This takes twelve bytes of memory for each entry of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct EntryLocation {
     segment: u32,
     offset: u32,
     bytes: u32,
 }
 
-impl Place {
+impl EntryLocation {
     /// Memory that the entry's record takes.
     pub(crate) fn record_bytes(self) -> usize {
         entry_content_bytes(self.bytes) + RECORD_OVERHEAD_BYTES
@@ -41,7 +41,7 @@ pub(crate) struct LogImage {
     /// Set if entries before this index were in segments that are gone. These entries must turn out to be purged.
     absent_before: Option<u64>,
     /// The file locations of the entries before `next`, in ascending order.
-    places: VecDeque<Place>,
+    places: VecDeque<EntryLocation>,
     /// The segments that hold the entries, with consecutive numbers.
     pub(crate) segments: VecDeque<Arc<Segment>>,
 }
@@ -56,7 +56,7 @@ impl LogImage {
                     return Err(damaged(&format!("entry {index} is in the place of entry {next}")));
                 }
                 self.next = Some(index + 1);
-                self.places.push_back(Place { segment, offset: offset + within, bytes });
+                self.places.push_back(EntryLocation { segment, offset: offset + within, bytes });
             }
             Edit::Truncate { next } => self.truncate(next),
             Edit::Purge { upto, marker } => self.purge(upto, marker),
@@ -132,13 +132,13 @@ impl LogImage {
     }
 
     /// The index and the file location of each entry, ascending.
-    pub(crate) fn entries(&self) -> impl DoubleEndedIterator<Item = (u64, Place)> + ExactSizeIterator + '_ {
+    pub(crate) fn entries(&self) -> impl DoubleEndedIterator<Item = (u64, EntryLocation)> + ExactSizeIterator + '_ {
         let first = self.first().unwrap_or(0);
         (0..self.places.len()).map(move |at| (first + at as u64, self.places[at]))
     }
 
     /// The segment that holds an entry, and the entry's location in it.
-    pub(crate) fn find(&self, index: u64) -> Option<(Arc<Segment>, Place)> {
+    pub(crate) fn find(&self, index: u64) -> Option<(Arc<Segment>, EntryLocation)> {
         let place = *self.places.get(usize::try_from(index.checked_sub(self.first()?)?).ok()?)?;
         let first = self.segments.front()?.number;
         let segment = self.segments.get((place.segment.checked_sub(first)?) as usize)?;
@@ -147,7 +147,7 @@ impl LogImage {
 }
 
 /// Reads and checks the entry at a file location. Blocks on the disk.
-pub(crate) fn read_at(segment: &Segment, place: Place, index: u64) -> io::Result<LogRecord> {
+pub(crate) fn read_at(segment: &Segment, place: EntryLocation, index: u64) -> io::Result<LogRecord> {
     let mut bytes = vec![0; place.bytes as usize];
     segment.file.read_exact_at(&mut bytes, u64::from(place.offset))?;
     let record = read_entry(&bytes)?;

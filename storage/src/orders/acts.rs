@@ -13,7 +13,7 @@ use holdfast_inventory::{Act, EventKind, LogIndex, Stamp};
 
 use super::core::OrderCore;
 use super::keys::{act_key, place_of};
-use super::place::{END, FIRST, Missing, Place};
+use super::log_position::{END, FIRST, LogPosition, Missing};
 use crate::limits::LIST_MAX;
 
 /// An audit entry, as read from the order log.
@@ -46,13 +46,13 @@ impl OrderCore {
     }
 
     /// The log position after the last missing range that lies before `end` and is not `lost`. Without such a range, the start of history.
-    fn known_from(&self, end: Place, lost: &[Missing]) -> Place {
+    fn known_from(&self, end: LogPosition, lost: &[Missing]) -> LogPosition {
         let memtable = self.memtable();
         let missing = memtable.missing.iter().rev().find(|range| range.meets(FIRST, end) && !range.is_within(lost));
         missing.map_or((memtable.begin, 0), Missing::end)
     }
 
-    fn act(&self, at: Place) -> io::Result<StoredAct> {
+    fn act(&self, at: LogPosition) -> io::Result<StoredAct> {
         let (act, stamp) = self.event_at(at, |kind| if let EventKind::Acted(act) = kind { Some(*act) } else { None })?;
         Ok(StoredAct { index: at.0, stamp, act })
     }

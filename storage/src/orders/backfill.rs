@@ -9,33 +9,33 @@ use serde::{Deserialize, Serialize};
 use super::core::OrderCore;
 use super::erased::masked_page;
 use super::keys::page_key;
+use super::log_position::{LogPosition, Missing, add_missing, after};
 use super::memtable::Memtable;
 use super::pages::{Puts, derive};
-use super::place::{Missing, Place, add_missing, after};
 use crate::limits::MISSING_RANGES;
 
 /// Consecutive pages of history that one peer sends to another. Each page has its own checksum.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PageBlock {
     /// The log position at which this block starts.
-    pub from: Place,
+    pub from: LogPosition,
     /// The log position at which the next block starts; none if this block completes the requested range.
-    pub next: Option<Place>,
+    pub next: Option<LogPosition>,
     /// Last entry of the requested range.
     pub through: LogIndex,
     /// The encoded pages, each with the log position of its first event.
-    pub pages: Vec<(Place, Bytes)>,
+    pub pages: Vec<(LogPosition, Bytes)>,
 }
 
 impl PageBlock {
     /// End of the block, exclusive.
-    fn end(&self) -> Place {
+    fn end(&self) -> LogPosition {
         self.next.unwrap_or((LogIndex(self.through.0.saturating_add(1)), 0))
     }
 
     /// The items to store for the block's pages from `begin` on, with erased texts masked. Their statuses are stored in addition to those
     /// of later events: readers take the newest status, and an order's history needs all of them.
-    fn puts(&self, begin: Place, erased: &ErasedOrders) -> io::Result<Puts> {
+    fn puts(&self, begin: LogPosition, erased: &ErasedOrders) -> io::Result<Puts> {
         let (mut puts, mut from) = (Puts::default(), self.from);
         for (place, value) in &self.pages {
             if *place < from || *place >= self.end() {
@@ -93,7 +93,7 @@ impl Memtable {
     }
 
     /// Records that `from..end` was fetched: the missing range that started at `from` now starts at `end`.
-    fn found(&mut self, from: Place, end: Place) {
+    fn found(&mut self, from: LogPosition, end: LogPosition) {
         self.missing_is_new = true;
         for range in self.missing.iter_mut().filter(|range| range.from == from) {
             range.from = end;
@@ -103,7 +103,13 @@ impl Memtable {
 }
 
 impl OrderCore {
-    pub(crate) fn pages(&self, from: Place, through: LogIndex, max_bytes: usize, erased: &ErasedOrders) -> io::Result<Option<PageBlock>> {
+    pub(crate) fn pages(
+        &self,
+        from: LogPosition,
+        through: LogIndex,
+        max_bytes: usize,
+        erased: &ErasedOrders,
+    ) -> io::Result<Option<PageBlock>> {
         if self.memtable().appended < Some(through) {
             return Ok(None);
         }

@@ -16,9 +16,9 @@ use holdfast_inventory::{Act, EventKind, Lines, OrderOptions, OrderRef, Seats, S
 use super::core::OrderCore;
 use super::keys::{Later, page_key};
 use super::later::LaterReader;
+use super::log_position::{END, LogPosition, after};
 use super::order_log::OrderLog;
 use super::pages::Page;
-use super::place::{END, Place, after};
 use super::seats::without_seats;
 use super::statuses::{self, group_of};
 use crate::limits::BIOGRAPHY_SCAN;
@@ -36,7 +36,7 @@ pub struct Biography {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrderEvent {
     /// The log position of the event.
-    pub place: Place,
+    pub place: LogPosition,
     /// Cluster time of the Raft entry that caused the event.
     pub stamp: Stamp,
     /// What happened.
@@ -108,22 +108,22 @@ impl OrderCore {
         Ok(Some(Biography { events, is_complete }))
     }
 
-    fn event(&self, at: Place) -> io::Result<Option<(Stamp, EventKind)>> {
+    fn event(&self, at: LogPosition) -> io::Result<Option<(Stamp, EventKind)>> {
         let Some(Page { stamp, events, .. }) = self.page_of(at)? else { return Ok(None) };
         Ok(events.into_iter().find(|event| event.position == at.1).map(|event| (stamp, event.kind)))
     }
 
     /// The log positions of all stored status changes of an order. Reads the memtable first, because the writer removes an item from the
     /// memtable only after the database has it.
-    fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<Place>> {
+    fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<LogPosition>> {
         let unwritten = self.unwritten_statuses(group_of(order))?.into_iter().filter(|(of, _)| *of == order);
-        let mut places: BTreeSet<Place> = unwritten.map(|(_, status)| status.at).collect();
+        let mut places: BTreeSet<LogPosition> = unwritten.map(|(_, status)| status.at).collect();
         statuses::each_of(&self.layers(), group_of(order), |of, status| places.extend((of == order).then_some(status.at)))?;
         Ok(places)
     }
 
     /// Finds the status changes that were overwritten between the stored ones, and adds them to `places`. Returns whether all were found.
-    fn add_overwritten(&self, order: OrderRef, mut last: (Place, Status), places: &mut BTreeSet<Place>) -> io::Result<bool> {
+    fn add_overwritten(&self, order: OrderRef, mut last: (LogPosition, Status), places: &mut BTreeSet<LogPosition>) -> io::Result<bool> {
         let (mut is_complete, mut backwards, mut forwards) = (true, BIOGRAPHY_SCAN, BIOGRAPHY_SCAN);
         while let Some(&place) = places.range(after(last.0)..).next() {
             let Some((stamp, EventKind::Changed { status, .. })) = self.event(place)? else { return Ok(false) };
@@ -145,7 +145,12 @@ impl OrderCore {
     }
 
     /// The last change of the order's status in `from..to`. `pages` is the remaining budget of page reads.
-    fn last_change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
+    fn last_change_in(
+        &self,
+        order: OrderRef,
+        (from, to): (LogPosition, LogPosition),
+        pages: &mut usize,
+    ) -> io::Result<Option<LogPosition>> {
         let mut end = to;
         while *pages > 0 && end > from {
             *pages -= 1;
@@ -160,7 +165,12 @@ impl OrderCore {
     }
 
     /// Like [`last_change_in`](Self::last_change_in), for the first change.
-    fn first_change_in(&self, order: OrderRef, (from, to): (Place, Place), pages: &mut usize) -> io::Result<Option<Place>> {
+    fn first_change_in(
+        &self,
+        order: OrderRef,
+        (from, to): (LogPosition, LogPosition),
+        pages: &mut usize,
+    ) -> io::Result<Option<LogPosition>> {
         let mut begin = (from.0, 0);
         while *pages > 0 {
             *pages -= 1;
@@ -176,7 +186,7 @@ impl OrderCore {
 }
 
 /// The log positions of the events in `page` that change the status of `order`.
-fn changes_of(order: OrderRef, page: &Page) -> impl DoubleEndedIterator<Item = Place> {
+fn changes_of(order: OrderRef, page: &Page) -> impl DoubleEndedIterator<Item = LogPosition> {
     let changes = page.events.iter().filter(move |event| matches!(event.kind, EventKind::Changed { order: of, .. } if of == order));
     changes.map(|event| (page.first.0, event.position))
 }

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::aside::keep_layer;
 use super::layers::{Closed, Layers};
-use super::place::{Missing, Span};
+use super::log_position::{Missing, Span};
 use crate::OpenError;
 use crate::disk::durable_file::{DurableFile, sync_dir};
 use crate::disk::files;

@@ -11,8 +11,8 @@ use super::keys::{
     ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
     mark_lists_from, page_begins, page_key, place_of, sku_key, sku_of,
 };
+use super::log_position::{LogPosition, Span, after};
 use super::pages::{Page, Puts, derive};
-use super::place::{Place, Span, after};
 use super::seats::are_only_seats;
 use super::volume::Volume;
 use super::{marks, packs, statuses};
@@ -69,7 +69,7 @@ impl Check<'_> {
     }
 
     /// The first log position at or after `from` at which a page or a list of SKU marks begins.
-    fn first_page_or_list(&self, from: Place) -> io::Result<Option<Place>> {
+    fn first_page_or_list(&self, from: LogPosition) -> io::Result<Option<LogPosition>> {
         let page = self.items.first_in(&page_key(from), ALL_PAGES.1)?;
         let list = self.items.first_in(&mark_lists_from(from), ALL_MARK_LISTS.1)?;
         let page = page.map(|(key, _)| page_begins(&key)).transpose()?;
@@ -79,7 +79,7 @@ impl Check<'_> {
 
     /// Checks the SKU marks of one region. Returns the number of its single marks, and adds the number of its events' index keys to
     /// `indexed`.
-    fn check_region(&self, from: Place, end: Place, indexed: &mut u64) -> io::Result<u64> {
+    fn check_region(&self, from: LogPosition, end: LogPosition, indexed: &mut u64) -> io::Result<u64> {
         let (mut marks_of_pages, mut next) = (Vec::new(), page_key(from));
         while let Some((key, value)) = self.items.first_in(&next, &page_key(end))? {
             next = [&key[..], &[0]].concat();
@@ -149,18 +149,18 @@ impl Check<'_> {
     }
 
     /// Reads the event at `at` without masking erased texts.
-    fn stored_event(&self, at: Place) -> io::Result<Option<EventKind>> {
+    fn stored_event(&self, at: LogPosition) -> io::Result<Option<EventKind>> {
         let Some((key, value)) = self.core.last_in(&page_key((at.0, 0)), &page_key(after(at)))? else { return Ok(None) };
         Ok(Page::read_raw(&key, &value)?.events.into_iter().find(|event| event.position == at.1).map(|event| event.kind))
     }
 
-    fn is_written(&self, page: Place) -> bool {
+    fn is_written(&self, page: LogPosition) -> bool {
         self.written.iter().any(|span| span.contains(&page))
     }
 }
 
 /// The log position of a page, and the items derived from its events.
-fn puts_of_page(key: &[u8], value: &[u8]) -> io::Result<(Place, Puts)> {
+fn puts_of_page(key: &[u8], value: &[u8]) -> io::Result<(LogPosition, Puts)> {
     let (page, mut puts) = (Page::read_raw(key, value)?, Puts::default());
     derive(page.first, page.stamp, &page.events, &mut puts);
     Ok((page.first, puts))

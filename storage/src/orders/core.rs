@@ -15,10 +15,10 @@ use super::engine::EngineFault;
 use super::items::{first_of, last_of};
 use super::keys::{Put, page_key};
 use super::layers::Layers;
+use super::log_position::{LogPosition, after};
 use super::memtable::Memtable;
 use super::packer::{Form, Packer};
 use super::pages::Page;
-use super::place::{Place, after};
 use super::recovery::{self, Recovered};
 use super::sealer::{Sealer, remove_leftovers};
 use crate::disk::bell::Bell;
@@ -208,7 +208,7 @@ impl OrderCore {
     }
 
     /// The page that contains the event at the log position `place`, if there is one.
-    pub(crate) fn page_of(&self, place: Place) -> io::Result<Option<Page>> {
+    pub(crate) fn page_of(&self, place: LogPosition) -> io::Result<Option<Page>> {
         let found = self.last_in(&page_key((place.0, 0)), &page_key(after(place)))?;
         found.map(|(key, value)| self.page(&key, &value)).transpose()
     }

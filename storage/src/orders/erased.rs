@@ -17,9 +17,9 @@ use super::core::OrderCore;
 use super::health::is_damage;
 use super::keys::{ALL_PAGES, SCRUBBED_KEY, meta_item};
 use super::listing::{BuyerChain, Query};
+use super::log_position::Missing;
 use super::order_log::OrderLog;
 use super::pages::Page;
-use super::place::Missing;
 use crate::limits::LIST_MAX;
 use crate::planted::{self, Planted};
 

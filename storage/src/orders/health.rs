@@ -8,7 +8,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 
 use rustix::io::Errno;
 
-use super::place::Missing;
+use super::log_position::Missing;
 
 /// What is known to be wrong with one layer.
 #[derive(Default)]

@@ -7,14 +7,14 @@ use holdfast_inventory::{ErasedOrders, Event, LogIndex, Stamp};
 use super::core::OrderCore;
 use super::erased::masked_page;
 use super::keys::{page_key, place_of};
+use super::log_position::{END, LogPosition, after};
 use super::memtable::Memtable;
 use super::pages::Page;
-use super::place::{END, Place, after};
 use crate::disk::frame::damaged;
 
 impl Memtable {
     /// End of the gapless history that begins at `from`; none if `from` itself is missing or dropped.
-    fn gapless_until(&self, from: Place) -> Option<Place> {
+    fn gapless_until(&self, from: LogPosition) -> Option<LogPosition> {
         if from.0 < self.begin {
             return None;
         }
@@ -26,7 +26,7 @@ impl Memtable {
 }
 
 impl OrderCore {
-    pub(crate) fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
+    pub(crate) fn events(&self, from: LogPosition, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
         let (mut events, from) = (Vec::new(), from.max(self.begin()));
         let reached = self.walk(from, max_bytes, END, &self.erased(), |page, _| {
             let index = page.first.0;
@@ -55,12 +55,12 @@ impl OrderCore {
     /// or is missing. Returns the log position at which it stopped; none if `from` itself is missing.
     pub(crate) fn walk(
         &self,
-        from: Place,
+        from: LogPosition,
         max_bytes: usize,
-        end: Place,
+        end: LogPosition,
         erased: &ErasedOrders,
         mut visit: impl FnMut(Page, &[u8]),
-    ) -> io::Result<Option<Place>> {
+    ) -> io::Result<Option<LogPosition>> {
         let Some(gapless_until) = self.memtable().gapless_until(from) else { return Ok(None) };
         let end = end.min(gapless_until);
         let mut lower = match self.page_of(from)? {

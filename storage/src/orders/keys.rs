@@ -37,7 +37,7 @@ use serde::Serialize;
 
 use super::engine::Slice;
 use super::key_set::Key;
-use super::place::Place;
+use super::log_position::LogPosition;
 use super::statuses::StatusV1;
 use crate::disk::frame::{damaged, seal};
 use crate::limits::STATUS_GROUP;
@@ -117,12 +117,12 @@ pub(crate) fn changes_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     [group, next_group(group)].map(|order| key(b'T', &[], (order.index, order.position))).into()
 }
 
-pub(crate) fn page_key(place: Place) -> Vec<u8> {
+pub(crate) fn page_key(place: LogPosition) -> Vec<u8> {
     key(b'E', &[], place)
 }
 
 /// The key of an item with statuses of the group that begins with `group`.
-pub(crate) fn statuses_key(group: OrderRef, newest: Place) -> Vec<u8> {
+pub(crate) fn statuses_key(group: OrderRef, newest: LogPosition) -> Vec<u8> {
     with_place(&statuses_from(group), newest).to_vec()
 }
 
@@ -209,7 +209,7 @@ pub(crate) enum Later {
 }
 
 /// The key of the event at `at`, which is about an earlier order.
-pub(crate) fn later_key(kind: Later, order: OrderRef, at: Place) -> Key {
+pub(crate) fn later_key(kind: Later, order: OrderRef, at: LogPosition) -> Key {
     Key::joined(&[&[kind as u8], &bytes_of((order.index, order.position)), &bytes_of(at)])
 }
 
@@ -223,7 +223,7 @@ fn later_from(kind: Later, order: OrderRef) -> Vec<u8> {
 }
 
 /// Decodes the key of a later event into the order that it concerns and the log position of the event.
-pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, Place)> {
+pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, LogPosition)> {
     match key.len() {
         LIST_KEY_BYTES => {
             let (index, position) = place_of(&key[..=PLACE_BYTES])?;
@@ -239,11 +239,11 @@ pub(crate) fn of_reference(text: &str) -> Key {
 }
 
 /// The index key of the audit entry at the log position `at`.
-pub(crate) fn act_key(at: Place) -> Key {
+pub(crate) fn act_key(at: LogPosition) -> Key {
     with_place(ALL_ACTS.0, at)
 }
 
-pub(crate) fn sku_key(sku: SkuId, place: Place) -> Vec<u8> {
+pub(crate) fn sku_key(sku: SkuId, place: LogPosition) -> Vec<u8> {
     key(b'K', &sku.0.to_be_bytes(), place)
 }
 
@@ -255,12 +255,12 @@ pub(crate) fn sku_of(key: &[u8]) -> std::io::Result<SkuId> {
     }
 }
 
-pub(crate) fn mark_list_key(first: Place, last: Place) -> Vec<u8> {
+pub(crate) fn mark_list_key(first: LogPosition, last: LogPosition) -> Vec<u8> {
     with_place(&mark_lists_from(first), last).to_vec()
 }
 
 /// Decodes the key of a page into the log position of its first event.
-pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<Place> {
+pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     match key.len() {
         PAGE_KEY_BYTES => place_of(key),
         _ => Err(damaged("the key of a page has a wrong length")),
@@ -268,7 +268,7 @@ pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<Place> {
 }
 
 /// Decodes the key of a list of marks into the log position of its first page.
-pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<Place> {
+pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     match key.len() {
         LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]),
         _ => Err(damaged("the key of a list of marks has a wrong length")),
@@ -276,7 +276,7 @@ pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<Place> {
 }
 
 /// The lower bound of the keys of the lists of marks whose first page is at or after `first`.
-pub(crate) fn mark_lists_from(first: Place) -> Vec<u8> {
+pub(crate) fn mark_lists_from(first: LogPosition) -> Vec<u8> {
     key(b'L', &[], first)
 }
 
@@ -286,15 +286,15 @@ pub(crate) fn of_buyer(buyer: BuyerHash) -> Key {
 }
 
 #[inline]
-pub(crate) fn with_place(prefix: &[u8], place: Place) -> Key {
+pub(crate) fn with_place(prefix: &[u8], place: LogPosition) -> Key {
     Key::joined(&[prefix, &bytes_of(place)])
 }
 
-fn key(tag: u8, scope: &[u8], place: Place) -> Vec<u8> {
+fn key(tag: u8, scope: &[u8], place: LogPosition) -> Vec<u8> {
     [&[tag], scope, &bytes_of(place)].concat()
 }
 
-pub(crate) fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {
+pub(crate) fn bytes_of(place: LogPosition) -> [u8; PLACE_BYTES] {
     let mut bytes = [0; PLACE_BYTES];
     bytes[..8].copy_from_slice(&place.0.0.to_be_bytes());
     bytes[8..].copy_from_slice(&place.1.to_be_bytes());
@@ -302,7 +302,7 @@ pub(crate) fn bytes_of(place: Place) -> [u8; PLACE_BYTES] {
 }
 
 /// Decodes the log position at the end of a key.
-pub(crate) fn place_of(key: &[u8]) -> std::io::Result<Place> {
+pub(crate) fn place_of(key: &[u8]) -> std::io::Result<LogPosition> {
     let Some([i0, i1, i2, i3, i4, i5, i6, i7, p0, p1]) = key.last_chunk::<PLACE_BYTES>() else {
         return Err(damaged("a key of the order log is too short"));
     };

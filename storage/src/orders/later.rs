@@ -9,7 +9,7 @@ use holdfast_inventory::{EventKind, OrderRef, Stamp};
 
 use super::core::OrderCore;
 use super::keys::{Later, later_in, later_range};
-use super::place::Place;
+use super::log_position::LogPosition;
 use super::statuses::group_of;
 use crate::disk::frame::damaged;
 
@@ -18,7 +18,7 @@ use crate::disk::frame::damaged;
 pub(crate) struct LaterReader {
     kind: Later,
     /// The cached group: its first order, and the log position of each event with the order that it concerns, ascending.
-    group: Option<(OrderRef, Vec<(OrderRef, Place)>)>,
+    group: Option<(OrderRef, Vec<(OrderRef, LogPosition)>)>,
 }
 
 impl LaterReader {
@@ -27,7 +27,12 @@ impl LaterReader {
     }
 
     /// The log positions of an order's events up to `until`, ascending.
-    pub(crate) fn places(&mut self, core: &OrderCore, order: OrderRef, until: Place) -> io::Result<impl Iterator<Item = Place>> {
+    pub(crate) fn places(
+        &mut self,
+        core: &OrderCore,
+        order: OrderRef,
+        until: LogPosition,
+    ) -> io::Result<impl Iterator<Item = LogPosition>> {
         let group = group_of(order);
         let events = match self.group.take() {
             Some((of, events)) if of == group => events,
@@ -41,7 +46,7 @@ impl LaterReader {
 impl OrderCore {
     /// The later events of a group of orders. Reads the memtable first, because the writer removes an item from the memtable only after
     /// the database has it.
-    fn later_events(&self, kind: Later, group: OrderRef) -> io::Result<Vec<(OrderRef, Place)>> {
+    fn later_events(&self, kind: Later, group: OrderRef) -> io::Result<Vec<(OrderRef, LogPosition)>> {
         let (from, to) = later_range(kind, group);
         let mut events = Vec::new();
         for key in self.memtable().keys_in(&from, &to) {
@@ -55,7 +60,7 @@ impl OrderCore {
 
     /// Reads the event that an index key points to, and returns what `take` extracts from it, with the event's timestamp. If the event is
     /// absent or `take` returns none, history is damaged.
-    pub(crate) fn event_at<T>(&self, at: Place, take: impl FnOnce(EventKind) -> Option<T>) -> io::Result<(T, Stamp)> {
+    pub(crate) fn event_at<T>(&self, at: LogPosition, take: impl FnOnce(EventKind) -> Option<T>) -> io::Result<(T, Stamp)> {
         let misplaced = || damaged("a partial return, an option of an order or an act is not where its key says");
         let page = self.page_of(at)?.ok_or_else(misplaced)?;
         let event = page.events.into_iter().find(|event| event.position == at.1);

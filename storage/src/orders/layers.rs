@@ -16,8 +16,8 @@ use holdfast_inventory::{ErasedOrders, LogIndex};
 use super::health::Health;
 use super::items::{Items, first_of, last_of};
 use super::keys::{Put, is_packed};
+use super::log_position::{Missing, Span};
 use super::packs;
-use super::place::{Missing, Span};
 use super::volume::Volume;
 use crate::limits::SEALED_PERCENT;
 

@@ -15,11 +15,11 @@ use holdfast_inventory::{BuyerHash, Line, OrderRef, SkuId};
 
 use super::core::OrderCore;
 use super::keys::{of_buyer, page_key};
+use super::log_position::{END, FIRST, LogPosition, Missing, after};
 use super::marked_pages::{Marked, MarkedPages};
 use super::memtable::Memtable;
 use super::order_reader::{OrderReader, StoredOrder};
 use super::pages::Page;
-use super::place::{END, FIRST, Missing, Place, after};
 use super::runs::Hashed;
 use crate::disk::frame::damaged;
 use crate::limits::{LIST_MAX, LIST_SCAN, LIST_SCAN_MARKS};
@@ -89,7 +89,7 @@ impl Query {
         self.limit.clamp(1, LIST_MAX)
     }
 
-    pub(crate) fn end(&self) -> Place {
+    pub(crate) fn end(&self) -> LogPosition {
         self.before.map_or(END, place)
     }
 }
@@ -97,7 +97,7 @@ impl Query {
 /// The missing ranges, captured before a listing reads its first page. Pages that arrive later cannot make the list wrong.
 struct Holes {
     /// No order of the list lies before this log position.
-    begin: Place,
+    begin: LogPosition,
     /// The missing ranges after `begin` that may still be fetched.
     awaited: Vec<Missing>,
     /// The missing ranges after `begin` that will never arrive, oldest first.
@@ -113,7 +113,7 @@ impl Holes {
     }
 
     /// Fails if an awaited range overlaps `from..to`.
-    fn none_in(&self, from: Place, to: Place) -> Result<(), Stop> {
+    fn none_in(&self, from: LogPosition, to: LogPosition) -> Result<(), Stop> {
         if self.awaited.iter().any(|range| range.meets(from, to)) { Err(Stop::Missing) } else { Ok(()) }
     }
 }
@@ -205,7 +205,7 @@ impl OrderCore {
         Ok(list)
     }
 
-    fn marked_page(&self, place: Place) -> io::Result<Page> {
+    fn marked_page(&self, place: LogPosition) -> io::Result<Page> {
         let found = self.first_in(&page_key(place), &page_key(after(place)))?;
         let (key, value) = found.ok_or_else(|| damaged("a page named by a SKU's mark is missing"))?;
         self.page(&key, &value)
@@ -213,7 +213,7 @@ impl OrderCore {
 
     /// Walks a buyer's chain from order to order, and continues with the next older chain where the state had forgotten the buyer.
     /// Ends before `begin`.
-    fn list_chain(&self, query: &Query, chain: &BuyerChain, holes: &Holes, begin: Place) -> Result<ListPage, Stop> {
+    fn list_chain(&self, query: &Query, chain: &BuyerChain, holes: &Holes, begin: LogPosition) -> Result<ListPage, Stop> {
         let (mut list, mut forgotten) = (ListPage::default(), Hashed::new(self, of_buyer(chain.hash)));
         let mut next = match (query.before, chain.head) {
             (None, Some(head)) => Some(head),
@@ -259,16 +259,16 @@ fn older(
 
 /// The head of the buyer's latest forgotten chain before `end`. Fails if a page between that head and `end` is missing, because that page
 /// could name a later chain.
-fn forgotten_chain(forgotten: &mut Hashed<'_>, end: Place, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
+fn forgotten_chain(forgotten: &mut Hashed<'_>, end: LogPosition, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
     let found = forgotten.before(end)?;
     holes.none_in(found.unwrap_or(FIRST), end)?;
     Ok(found.map(order_at))
 }
 
-pub(crate) fn order_at(place: Place) -> OrderRef {
+pub(crate) fn order_at(place: LogPosition) -> OrderRef {
     OrderRef { index: place.0, position: place.1 }
 }
 
-fn place(order: OrderRef) -> Place {
+fn place(order: OrderRef) -> LogPosition {
     (order.index, order.position)
 }

@@ -12,16 +12,16 @@ use holdfast_inventory::SkuId;
 use super::core::OrderCore;
 use super::keys::{ALL_MARK_LISTS, list_begins, mark_lists_from, place_of, sku_key};
 use super::layers::Layers;
+use super::log_position::{END, LogPosition};
 use super::marks::{read, region_of, start_of};
-use super::place::{END, Place};
 
 /// One step of a walk through a SKU's pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Marked {
     /// The log position of the next page.
-    Page(Place),
+    Page(LogPosition),
     /// The budget of reads is used up. No further page lies at or after this log position, but older ones may exist.
-    NoneFrom(Place),
+    NoneFrom(LogPosition),
     /// There are no more pages.
     End,
 }
@@ -33,21 +33,21 @@ pub(crate) struct MarkedPages<'a> {
     /// The wanted SKUs, sorted.
     skus: &'a [SkuId],
     /// The single mark that was read last, for each SKU that may have older ones.
-    singles: BinaryHeap<(Place, SkuId)>,
+    singles: BinaryHeap<(LogPosition, SkuId)>,
     /// Pages that were unwritten when the walk began, in order.
-    unwritten: Vec<Place>,
+    unwritten: Vec<LogPosition>,
     /// The lists of marks of this region and all newer regions have been read.
     region: u64,
     /// Pages from the lists of the last region read, in order.
-    listed: Vec<Place>,
+    listed: Vec<LogPosition>,
 }
 
 impl<'a> MarkedPages<'a> {
     /// Starts a walk backwards from `end`. The walk may miss pages that arrive later. Reads the memtable first, because the writer removes
     /// an item from the memtable only after the database has it.
-    pub(crate) fn of(core: &OrderCore, skus: &'a [SkuId], end: Place) -> Self {
+    pub(crate) fn of(core: &OrderCore, skus: &'a [SkuId], end: LogPosition) -> Self {
         let memtable = core.memtable();
-        let mut unwritten: Vec<Place> = memtable.active().marked(skus, end).collect();
+        let mut unwritten: Vec<LogPosition> = memtable.active().marked(skus, end).collect();
         let writing = memtable.writing();
         drop(memtable);
         unwritten.extend(writing.iter().flat_map(|table| table.marked(skus, end)));
@@ -55,19 +55,19 @@ impl<'a> MarkedPages<'a> {
         Self::new(core.layers(), skus, unwritten)
     }
 
-    fn new(layers: Arc<Layers>, skus: &'a [SkuId], unwritten: Vec<Place>) -> Self {
+    fn new(layers: Arc<Layers>, skus: &'a [SkuId], unwritten: Vec<LogPosition>) -> Self {
         let singles = skus.iter().map(|sku| (END, *sku)).collect();
         Self { layers, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
     }
 
     /// The newest single mark before `end`. It looks up only the SKUs whose last mark the walk has passed.
-    fn single_before(&mut self, end: Place) -> io::Result<Option<Place>> {
+    fn single_before(&mut self, end: LogPosition) -> io::Result<Option<LogPosition>> {
         while let Some(&(place, sku)) = self.singles.peek() {
             if place < end {
                 return Ok(Some(place));
             }
             self.singles.pop();
-            if let Some((key, _)) = self.layers.last_in(&sku_key(sku, Place::default()), &sku_key(sku, end))? {
+            if let Some((key, _)) = self.layers.last_in(&sku_key(sku, LogPosition::default()), &sku_key(sku, end))? {
                 self.singles.push((place_of(&key)?, sku));
             }
         }
@@ -76,7 +76,7 @@ impl<'a> MarkedPages<'a> {
 
     /// The newest page before `end`, which must not increase from call to call. `lists` is the remaining budget of lists of marks to read.
     /// Once it is zero, no further region is started.
-    pub(crate) fn before(&mut self, end: Place, lists: &mut usize) -> io::Result<Marked> {
+    pub(crate) fn before(&mut self, end: LogPosition, lists: &mut usize) -> io::Result<Marked> {
         let known = self.single_before(end)?.max(last_before(&self.unwritten, end));
         loop {
             let found = known.max(last_before(&self.listed, end));
@@ -107,7 +107,7 @@ impl<'a> MarkedPages<'a> {
     }
 }
 
-fn last_before(pages: &[Place], end: Place) -> Option<Place> {
+fn last_before(pages: &[LogPosition], end: LogPosition) -> Option<LogPosition> {
     pages[..pages.partition_point(|page| *page < end)].last().copied()
 }
 
@@ -125,7 +125,7 @@ mod tests {
     use crate::orders::engine::{Batch, Engine};
     use crate::orders::marks::{Marks, to_store};
 
-    fn page() -> impl Strategy<Value = (Place, Vec<SkuId>)> {
+    fn page() -> impl Strategy<Value = (LogPosition, Vec<SkuId>)> {
         let sku = prop_oneof![0..4_u32, 0..300_u32, (0..9_u32).prop_map(|n| (1 << 24) - n)];
         let skus = prop::collection::btree_set(sku.prop_map(SkuId), 1..90).prop_map(|skus| skus.into_iter().collect());
         ((0..5 * MARK_REGION, 0..3_u16).prop_map(|(index, position)| (LogIndex(index), position)), skus)
@@ -140,12 +140,12 @@ mod tests {
         engine.apply(batch).unwrap();
     }
 
-    fn pages_of(marks: &Marks, wanted: &[SkuId]) -> Vec<Place> {
+    fn pages_of(marks: &Marks, wanted: &[SkuId]) -> Vec<LogPosition> {
         marks.iter().filter(|(_, skus)| wanted.iter().any(|sku| skus.contains(sku))).map(|(page, _)| *page).collect()
     }
 
     /// All pages of a walk that may read only `lists` lists at a time and then begins anew, like calls with a cursor.
-    fn walk(layers: &Arc<Layers>, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<Place> {
+    fn walk(layers: &Arc<Layers>, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<LogPosition> {
         let (mut pages, mut end) = (Vec::new(), (LogIndex(u64::MAX), u16::MAX));
         loop {
             let mut walk = MarkedPages::new(Arc::clone(layers), skus, pages_of(unwritten, skus));
@@ -200,7 +200,7 @@ mod tests {
             let skus: BTreeSet<SkuId> = all.values().flatten().copied().chain([SkuId(301)]).collect();
             let (skus, layers) = (Vec::from_iter(skus), Arc::new(Layers::of(Arc::new(crate::orders::items::Items::new(engine, 0)))));
             for wanted in skus.chunks(1).chain(skus.chunks(12).take(3)) {
-                let expected: Vec<Place> = pages_of(&all, wanted).into_iter().rev().collect();
+                let expected: Vec<LogPosition> = pages_of(&all, wanted).into_iter().rev().collect();
                 prop_assert_eq!(walk(&layers, (wanted, &unwritten), lists), expected);
             }
         }

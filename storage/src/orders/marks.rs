@@ -16,12 +16,12 @@ use serde::{Deserialize, Serialize};
 
 use super::engine::{Engine, Slice};
 use super::keys::{ALL_MARK_LISTS, Put, list_begins, mark_list_key, mark_lists_from, sku_key};
-use super::place::Place;
+use super::log_position::LogPosition;
 use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::{MARK_BYTES, MARK_LIST_BYTES, MARK_LIST_PAGES, MARK_REGION, MAX_SINGLE_MARKS, MAX_VALUE_BYTES};
 
 /// For each page, the sorted SKUs of the orders that the page accepts.
-pub(crate) type Marks = BTreeMap<Place, Vec<SkuId>>;
+pub(crate) type Marks = BTreeMap<LogPosition, Vec<SkuId>>;
 
 /// The stored body of a list of marks.
 #[derive(Serialize, Deserialize)]
@@ -32,12 +32,12 @@ struct MarkListV1 {
     marks: Vec<(u32, u8)>,
 }
 
-pub(crate) fn region_of(place: Place) -> u64 {
+pub(crate) fn region_of(place: LogPosition) -> u64 {
     place.0.0 / MARK_REGION
 }
 
 /// The first log position of a region.
-pub(crate) fn start_of(region: u64) -> Place {
+pub(crate) fn start_of(region: u64) -> LogPosition {
     (LogIndex(region.saturating_mul(MARK_REGION)), 0)
 }
 
@@ -56,12 +56,12 @@ pub(crate) fn puts_of(marks: &Marks) -> Vec<Put> {
     puts
 }
 
-fn single((sku, place): (SkuId, Place)) -> Put {
+fn single((sku, place): (SkuId, LogPosition)) -> Put {
     (sku_key(sku, place), Slice::default())
 }
 
 /// Stores the marks of one region's pages as lists.
-fn lists(mut pages: &[(&Place, &Vec<SkuId>)]) -> Vec<Put> {
+fn lists(mut pages: &[(&LogPosition, &Vec<SkuId>)]) -> Vec<Put> {
     let mut puts = Vec::new();
     while !pages.is_empty() {
         let weighed = pages.iter().scan(0, |bytes, (_, skus)| {
@@ -84,7 +84,7 @@ fn lists(mut pages: &[(&Place, &Vec<SkuId>)]) -> Vec<Put> {
 
 /// One list with the marks of at least one page.
 #[allow(clippy::cast_possible_truncation, reason = "entries of a region and pages of a list are no more than a byte can tell")]
-fn list(pages: &[(&Place, &Vec<SkuId>)]) -> Put {
+fn list(pages: &[(&LogPosition, &Vec<SkuId>)]) -> Put {
     let mut marks: Vec<(SkuId, u8)> = Vec::new();
     for (at, (_, skus)) in pages.iter().enumerate() {
         marks.extend(skus.iter().map(|sku| (*sku, at as u8)));
@@ -113,7 +113,7 @@ pub(crate) fn to_store(engine: &Engine, marks: &Marks) -> io::Result<Vec<Put>> {
 }
 
 /// The marks in all lists of a region, by page and SKU.
-pub(crate) fn listed_in(engine: &Engine, region: u64) -> io::Result<Vec<(Place, SkuId)>> {
+pub(crate) fn listed_in(engine: &Engine, region: u64) -> io::Result<Vec<(LogPosition, SkuId)>> {
     let mut listed = Vec::new();
     for item in engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(start_of(region + 1))) {
         let (key, value) = item?;
@@ -128,13 +128,13 @@ fn is_list(key: &[u8]) -> bool {
 }
 
 /// The marks in a list, by SKU and page.
-pub(crate) fn read(key: &[u8], value: &[u8]) -> io::Result<Vec<(SkuId, Place)>> {
+pub(crate) fn read(key: &[u8], value: &[u8]) -> io::Result<Vec<(SkuId, LogPosition)>> {
     let start = start_of(region_of(list_begins(key)?)).0.0;
     let list: MarkListV1 = codec::decode(unseal(key, value)?).map_err(|error| damaged(&format!("a list of marks: {error}")))?;
     let page = |(entry, position): (u8, u16)| (u64::from(entry) < MARK_REGION).then(|| (LogIndex(start + u64::from(entry)), position));
-    let pages: Vec<Place> =
+    let pages: Vec<LogPosition> =
         list.pages.into_iter().map(page).collect::<Option<_>>().ok_or_else(|| damaged("a list of marks names a page of another region"))?;
-    let is_own = |first: &Place, last: &Place| mark_list_key(*first, *last) == key && pages.is_sorted_by(|a, b| a < b);
+    let is_own = |first: &LogPosition, last: &LogPosition| mark_list_key(*first, *last) == key && pages.is_sorted_by(|a, b| a < b);
     if !pages.first().zip(pages.last()).is_some_and(|(first, last)| is_own(first, last)) {
         return Err(damaged("a list of marks does not fit its key"));
     }

@@ -9,10 +9,10 @@ use holdfast_inventory::{LogIndex, SkuId};
 use super::engine::Slice;
 use super::key_set::{Key, KeyList, KeySet};
 use super::keys::{ALL_PAGES, Put};
+use super::log_position::{LogPosition, Missing};
 use super::marks::Marks;
 use super::packer::Form;
 use super::pages::Puts;
-use super::place::{Missing, Place};
 use super::sku_counts::SkuCounts;
 use crate::limits::{ORDER_GATHER_BYTES, ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
 
@@ -27,13 +27,13 @@ pub(crate) struct Table {
 
 impl Table {
     /// Pages before `end` that accept orders of the `wanted` SKUs, in order.
-    pub(crate) fn marked(&self, wanted: &[SkuId], end: Place) -> impl Iterator<Item = Place> {
+    pub(crate) fn marked(&self, wanted: &[SkuId], end: LogPosition) -> impl Iterator<Item = LogPosition> {
         self.marks.range(..end).filter(move |(_, skus)| wanted.iter().any(|sku| skus.binary_search(sku).is_ok())).map(|(page, _)| *page)
     }
 }
 
 /// Memory counted for a page with marks, besides the marks.
-const MARKED_BYTES: usize = size_of::<(Place, Vec<SkuId>)>() + 32;
+const MARKED_BYTES: usize = size_of::<(LogPosition, Vec<SkuId>)>() + 32;
 
 /// The unwritten items, and the indexes up to which the order log is appended, written and durable.
 #[derive(Default)]

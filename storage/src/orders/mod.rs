@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `order_log`, `changes` | the interface; current statuses of many orders |
 //! | `core`, `memtable`, `key_set` | what handles and the writer share; unwritten items; keys in memory |
-//! | `engine`, `keys`, `place` | sled, named nowhere else; its keys; log positions |
+//! | `engine`, `keys`, `log_position` | sled, named nowhere else; its keys; log positions |
 //! | `layers`, `catalog`, `recovery` | the databases and volumes that readers see; their files; opening them |
 //! | `items` | reading the items of one database, in any of their stored forms |
 //! | `volume`, `volume_writer` | an immutable file of history; writing and checking one |
@@ -47,6 +47,7 @@ pub(crate) mod keys;
 pub(crate) mod later;
 mod layers;
 pub(crate) mod listing;
+pub(crate) mod log_position;
 pub(crate) mod marked_pages;
 pub(crate) mod marks;
 pub(crate) mod memtable;
@@ -60,7 +61,6 @@ mod packing_tests;
 pub(crate) mod packs;
 pub(crate) mod page_writer;
 pub(crate) mod pages;
-pub(crate) mod place;
 mod recovery;
 pub(crate) mod references;
 mod retention;

@@ -10,15 +10,15 @@ use holdfast_inventory::{OrderOptions, OrderRef};
 
 use super::core::OrderCore;
 use super::keys::page_key;
+use super::log_position::{LogPosition, after};
 use super::order_log::OrderLog;
 use super::pages::Page;
-use super::place::{Place, after};
 use crate::limits::ANNOTATED_PAGES;
 
 /// Looks up the options that are attached to events, and caches recently read pages.
 pub struct Annotations {
     log: OrderLog,
-    pages: BTreeMap<Place, Page>,
+    pages: BTreeMap<LogPosition, Page>,
 }
 
 impl OrderLog {
@@ -30,12 +30,12 @@ impl OrderLog {
 
 impl Annotations {
     /// The options that an order got with the event at the log position `place`. None while a page that may hold them is missing.
-    pub fn behind(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {
+    pub fn behind(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {
         let options = self.read(place);
         self.log.judge(options)
     }
 
-    fn read(&mut self, place: Place) -> io::Result<Option<OrderOptions>> {
+    fn read(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {
         let core = self.log.core();
         if let Some((_, page)) = self.pages.range(..=place).next_back()
             && let Some(at) = page.number_of(place)
@@ -72,6 +72,6 @@ impl OrderCore {
 }
 
 /// Whether the event at `place` is directly after the acceptance of `order`.
-pub(crate) fn follows_acceptance(order: OrderRef, place: Place) -> bool {
+pub(crate) fn follows_acceptance(order: OrderRef, place: LogPosition) -> bool {
     after((order.index, order.position)) == place
 }

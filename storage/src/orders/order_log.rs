@@ -19,10 +19,10 @@ use super::erased::masked_events;
 use super::health::{describe, is_damage, is_marked};
 use super::keys::{ALL_PAGES, page_key, place_of};
 use super::listing::{ListPage, Query};
+use super::log_position::{END, LogPosition, Missing};
 use super::order_reader::StoredOrder;
 use super::packer::Form;
 use super::pages::puts_of;
-use super::place::{END, Missing, Place};
 use super::worker::start_order_workers;
 use crate::disk::lock::DirLock;
 use crate::limits::{CLOSED_DATABASES, ORDER_GATHER_BYTES, SEAL_LOOK_MS};
@@ -128,7 +128,7 @@ impl OrderLog {
     }
 
     /// Like [`order`](Self::order), with the lines that the order had after the event at `place`. For readers of history.
-    pub fn order_at(&self, order: OrderRef, place: Place) -> io::Result<Option<StoredOrder>> {
+    pub fn order_at(&self, order: OrderRef, place: LogPosition) -> io::Result<Option<StoredOrder>> {
         self.read(|core| core.order(order, place))
     }
 
@@ -147,7 +147,7 @@ impl OrderLog {
 
     /// Events from the log position `from` on, in order, up to `max_bytes` of pages, but at least one page if there is one. Stops before a
     /// missing range. Skips dropped history: check [`begin`](Self::begin) afterwards.
-    pub fn events(&self, from: Place, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
+    pub fn events(&self, from: LogPosition, max_bytes: usize) -> io::Result<Vec<(LogIndex, Stamp, Event)>> {
         self.read(|core| core.events(from, max_bytes))
     }
 
@@ -189,7 +189,7 @@ impl OrderLog {
 
     /// Pages of the range `from..=through` for a peer that lacks them: up to `max_bytes`, but at least one. None if this node lacks `from`
     /// itself, or has not applied `through` yet; then the peer asks another node.
-    pub fn pages(&self, from: Place, through: LogIndex, max_bytes: usize) -> io::Result<Option<PageBlock>> {
+    pub fn pages(&self, from: LogPosition, through: LogIndex, max_bytes: usize) -> io::Result<Option<PageBlock>> {
         self.read(|core| core.pages(from, through, max_bytes, &core.erased()))
     }
 
@@ -198,7 +198,7 @@ impl OrderLog {
     pub fn pages_masked_by(
         &self,
         erased: &ErasedOrders,
-        from: Place,
+        from: LogPosition,
         through: LogIndex,
         max_bytes: usize,
     ) -> io::Result<Option<PageBlock>> {

@@ -8,8 +8,8 @@ use holdfast_inventory::{Event, EventKind, Lines, Order, OrderOptions, OrderRef,
 use super::core::OrderCore;
 use super::keys::Later;
 use super::later::LaterReader;
+use super::log_position::LogPosition;
 use super::pages::Page;
-use super::place::Place;
 use super::seats::without_seats;
 use super::status_reader::StatusReader;
 
@@ -53,7 +53,7 @@ impl Default for OrderReader {
 impl OrderReader {
     /// Reads the order that event number `at` of `page` accepted, with its lines and options as of the log position `until`. None if that
     /// event accepts no order, or while the page with the order's initial options is missing.
-    pub(crate) fn read(&mut self, core: &OrderCore, page: &Page, at: usize, until: Place) -> io::Result<Option<StoredOrder>> {
+    pub(crate) fn read(&mut self, core: &OrderCore, page: &Page, at: usize, until: LogPosition) -> io::Result<Option<StoredOrder>> {
         let Some(Event { kind: EventKind::Accepted { order, status }, .. }) = page.events.get(at) else { return Ok(None) };
         let Some(mut options) = core.options_behind(page, at)? else { return Ok(None) };
         let latest = self.statuses.status(core, order.at)?.map(|latest| latest.status);
@@ -87,7 +87,7 @@ impl OrderReader {
 }
 
 impl OrderCore {
-    pub(crate) fn order(&self, at: OrderRef, until: Place) -> io::Result<Option<StoredOrder>> {
+    pub(crate) fn order(&self, at: OrderRef, until: LogPosition) -> io::Result<Option<StoredOrder>> {
         if at.index < self.begin().0 {
             return Ok(None);
         }

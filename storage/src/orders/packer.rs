@@ -27,9 +27,9 @@ use super::key_set::{Key, KeyList};
 use super::keys::{
     ALL_PAGES, INDEXED_KEY, LOSSES_KEY, MISSING_KEY, Put, THROUGH_KEY, is_hashed, is_open, meta_item, page_key, run_key, sku_key,
 };
+use super::log_position::{END, FIRST, LogPosition, Missing, Span, add_missing, without};
 use super::memtable::{Gathered, Memtable, Table};
 use super::pages::{Page, Puts, derive};
-use super::place::{END, FIRST, Missing, Place, Span, add_missing, without};
 use super::recovery::read_meta;
 use super::runs::hashes_of;
 use super::{marks, packs};
@@ -100,7 +100,7 @@ impl Form {
 
 impl Reach {
     /// The first log position after this extent.
-    pub(crate) fn end(&self) -> Place {
+    pub(crate) fn end(&self) -> LogPosition {
         self.through.map_or(FIRST, |last| (LogIndex(last.0.saturating_add(1)), 0))
     }
 
@@ -252,8 +252,8 @@ fn store_mark(items: &Items, reach: &Reach, runs: u32) -> io::Result<()> {
 
 /// Derives the keys of the pages in a range and adds them to the open keys, except for SKU marks that are already stored in a list.
 /// Returns the total size of the pages.
-fn derive_keys(items: &Items, (from, to): (Place, Place)) -> io::Result<usize> {
-    let (mut bytes, mut region, mut listed) = (0, None, Vec::<(Place, SkuId)>::new());
+fn derive_keys(items: &Items, (from, to): (LogPosition, LogPosition)) -> io::Result<usize> {
+    let (mut bytes, mut region, mut listed) = (0, None, Vec::<(LogPosition, SkuId)>::new());
     items.each_in(&page_key(from), &page_key(to), |key, value| {
         let (page, mut puts) = (Page::read_raw(key, value)?, Puts::default());
         derive(page.first, page.stamp, &page.events, &mut puts);

@@ -9,8 +9,8 @@ use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, Sta
 
 use super::key_set::{Key, KeyList};
 use super::keys::{Later, Put, act_key, later_key, of_buyer, of_reference, page_key, place_of, status_key, with_place};
+use super::log_position::LogPosition;
 use super::options::follows_acceptance;
-use super::place::Place;
 use super::seats::are_only_seats;
 use super::statuses::StatusV1;
 use crate::disk::frame::{FRAME_BYTES, close, damaged, unseal};
@@ -21,7 +21,7 @@ const STAMP_BYTES: usize = 8;
 
 /// A page that was read.
 pub(crate) struct Page {
-    pub(crate) first: Place,
+    pub(crate) first: LogPosition,
     pub(crate) stamp: Stamp,
     pub(crate) events: Vec<Event>,
 }
@@ -54,7 +54,7 @@ impl Page {
     }
 
     /// The index in `events` of the event at the log position `place`.
-    pub(crate) fn number_of(&self, place: Place) -> Option<usize> {
+    pub(crate) fn number_of(&self, place: LogPosition) -> Option<usize> {
         self.events.binary_search_by_key(&place, |event| (self.first.0, event.position)).ok()
     }
 }
@@ -66,7 +66,7 @@ pub(crate) struct Puts {
     /// The index keys: for the heads of buyers' chains that the state forgot, partial returns, options, references and audit entries.
     pub(crate) keys: Vec<Key>,
     /// For each page, the sorted SKUs of the orders that the page accepts.
-    pub(crate) marks: Vec<(Place, Vec<SkuId>)>,
+    pub(crate) marks: Vec<(LogPosition, Vec<SkuId>)>,
     /// Statuses that changed, in order.
     pub(crate) statuses: Vec<(OrderRef, StatusV1)>,
 }
@@ -146,7 +146,7 @@ impl Draft {
 }
 
 /// Adds the items that follow from the events of a page, besides the page itself.
-pub(crate) fn derive(first: Place, stamp: Stamp, events: &[Event], puts: &mut Puts) {
+pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &mut Puts) {
     let mut skus: Vec<SkuId> = Vec::new();
     for event in events {
         match &event.kind {

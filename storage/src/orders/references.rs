@@ -8,7 +8,7 @@ use std::io;
 use super::core::OrderCore;
 use super::keys::of_reference;
 use super::listing::{ListPage, Query, order_at};
-use super::place::END;
+use super::log_position::END;
 use super::runs::Hashed;
 use crate::limits::LIST_SCAN;
 

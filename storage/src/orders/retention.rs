@@ -20,10 +20,10 @@ use super::core::OrderCore;
 use super::health::is_damage;
 use super::keys::{ALL_PAGES, BEGIN_KEY, meta_item, page_key, place_of};
 use super::layers::{Closed, Layers};
+use super::log_position::{FIRST, LogPosition, Span, without};
 use super::memtable::Memtable;
 use super::order_log::OrderLog;
 use super::pages::Page;
-use super::place::{FIRST, Place, Span, without};
 use super::seal::Source;
 use super::sealer::Sealer;
 use crate::planted::{self, Planted};
@@ -68,7 +68,7 @@ impl OrderLog {
 
 impl OrderCore {
     /// The first position in history that is not dropped.
-    pub(crate) fn begin(&self) -> Place {
+    pub(crate) fn begin(&self) -> LogPosition {
         (self.memtable().begin, 0)
     }
 }
@@ -119,7 +119,7 @@ impl Sealer {
 impl Closed {
     /// Removes the history before `begin` from the spans to be sealed. The dropped share counts as already sealed, which lowers the
     /// free space that sealing requires. So dropping history lets the sealer handle a database that was too large for the disk.
-    fn cut_before(&mut self, core: &OrderCore, begin: Place) -> io::Result<()> {
+    fn cut_before(&mut self, core: &OrderCore, begin: LogPosition) -> io::Result<()> {
         let kept: Vec<Span> = self.spans.iter().flat_map(|span| without(span.clone(), [FIRST..begin])).collect();
         if !kept.is_empty() && kept != self.spans {
             let (mut all, mut dropped) = (1, 0);

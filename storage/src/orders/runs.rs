@@ -18,8 +18,8 @@ use super::items::last_of;
 use super::key_set::Key;
 use super::keys::{RUN_BYTES, hash_in, place_of, run_key, with_place};
 use super::layers::Layers;
+use super::log_position::{END, FIRST, LogPosition};
 use super::packs;
-use super::place::{END, FIRST, Place};
 use super::volume::ONLY_RUN;
 use crate::disk::frame::damaged;
 use crate::planted::{self, Planted};
@@ -85,7 +85,7 @@ pub(crate) struct Hashed<'a> {
     /// For each database, the number of runs whose filters have been consulted.
     asked: Vec<u32>,
     /// The log position that was read last, for each run that may have older ones.
-    last: BinaryHeap<(Place, Run)>,
+    last: BinaryHeap<(LogPosition, Run)>,
 }
 
 impl<'a> Hashed<'a> {
@@ -95,7 +95,7 @@ impl<'a> Hashed<'a> {
 
     /// The newest log position before `end`, which must not increase from call to call. Searches the runs last, because a set of open keys
     /// may become a run during the call.
-    pub(crate) fn before(&mut self, end: Place) -> io::Result<Option<Place>> {
+    pub(crate) fn before(&mut self, end: LogPosition) -> io::Result<Option<LogPosition>> {
         let (from, to) = (with_place(&self.prefix, FIRST), with_place(&self.prefix, end));
         if from >= to {
             return Ok(None);

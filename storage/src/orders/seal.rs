@@ -10,9 +10,9 @@ use super::erased::masked_page;
 use super::health::is_damage;
 use super::items::Items;
 use super::keys::page_key;
+use super::log_position::{LogPosition, Missing, Span};
 use super::packs;
 use super::pages::Page;
-use super::place::{Missing, Place, Span};
 use super::volume::Volume;
 use super::volume_writer::VolumeWriter;
 
@@ -30,14 +30,14 @@ pub(crate) struct Piece {
     /// The unreadable entries that follow the volume, and the read error.
     pub(crate) lost: Option<(Missing, io::Error)>,
     /// Where the rest of the span begins.
-    pub(crate) end: Place,
+    pub(crate) end: LogPosition,
     /// The number of pages that masking changed.
     pub(crate) masked_pages: u64,
 }
 
 /// Why copying stopped before the end of the span, other than for a read error.
 enum Halt {
-    FullBefore(Place),
+    FullBefore(LogPosition),
     NotWritten(io::Error),
 }
 
@@ -93,7 +93,7 @@ impl Source {
     }
 
     /// The first entry after `bad` whose next page can be read, or else `end`. Uses an exponential search, followed by a binary search.
-    fn readable_behind(&self, bad: LogIndex, end: Place) -> Place {
+    fn readable_behind(&self, bad: LogIndex, end: LogPosition) -> LogPosition {
         let is_readable = |index: u64| {
             let first = |key: &[u8], value: &[u8]| Page::read_raw(key, value).and(Err(io::ErrorKind::Interrupted.into()));
             let from = (LogIndex(index), 0);

@@ -9,7 +9,7 @@ use std::io;
 use holdfast_inventory::{OrderOption, OrderOptions};
 
 use super::core::OrderCore;
-use super::place::Place;
+use super::log_position::LogPosition;
 
 /// Whether these options are seats and nothing else.
 pub(crate) fn are_only_seats(options: &OrderOptions) -> bool {
@@ -27,7 +27,7 @@ fn is_of_seats(option: &OrderOption) -> bool {
 
 impl OrderCore {
     /// The latest of an order's partial `returns` whose annotation is not in a missing page, and that annotation.
-    pub(crate) fn last_return_with_seats(&self, returns: &[Place]) -> io::Result<Option<(Place, OrderOptions)>> {
+    pub(crate) fn last_return_with_seats(&self, returns: &[LogPosition]) -> io::Result<Option<(LogPosition, OrderOptions)>> {
         for &place in returns.iter().rev() {
             let Some(page) = self.page_of(place)? else { continue };
             if let Some(options) = page.number_of(place).map_or(Ok(None), |at| self.options_behind(&page, at))? {

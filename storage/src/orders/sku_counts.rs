@@ -7,8 +7,8 @@
 use holdfast_inventory::{LogIndex, SkuId};
 
 use super::keys::{SKU_COUNTS_KEY, meta_item};
+use super::log_position::{FIRST, LogPosition, Missing};
 use super::memtable::Memtable;
-use super::place::{FIRST, Missing, Place};
 
 /// Entries, ascending, each with the number of SKUs that had been created up to it. At most one for each missing range.
 pub(crate) type SkuCounts = Vec<(LogIndex, u32)>;
@@ -29,7 +29,7 @@ impl Memtable {
     }
 
     /// A log position before which the SKU cannot have an order.
-    pub(crate) fn begin_of(&self, sku: SkuId) -> Place {
+    pub(crate) fn begin_of(&self, sku: SkuId) -> LogPosition {
         let before = self.sku_counts.iter().rev().find(|(_, skus)| *skus <= sku.0);
         before.map_or(FIRST, |(at, _)| (LogIndex(at.0.saturating_add(1)), 0))
     }

@@ -23,7 +23,7 @@ use super::engine::Slice;
 use super::items::Items;
 use super::keys::{ALL_CHANGES, ALL_STATUSES, Put, changes_range, group_in, status_in, statuses_key, statuses_range};
 use super::layers::Layers;
-use super::place::Place;
+use super::log_position::LogPosition;
 use crate::disk::frame::{damaged, seal, unseal};
 use crate::limits::STATUS_GROUP;
 use crate::planted::{self, Planted};
@@ -32,7 +32,7 @@ use crate::planted::{self, Planted};
 /// status of a newer one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StatusV1 {
-    pub(crate) at: Place,
+    pub(crate) at: LogPosition,
     pub(crate) status: StatusAt,
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn puts_of(statuses: &ByOrder) -> impl Iterator<Item = Put> {
     let mut rest = statuses.iter().peekable();
     std::iter::from_fn(move || {
         let group = group_of(*rest.peek()?.0);
-        let (mut newest, mut body) = (Place::default(), StatusesV2::new());
+        let (mut newest, mut body) = (LogPosition::default(), StatusesV2::new());
         while let Some((order, status)) = rest.next_if(|(order, _)| group_of(**order) == group) {
             newest = newest.max(status.at);
             // The offset is below the size of a group, so it fits into a byte.

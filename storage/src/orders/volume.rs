@@ -22,8 +22,8 @@ use super::engine::Slice;
 use super::filter::Filter;
 use super::health::Health;
 use super::keys::{bytes_of, hash_in, is_hashed};
+use super::log_position::Span;
 use super::packs::Packs;
-use super::place::Span;
 use crate::disk::files::File;
 use crate::disk::frame::damaged;
 

@@ -10,9 +10,9 @@ use crate::state::Inventory;
 use crate::state::batch_hashes::{AskHashes, BatchHashes};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD, STEPS_AHEAD};
+use crate::state::prefetch::prefetch_all;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Hold, Phase};
-use crate::state::write_ahead::prefetch_all;
 use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, NodeId, Outcome, Refusal, Request, SessionId};
 
 /// The session and node that propose a request.

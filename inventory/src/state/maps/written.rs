@@ -23,28 +23,32 @@ pub(in crate::state) enum SeatPart {
 }
 
 /// Identifies a snapshot part that is still to be written, without holding its data.
-pub(in crate::state) enum SeatPlace {
+pub(in crate::state) enum PendingSeatPart {
     Plan(PlanId),
     Map(SkuId),
     Holds(Packed),
 }
 
 impl Maps {
-    pub(in crate::state) fn places(&self) -> impl Iterator<Item = SeatPlace> {
-        let (plans, maps) =
-            (self.plans.keys().chain(self.removed.keys()).copied().map(SeatPlace::Plan), self.by_sku.keys().copied().map(SeatPlace::Map));
-        plans.chain(maps).chain(self.holds.page_keys().map(SeatPlace::Holds))
+    pub(in crate::state) fn pending(&self) -> impl Iterator<Item = PendingSeatPart> {
+        let (plans, maps) = (
+            self.plans.keys().chain(self.removed.keys()).copied().map(PendingSeatPart::Plan),
+            self.by_sku.keys().copied().map(PendingSeatPart::Map),
+        );
+        plans.chain(maps).chain(self.holds.page_keys().map(PendingSeatPart::Holds))
     }
 
-    pub(in crate::state) fn part(&self, place: &SeatPlace) -> Option<SeatPart> {
-        Some(match *place {
-            SeatPlace::Plan(id) if self.removed.contains_key(&id) => SeatPart::RemovedPlan(id),
-            SeatPlace::Plan(id) => match self.plans.get(&id)? {
+    pub(in crate::state) fn part(&self, next_part: &PendingSeatPart) -> Option<SeatPart> {
+        Some(match *next_part {
+            PendingSeatPart::Plan(id) if self.removed.contains_key(&id) => SeatPart::RemovedPlan(id),
+            PendingSeatPart::Plan(id) => match self.plans.get(&id)? {
                 plan if plan.labels().is_empty() => SeatPart::Plan(Arc::clone(plan.rows())),
                 plan => SeatPart::LabelledPlan(Arc::clone(plan.rows()), Arc::clone(plan.labels())),
             },
-            SeatPlace::Map(sku) => self.get(sku).map(|map| SeatPart::Map { sku, free: map.free.clone(), blocked: map.blocked.clone() })?,
-            SeatPlace::Holds(first) => {
+            PendingSeatPart::Map(sku) => {
+                self.get(sku).map(|map| SeatPart::Map { sku, free: map.free.clone(), blocked: map.blocked.clone() })?
+            }
+            PendingSeatPart::Holds(first) => {
                 SeatPart::Holds { first: first.0, seats: self.holds.page(first)?.iter().map(|(at, seats)| (at.0, seats.clone())).collect() }
             }
         })

@@ -14,11 +14,11 @@ use crate::state::batch_hashes::AskHashes;
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
+use crate::state::prefetch::prefetch_ahead;
 use crate::state::sales::presales::running;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
-use crate::state::write_ahead::write_ahead;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Line, Lines, Millis, Order, OrderOption, OrderOptions, OrderRef,
@@ -274,7 +274,7 @@ impl Inventory {
             let notes = Some(HoldNotes::of(plan.options));
             let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: plan.extended, notes };
             // The allocator usually places the next orders right after this one, so prefetch that memory.
-            write_ahead(&held.order.created, size_of::<Order>());
+            prefetch_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();
             self.hold_deadlines.push(held.until, at);
             self.held.push(at, Hold::new(held));

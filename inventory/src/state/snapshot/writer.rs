@@ -5,14 +5,14 @@ use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
 use crate::planted::{self, Planted};
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::state::lines::written::LinePart;
-use crate::state::maps::written::SeatPlace;
+use crate::state::maps::written::PendingSeatPart;
 use crate::state::tables::deadlines::Deadlines;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
 use crate::{HistoryBegin, Level};
 
 /// Identifies a snapshot part that is still to be written, and where in the state its data is.
-enum Place {
+enum PendingPart {
     Head,
     Shards,
     Raised,
@@ -39,7 +39,7 @@ enum Place {
     ReturnKeys(usize),
     ReturnKeysDue(u64, usize),
     Line(LinePart),
-    Seats(SeatPlace),
+    Seats(PendingSeatPart),
     End,
 }
 
@@ -56,7 +56,7 @@ pub struct SnapshotChunks {
     /// copying a shard before changing it.
     state: Inventory,
     maps: Maps,
-    places: std::vec::IntoIter<Place>,
+    pending: std::vec::IntoIter<PendingPart>,
     buffer: Vec<u8>,
 }
 
@@ -79,77 +79,77 @@ impl Inventory {
         };
         let return_keys = ReturnKeys { sum: self.parts.sum(), shards: self.parts.give_up_places() };
         self.lines.give_up_names();
-        let places = self.places().into_iter();
-        SnapshotChunks { state: self, maps: Maps { shards, return_keys }, places, buffer }
+        let pending = self.pending().into_iter();
+        SnapshotChunks { state: self, maps: Maps { shards, return_keys }, pending, buffer }
     }
 
-    fn places(&self) -> Vec<Place> {
-        let mut places = vec![Place::Head, Place::Shards];
-        places.extend((self.level > Level::RELEASED).then_some(Place::Raised));
-        places.extend((self.level >= Level::MEMBERS).then_some(Place::MemberRecords));
-        places.extend((self.policy.version > 0).then_some(Place::Policy));
-        places.extend((!self.gaps.is_empty()).then_some(Place::Gaps));
-        places.extend((self.level >= Level::YEARS).then_some(Place::Years));
-        places.extend(self.more_params.if_changed().map(|_| Place::MoreParams));
-        places.extend(self.history_begin.map(Place::HistoryBegin));
-        places.extend((0..self.skus.chunks()).map(Place::Skus));
-        places.extend((0..self.keys.pages()).map(Place::Keys));
-        places.extend((0..self.buyers.pages()).map(Place::Buyers));
-        places.extend((0..self.adjustments.pages()).map(Place::Adjustments));
-        places.extend(self.orders.page_keys().map(Place::Orders));
-        places.extend(self.held.page_keys().map(Place::Held));
-        places.extend(self.payments.page_keys().map(Place::Payments));
-        places.extend(self.erased.pages().page_keys().map(Place::Erased));
-        places.extend(self.erased_buyers.page_keys().map(Place::ErasedBuyers));
-        places.extend(self.presales.page_keys().map(Place::Presales));
-        places.extend(chunks_of(&self.hold_deadlines).map(|(bucket, at)| Place::HoldsDue(bucket, at)));
-        places.extend(chunks_of(&self.key_deadlines).map(|(bucket, at)| Place::KeysDue(bucket, at)));
-        places.extend(chunks_of(&self.order_deadlines).map(|(bucket, at)| Place::OrdersDue(bucket, at)));
-        places.extend(chunks_of(&self.adjustment_deadlines).map(|(bucket, at)| Place::AdjustmentsDue(bucket, at)));
-        places.extend((0..self.parts.pages()).map(Place::ReturnKeys));
-        places.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| Place::ReturnKeysDue(bucket, at)));
-        places.extend(self.lines.parts().map(Place::Line));
-        places.extend(self.maps.places().map(Place::Seats));
-        places.push(Place::End);
-        places
+    fn pending(&self) -> Vec<PendingPart> {
+        let mut pending = vec![PendingPart::Head, PendingPart::Shards];
+        pending.extend((self.level > Level::RELEASED).then_some(PendingPart::Raised));
+        pending.extend((self.level >= Level::MEMBERS).then_some(PendingPart::MemberRecords));
+        pending.extend((self.policy.version > 0).then_some(PendingPart::Policy));
+        pending.extend((!self.gaps.is_empty()).then_some(PendingPart::Gaps));
+        pending.extend((self.level >= Level::YEARS).then_some(PendingPart::Years));
+        pending.extend(self.more_params.if_changed().map(|_| PendingPart::MoreParams));
+        pending.extend(self.history_begin.map(PendingPart::HistoryBegin));
+        pending.extend((0..self.skus.chunks()).map(PendingPart::Skus));
+        pending.extend((0..self.keys.pages()).map(PendingPart::Keys));
+        pending.extend((0..self.buyers.pages()).map(PendingPart::Buyers));
+        pending.extend((0..self.adjustments.pages()).map(PendingPart::Adjustments));
+        pending.extend(self.orders.page_keys().map(PendingPart::Orders));
+        pending.extend(self.held.page_keys().map(PendingPart::Held));
+        pending.extend(self.payments.page_keys().map(PendingPart::Payments));
+        pending.extend(self.erased.pages().page_keys().map(PendingPart::Erased));
+        pending.extend(self.erased_buyers.page_keys().map(PendingPart::ErasedBuyers));
+        pending.extend(self.presales.page_keys().map(PendingPart::Presales));
+        pending.extend(chunks_of(&self.hold_deadlines).map(|(bucket, at)| PendingPart::HoldsDue(bucket, at)));
+        pending.extend(chunks_of(&self.key_deadlines).map(|(bucket, at)| PendingPart::KeysDue(bucket, at)));
+        pending.extend(chunks_of(&self.order_deadlines).map(|(bucket, at)| PendingPart::OrdersDue(bucket, at)));
+        pending.extend(chunks_of(&self.adjustment_deadlines).map(|(bucket, at)| PendingPart::AdjustmentsDue(bucket, at)));
+        pending.extend((0..self.parts.pages()).map(PendingPart::ReturnKeys));
+        pending.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| PendingPart::ReturnKeysDue(bucket, at)));
+        pending.extend(self.lines.parts().map(PendingPart::Line));
+        pending.extend(self.maps.pending().map(PendingPart::Seats));
+        pending.push(PendingPart::End);
+        pending
     }
 
-    fn write_part(&self, place: Place, maps: Maps, parts: &mut PartsOnto<'_>) {
-        match place {
-            Place::Head => parts.head(&self.head()),
-            Place::Shards => parts.shards(maps.shards),
-            Place::Raised => {
+    fn write_part(&self, next_part: PendingPart, maps: Maps, parts: &mut PartsOnto<'_>) {
+        match next_part {
+            PendingPart::Head => parts.head(&self.head()),
+            PendingPart::Shards => parts.shards(maps.shards),
+            PendingPart::Raised => {
                 let timeline = self.timeline.marks().collect();
                 parts.raised(&Raised { level: self.level, timeline, return_keys: maps.return_keys });
             }
-            Place::MemberRecords => parts.member_records(&self.member_records),
-            Place::Policy => parts.policy(&self.policy),
-            Place::Gaps => parts.gaps(&self.gaps),
-            Place::Years => parts.years(&self.slots, self.latest),
-            Place::MoreParams => parts.more_params(self.more_params),
-            Place::HistoryBegin(begin) => parts.history_begin(begin),
-            Place::Skus(at) if self.level >= Level::SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
-            Place::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),
-            Place::Skus(at) => parts.skus(all(self.skus.chunk(at))),
-            Place::Keys(_) if planted::is(Planted::ForgetKeysInSnapshot) => parts.keys(&[]),
-            Place::Keys(at) => parts.keys(self.keys.page(at)),
-            Place::Buyers(at) => parts.buyers(self.buyers.page(at)),
-            Place::Adjustments(at) => parts.adjustments(self.adjustments.page(at)),
-            Place::Orders(first) => parts.orders(first, all(self.orders.page(first))),
-            Place::Held(first) => parts.held(first, all(self.held.page(first))),
-            Place::Payments(first) => parts.payments(first, all(self.payments.page(first))),
-            Place::Erased(first) => parts.erased(first, all(self.erased.pages().page(first))),
-            Place::ErasedBuyers(first) => parts.erased_buyers(first, all(self.erased_buyers.page(first))),
-            Place::Presales(first) => parts.presales(first, all(self.presales.page(first))),
-            Place::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.hold_deadlines.chunk(bucket, at))),
-            Place::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.key_deadlines.chunk(bucket, at))),
-            Place::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.order_deadlines.chunk(bucket, at))),
-            Place::AdjustmentsDue(bucket, at) => parts.adjustments_due(bucket, all(self.adjustment_deadlines.chunk(bucket, at))),
-            Place::ReturnKeys(at) => parts.return_keys(self.parts.page(at)),
-            Place::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
-            Place::Line(part) => parts.line(&part),
-            Place::Seats(place) => self.maps.part(&place).iter().for_each(|part| parts.seats(part)),
-            Place::End => parts.end(&self.sums()),
+            PendingPart::MemberRecords => parts.member_records(&self.member_records),
+            PendingPart::Policy => parts.policy(&self.policy),
+            PendingPart::Gaps => parts.gaps(&self.gaps),
+            PendingPart::Years => parts.years(&self.slots, self.latest),
+            PendingPart::MoreParams => parts.more_params(self.more_params),
+            PendingPart::HistoryBegin(begin) => parts.history_begin(begin),
+            PendingPart::Skus(at) if self.level >= Level::SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
+            PendingPart::Skus(at) if self.level > Level::RELEASED => parts.skus_with_more(all(self.skus.chunk(at))),
+            PendingPart::Skus(at) => parts.skus(all(self.skus.chunk(at))),
+            PendingPart::Keys(_) if planted::is(Planted::ForgetKeysInSnapshot) => parts.keys(&[]),
+            PendingPart::Keys(at) => parts.keys(self.keys.page(at)),
+            PendingPart::Buyers(at) => parts.buyers(self.buyers.page(at)),
+            PendingPart::Adjustments(at) => parts.adjustments(self.adjustments.page(at)),
+            PendingPart::Orders(first) => parts.orders(first, all(self.orders.page(first))),
+            PendingPart::Held(first) => parts.held(first, all(self.held.page(first))),
+            PendingPart::Payments(first) => parts.payments(first, all(self.payments.page(first))),
+            PendingPart::Erased(first) => parts.erased(first, all(self.erased.pages().page(first))),
+            PendingPart::ErasedBuyers(first) => parts.erased_buyers(first, all(self.erased_buyers.page(first))),
+            PendingPart::Presales(first) => parts.presales(first, all(self.presales.page(first))),
+            PendingPart::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.hold_deadlines.chunk(bucket, at))),
+            PendingPart::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.key_deadlines.chunk(bucket, at))),
+            PendingPart::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.order_deadlines.chunk(bucket, at))),
+            PendingPart::AdjustmentsDue(bucket, at) => parts.adjustments_due(bucket, all(self.adjustment_deadlines.chunk(bucket, at))),
+            PendingPart::ReturnKeys(at) => parts.return_keys(self.parts.page(at)),
+            PendingPart::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
+            PendingPart::Line(part) => parts.line(&part),
+            PendingPart::Seats(next_part) => self.maps.part(&next_part).iter().for_each(|part| parts.seats(part)),
+            PendingPart::End => parts.end(&self.sums()),
         }
     }
 
@@ -196,8 +196,8 @@ impl Iterator for SnapshotChunks {
 
     fn next(&mut self) -> Option<Vec<u8>> {
         while self.buffer.len() < SNAPSHOT_CHUNK_BYTES {
-            let Some(place) = self.places.next() else { break };
-            self.state.write_part(place, self.maps, &mut PartsOnto(&mut self.buffer));
+            let Some(next_part) = self.pending.next() else { break };
+            self.state.write_part(next_part, self.maps, &mut PartsOnto(&mut self.buffer));
         }
         if self.buffer.is_empty() {
             return None;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::Shared;
 use crate::state::limits::DEADLINE_CHUNK;
-use crate::state::write_ahead::append;
+use crate::state::prefetch::append;
 use crate::{Millis, Stamp};
 
 /// Chunks of one bucket. All but the last are full until the sweep reaches them.

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::state::limits::DENSE_PAGE_RECORDS;
-use crate::state::write_ahead::append;
+use crate::state::prefetch::append;
 
 /// A list of records in shared pages.
 #[derive(Clone)]

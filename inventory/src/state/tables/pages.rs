@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
 use crate::state::limits::{PAGE_RECORDS, STEPS_AHEAD};
-use crate::state::write_ahead::append;
+use crate::state::prefetch::append;
 use crate::{LogIndex, OrderRef, Secret};
 
 /// An [`OrderRef`] packed into eight bytes: 48 bits of log index and 16 bits of position. It has the same sort order.

@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 use super::limits::MAX_FILE_SEATS;
 use super::names;
 use super::pretix;
-use super::venue::{Draft, Fault, NO_CATEGORY, Place, Ranking, Seat};
+use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, Ranking, Seat};
 use crate::sku::import::cells::shown;
 
 /// The text of a file.
@@ -94,8 +94,8 @@ impl<'a> Json<'a> {
         names::name(what, &self.text(part)?).map_err(|reason| self.place(part).fault(reason))
     }
 
-    pub(super) fn place(self, part: &RawValue) -> Place {
-        Place::Byte(self.offset(part.get()))
+    pub(super) fn place(self, part: &RawValue) -> FileLocation {
+        FileLocation::Byte(self.offset(part.get()))
     }
 
     /// `part` is a slice of the text.
@@ -106,7 +106,7 @@ impl<'a> Json<'a> {
     fn parse_text<T: Deserialize<'a>>(self, part: &'a str) -> Result<T, Fault> {
         serde_json::from_str(part).map_err(|error| {
             let lines_before: usize = part.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
-            let place = Place::Byte(self.offset(part) + lines_before + error.column().saturating_sub(1));
+            let place = FileLocation::Byte(self.offset(part) + lines_before + error.column().saturating_sub(1));
             let said = error.to_string();
             let cause = said.rsplit_once(" at line ").map_or(said.as_str(), |(cause, _)| cause);
             place.fault(if error.is_eof() { "the file is cut off".to_owned() } else { format!("the JSON is wrong, {}", shown(cause)) })

@@ -8,7 +8,7 @@ use super::header::{CATEGORY, FIRST, Header, LAST, ROW, Reading, SEATS, STATUS, 
 use super::limits::MAX_FAULTS;
 use super::list::SeatList;
 use super::merged::{Merged, NotMerged};
-use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Place, Seat};
+use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, OFF_SALE, Seat};
 use super::{doubts, names, ranges, status, unread};
 use crate::output::word;
 use crate::sku::import::cells::{FORMULA_ERRORS, shown, shown_list};
@@ -63,7 +63,7 @@ enum LineError {
 }
 
 impl LineError {
-    fn at(self, place: Place) -> Fault {
+    fn at(self, place: FileLocation) -> Fault {
         match self {
             Self::Located(fault) => fault,
             error => place.fault(error),
@@ -136,7 +136,7 @@ impl<'a> Reader<'a> {
 
     fn read<'r>(mut self, rows: impl Iterator<Item = Result<Row<'r>, WorkbookError>>) -> Result<(), Vec<Fault>> {
         let header = self.header;
-        self.draft.notes.extend(header.unread_columns().map_err(|reason| vec![Place::Line(header.line).fault(reason)])?);
+        self.draft.notes.extend(header.unread_columns().map_err(|reason| vec![FileLocation::Line(header.line).fault(reason)])?);
         self.draft.signs.has_coaches = header.has_coaches();
         let mut faults = Vec::new();
         for (number, row) in rows.enumerate() {
@@ -150,7 +150,7 @@ impl<'a> Reader<'a> {
                 for (_, cell) in row.cells.iter_mut().enumerate().filter(|(column, _)| numbers.contains(&Some(*column))) {
                     *cell = narrow(cell);
                 }
-                faults.extend(self.read_line(&row).err().map(|error| error.at(Place::Line(row.line))));
+                faults.extend(self.read_line(&row).err().map(|error| error.at(FileLocation::Line(row.line))));
             }
             if faults.len() == MAX_FAULTS {
                 break;
@@ -167,7 +167,7 @@ impl<'a> Reader<'a> {
     }
 
     fn read_line(&mut self, row: &Row<'_>) -> Result<(), LineError> {
-        let (header, place) = (self.header, Place::Line(row.line));
+        let (header, place) = (self.header, FileLocation::Line(row.line));
         let is_line = |line: &str, separator| line.split(separator).count() >= header.headings.len();
         let mut notes = vec![row.check_quotes(header.used(), is_line)?];
         header.check_shape(row)?;

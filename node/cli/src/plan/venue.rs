@@ -26,7 +26,7 @@ pub(super) type Point = [f64; 2];
 
 /// A place in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum FileLocation {
     Line(u64),
     /// Of the decoded text. Its line is only counted for a message.
     Byte(usize),
@@ -40,17 +40,17 @@ pub(super) enum Place {
 /// What is wrong with a file.
 #[derive(Debug, Error)]
 pub(super) struct Fault {
-    place: Option<Place>,
+    place: Option<FileLocation>,
     reason: String,
     /// Where a repeated seat was first.
-    first: Option<Place>,
+    first: Option<FileLocation>,
 }
 
 #[derive(Debug)]
 pub(super) struct Seat {
     pub(super) name: String,
     pub(super) at: Option<Point>,
-    pub(super) place: Place,
+    pub(super) place: FileLocation,
 }
 
 /// Seats side by side.
@@ -80,7 +80,7 @@ pub(super) enum Ranking {
 pub(super) struct Draft {
     runs: Vec<Run>,
     /// By full name, over all categories: two SKUs must not sell one seat.
-    places: HashMap<String, Place>,
+    places: HashMap<String, FileLocation>,
     /// The first spelling of each zone and category, by its [`plain`] name.
     spellings: HashMap<(&'static str, String), String>,
     pub(super) ranking: Ranking,
@@ -118,7 +118,7 @@ pub(super) struct Category {
     pub(super) checked: Plan,
 }
 
-impl Place {
+impl FileLocation {
     pub(super) fn fault(self, reason: impl Display) -> Fault {
         Fault { place: Some(self), reason: reason.to_string(), first: None }
     }
@@ -131,7 +131,7 @@ impl Place {
     }
 }
 
-impl Display for Place {
+impl Display for FileLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Line(line) => write!(f, "line {line}"),

@@ -2,7 +2,7 @@
 
 use holdfast_api::{HistoryBegin, HistoryGap, Time};
 use holdfast_inventory::{AcceptedGaps, Gap, LogIndex};
-use holdfast_storage::{Missing, Place};
+use holdfast_storage::{LogPosition, Missing};
 
 use super::App;
 use crate::port::Port;
@@ -62,7 +62,7 @@ impl Lacks {
     }
 
     /// The first lost range that has a place of `from..to`.
-    pub(crate) fn lost_in(&self, from: Place, to: Place) -> Option<Missing> {
+    pub(crate) fn lost_in(&self, from: LogPosition, to: LogPosition) -> Option<Missing> {
         self.missing.iter().copied().find(|range| range.meets(from, to) && self.is_lost(range))
     }
 

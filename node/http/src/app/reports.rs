@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use holdfast_inventory::{LogIndex, OrderRef, Settings, SkuId, Stamp};
 use holdfast_node_export::report::Tally;
-use holdfast_storage::{Missing, Place};
+use holdfast_storage::{LogPosition, Missing};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -36,7 +36,7 @@ pub(crate) struct Job {
     /// The SKUs on the paths that have no free units at `next`.
     pub(crate) out: Vec<SkuId>,
     pub(crate) recent: Recent,
-    pub(crate) next: Place,
+    pub(crate) next: LogPosition,
     /// The last entry to count, with its time. It stays while somebody waits for the report, which could otherwise chase new orders for ever.
     pub(crate) goal: (LogIndex, Stamp),
     pub(crate) asked: Instant,

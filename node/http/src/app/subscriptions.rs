@@ -4,7 +4,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use axum::response::sse::Event as Frame;
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 use tokio::sync::Notify;
 
 use super::App;
@@ -17,7 +17,7 @@ pub(crate) struct Subscriptions(Mutex<Taken>);
 #[derive(Default)]
 struct Taken {
     /// The reader has handed out everything before this place. `None`: no reader runs.
-    reached: Option<Place>,
+    reached: Option<LogPosition>,
     by_buyer: HashMap<Arc<str>, Vec<Arc<Mailbox>>>,
 }
 
@@ -25,7 +25,7 @@ impl Subscriptions {
     /// Subscribes a stream that needs the events from `from` on. `None` if the reader is past that place already.
     ///
     /// Calls `start` if no reader runs. It must then start one at `end`, the place behind all applied entries.
-    pub(crate) fn take(&self, buyer: &Arc<str>, from: Place, end: Place, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
+    pub(crate) fn take(&self, buyer: &Arc<str>, from: LogPosition, end: LogPosition, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
         let mut taken = self.lock();
         if from < taken.reached.unwrap_or(end) {
             return None;
@@ -52,7 +52,7 @@ impl Subscriptions {
     /// does not get them: it must have read them for itself. `audience` names an event's buyer, and whether all buyers get it.
     pub(crate) fn advance<'a, E>(
         &self,
-        next: Place,
+        next: LogPosition,
         events: &'a [E],
         audience: fn(&E) -> (Option<&str>, bool),
     ) -> Vec<(&'a E, Arc<Mailbox>)> {
@@ -104,7 +104,7 @@ impl<P> Drop for Subscription<P> {
 /// Frames that wait for their stream.
 pub(crate) struct Mailbox {
     /// The stream has all events before this place already.
-    from: Place,
+    from: LogPosition,
     content: Mutex<Content>,
     changed: Notify,
 }
@@ -121,19 +121,19 @@ struct Content {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Left {
     /// It was full. The stream must read for itself from this place on.
-    Behind(Place),
+    Behind(LogPosition),
     /// The reader has ended.
     Closed,
 }
 
 impl Mailbox {
     /// Whether the stream still needs the event at `place`.
-    pub(crate) fn wants(&self, place: Place) -> bool {
+    pub(crate) fn wants(&self, place: LogPosition) -> bool {
         place >= self.from && self.lock().left.is_none()
     }
 
     /// Adds the frame of the event at `place`. Never waits: if there is no room for it, the stream must read it for itself.
-    pub(crate) fn put(&self, place: Place, (frame, bytes): (Frame, usize)) {
+    pub(crate) fn put(&self, place: LogPosition, (frame, bytes): (Frame, usize)) {
         let mut content = self.lock();
         if content.left.is_some() {
             return;

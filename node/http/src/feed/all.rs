@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use axum::response::sse::Event as Frame;
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 
 use super::happened;
 use super::history::{self, Rest};
@@ -15,14 +15,14 @@ use crate::port::Port;
 /// A stream of all events.
 pub(crate) struct All<P> {
     app: Arc<App<P>>,
-    next: Place,
+    next: LogPosition,
     ready: VecDeque<Frame>,
     news: News,
     _open: OpenStream,
 }
 
 impl<P: Port> All<P> {
-    pub(crate) fn new(app: &Arc<App<P>>, next: Place, open: OpenStream) -> Self {
+    pub(crate) fn new(app: &Arc<App<P>>, next: LogPosition, open: OpenStream) -> Self {
         Self { app: Arc::clone(app), next, ready: VecDeque::new(), news: News::new(app), _open: open }
     }
 

@@ -10,7 +10,7 @@ use futures_util::{FutureExt, Stream, StreamExt, stream};
 use holdfast_api::headers::{HOLDFAST_CLUSTER, LAST_EVENT_ID};
 use holdfast_api::{EventId, EventQuery, ProblemType};
 use holdfast_inventory::{LogIndex, check_visible};
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 use http::header::{AUTHORIZATION, CACHE_CONTROL};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use tokio::sync::Semaphore;
@@ -81,7 +81,7 @@ fn open<P: Port>(caller: &Caller<P>, places: &Arc<Semaphore>, query: EventQuery,
 /// The first frame tells browsers how long to wait before they reconnect. The time is random, so that the pages of a stopped node do not all
 /// come to the others at the same moment. It also makes proxies pass on the head of the answer that wait for its first bytes. Its id is
 /// that of the place before `start`: a client that loses the connection before the first event would otherwise resume at a later "now".
-fn answer(start: Place, frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
+fn answer(start: LogPosition, frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
     let first = Frame::default().retry(Duration::from_millis(rand::random_range(EVENT_RETRY_MS))).id(before(start).to_string());
     let frames = stream::iter([first]).chain(frames).map(Ok::<_, Infallible>);
     let mut response = Sse::new(frames).keep_alive(KeepAlive::new().interval(EVENT_KEEP_ALIVE)).into_response();
@@ -92,7 +92,7 @@ fn answer(start: Place, frames: impl Stream<Item = Frame> + Send + 'static) -> R
 }
 
 /// The id after which a stream continues at `place`. The log begins at index 1, so index 0 needs none before it.
-fn before((LogIndex(index), position): Place) -> EventId {
+fn before((LogIndex(index), position): LogPosition) -> EventId {
     position.checked_sub(1).map_or(EventId { index: index.saturating_sub(1), position: u16::MAX }, |position| EventId { index, position })
 }
 
@@ -101,7 +101,7 @@ fn too_many() -> Reply {
 }
 
 /// The start of a stream: after `Last-Event-ID`, else at the index `from`, else after the entries applied so far.
-fn start(headers: &HeaderMap, from: Option<u64>, applied: LogIndex) -> Result<Place, Reply> {
+fn start(headers: &HeaderMap, from: Option<u64>, applied: LogIndex) -> Result<LogPosition, Reply> {
     if let Some(value) = headers.get(LAST_EVENT_ID) {
         let text = value.to_str().unwrap_or_default().trim();
         let last: EventId = text.parse().map_err(|error| Reply::malformed_at("header/last-event-id", format!("Last-Event-ID {error}.")))?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::response::sse::Event as Frame;
 use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, GapEvent, HistoryGap, Time, hex};
 use holdfast_inventory::{self as core, EventKind, Lines, LogIndex, OrderOptions, OrderRef, SkuId, Stamp, Status};
-use holdfast_storage::{Annotations, Place};
+use holdfast_storage::{Annotations, LogPosition};
 
 use super::history::after;
 use crate::app::{App, Lacks};
@@ -18,7 +18,7 @@ use crate::skus::state_word;
 
 /// An event that the feed reports.
 pub(super) struct Happened {
-    pub(super) place: Place,
+    pub(super) place: LogPosition,
     pub(super) at: Stamp,
     pub(super) what: What,
 }
@@ -86,7 +86,7 @@ pub(super) enum Reported {
 /// [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), by which `leap` skips history.
 pub(super) fn reported<P: Port>(
     app: &App<P>,
-    place: Place,
+    place: LogPosition,
     (kind, next): (EventKind, Option<&EventKind>),
     lacks: &Lacks,
     annotations: &mut Annotations,
@@ -150,7 +150,7 @@ fn with_blocked<P: Port>(
     app: &App<P>,
     change: FeedChange,
     sku: SkuId,
-    (place, next): (Place, Option<&EventKind>),
+    (place, next): (LogPosition, Option<&EventKind>),
 ) -> io::Result<FeedChange> {
     let Some(seating) = app.names.seating(sku, || app.port.inventory()).filter(|seating| seating.map == sku) else { return Ok(change) };
     let read = if next.is_none() { app.port.orders().events(after(place), 1)? } else { Vec::new() };
@@ -166,7 +166,7 @@ fn content<P: Port>(
     app: &App<P>,
     at: OrderRef,
     known: Option<Arc<core::Order>>,
-    (place, next): (Place, Option<&EventKind>),
+    (place, next): (LogPosition, Option<&EventKind>),
     lacks: &Lacks,
     annotations: &mut Annotations,
 ) -> io::Result<Option<Content>> {
@@ -189,7 +189,7 @@ fn content<P: Port>(
 
 /// An order from the order log, as it was after the event at `place`. None if a missing page may have the order, its payment, or a partial
 /// return of it. Lines only shrink, so none had one if the state still has the same lines.
-fn stored<P: Port>(app: &App<P>, order: OrderRef, place: Place, lacks: &Lacks) -> io::Result<Option<Content>> {
+fn stored<P: Port>(app: &App<P>, order: OrderRef, place: LogPosition, lacks: &Lacks) -> io::Result<Option<Content>> {
     let stored = app.port.orders().order_at(order, place)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), place)) {
         let inventory = app.port.inventory();

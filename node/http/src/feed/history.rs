@@ -4,7 +4,7 @@ use std::io;
 
 use holdfast_api::HistoryGap;
 use holdfast_inventory::{LogIndex, Stamp};
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 
 use super::happened::{Happened, Reported, What, reported};
 use crate::app::{App, Lacks};
@@ -15,7 +15,7 @@ use crate::port::Port;
 pub(super) struct Chunk {
     pub(super) events: Vec<Happened>,
     /// Where the next chunk starts.
-    pub(super) next: Place,
+    pub(super) next: LogPosition,
     /// Cluster time of the last event that was read. Later events are not older.
     pub(super) stamp: Option<Stamp>,
     pub(super) rest: Rest,
@@ -41,7 +41,7 @@ pub(super) enum Rest {
 }
 
 /// Reads a chunk of history from `from` on. `next` is behind the last applied entry if there is nothing more.
-pub(super) fn read<P: Port>(app: &App<P>, from: Place) -> io::Result<Chunk> {
+pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk> {
     // Both before the events: an entry or a page that arrives in between then still counts as absent, which is safe.
     let end = end(app);
     let lacks = Lacks::of(app);
@@ -77,13 +77,13 @@ pub(super) fn read<P: Port>(app: &App<P>, from: Place) -> io::Result<Chunk> {
 }
 
 /// The place behind all applied entries.
-pub(super) fn end<P: Port>(app: &App<P>) -> Place {
+pub(super) fn end<P: Port>(app: &App<P>) -> LogPosition {
     let applied = *app.port.applied().borrow();
     (LogIndex(applied.0.saturating_add(1)), 0)
 }
 
 /// The place behind `place`.
-pub(crate) fn after((index, position): Place) -> Place {
+pub(crate) fn after((index, position): LogPosition) -> LogPosition {
     position.checked_add(1).map_or((LogIndex(index.0.saturating_add(1)), 0), |position| (index, position))
 }
 

@@ -9,7 +9,7 @@ use std::io;
 
 use holdfast_inventory::Stamp;
 use holdfast_raft::limits::RESTORE_LEAP_ENTRIES;
-use holdfast_storage::{BuyerChain, Place, Query};
+use holdfast_storage::{BuyerChain, LogPosition, Query};
 
 use super::history;
 use crate::app::App;
@@ -20,14 +20,14 @@ use crate::port::Port;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Leap {
     /// Not before this place.
-    To(Place),
+    To(LogPosition),
     /// Anywhere, until an event after this cluster time was read.
     NotBefore(Stamp),
 }
 
 /// Looks from `from` on for an event of the buyer's orders. `since` is a cluster time before which no event from `from` on happened, if one
 /// is known.
-pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: Place, since: Option<Stamp>) -> io::Result<Leap> {
+pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: LogPosition, since: Option<Stamp>) -> io::Result<Leap> {
     let log = app.port.orders();
     // Both before the look-up: what comes later may be read twice, but is never skipped.
     let end = history::end(app);

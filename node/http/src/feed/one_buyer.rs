@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::response::sse::Event as Frame;
 use holdfast_inventory::Stamp;
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 use tokio::time::sleep;
 
 use super::history::{self, Rest};
@@ -32,7 +32,7 @@ pub(crate) struct OneBuyer<P> {
 #[derive(Clone, Copy)]
 struct Position {
     /// The next place to read.
-    next: Place,
+    next: LogPosition,
     /// A cluster time before which no event from `next` on happened.
     since: Option<Stamp>,
     /// No history can be skipped before an event after this time was read.
@@ -40,13 +40,13 @@ struct Position {
 }
 
 impl Position {
-    fn new(next: Place) -> Self {
+    fn new(next: LogPosition) -> Self {
         Self { next, since: None, no_leap_before: None }
     }
 }
 
 impl<P: Port> OneBuyer<P> {
-    pub(crate) fn new(app: &Arc<App<P>>, buyer: &str, next: Place, open: OpenStream) -> Self {
+    pub(crate) fn new(app: &Arc<App<P>>, buyer: &str, next: LogPosition, open: OpenStream) -> Self {
         let buyer = Arc::from(buyer);
         let subscription = shared_reader::join(app, &buyer, next);
         Self { app: Arc::clone(app), buyer, subscription, at: Position::new(next), ready: VecDeque::new(), _open: open }

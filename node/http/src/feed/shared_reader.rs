@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 
 use super::happened;
 use super::history::{self, Rest};
@@ -13,14 +13,14 @@ use crate::app::subscriptions::{Mailbox, Subscription};
 use crate::port::Port;
 
 /// Takes a subscription for a stream that needs the events from `from` on. `None` if the reader is past that place already.
-pub(super) fn join<P: Port>(app: &Arc<App<P>>, buyer: &Arc<str>, from: Place) -> Option<Subscription<P>> {
+pub(super) fn join<P: Port>(app: &Arc<App<P>>, buyer: &Arc<str>, from: LogPosition) -> Option<Subscription<P>> {
     let end = history::end(app);
     let start = || drop(tokio::spawn(run(Arc::clone(app), end)));
     let mailbox: Arc<Mailbox> = app.feeds.subscriptions.take(buyer, from, end, start)?;
     Some(Subscription { app: Arc::clone(app), buyer: Arc::clone(buyer), mailbox })
 }
 
-async fn run<P: Port>(app: Arc<App<P>>, from: Place) {
+async fn run<P: Port>(app: Arc<App<P>>, from: LogPosition) {
     // Streams must not wait for a reader that has ended.
     if read_on(&app, from).await.is_none() {
         app.feeds.subscriptions.close();
@@ -28,7 +28,7 @@ async fn run<P: Port>(app: Arc<App<P>>, from: Place) {
 }
 
 /// Hands out events from `next` on until no subscription is taken. `None` if the node drains or its order log cannot be read.
-async fn read_on<P: Port>(app: &Arc<App<P>>, mut next: Place) -> Option<()> {
+async fn read_on<P: Port>(app: &Arc<App<P>>, mut next: LogPosition) -> Option<()> {
     let mut news = News::new(app);
     while !app.feeds.subscriptions.are_empty() {
         news.mark_seen();
@@ -43,7 +43,7 @@ async fn read_on<P: Port>(app: &Arc<App<P>>, mut next: Place) -> Option<()> {
 }
 
 /// Reads a chunk and gives its events to the streams of their buyers. Returns where the next chunk starts.
-fn hand_out<P: Port>(app: &App<P>, from: Place) -> io::Result<(Place, Rest)> {
+fn hand_out<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<(LogPosition, Rest)> {
     let chunk = history::read(app, from)?;
     for (event, mailbox) in app.feeds.subscriptions.advance(chunk.next, &chunk.events, |event| (event.buyer(), event.is_for_all())) {
         if mailbox.wants(event.place)

@@ -10,7 +10,7 @@ use holdfast_inventory::{
     HoldNotes, Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOption, OrderOptions, OrderRef, Seated, Seats, SkuId, Stamp,
     Status,
 };
-use holdfast_storage::{Missing, Place, StoredOrder};
+use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
 use super::order_json::NO_OPTIONS;
 use super::reply::retired_skus;
@@ -256,7 +256,7 @@ pub(crate) fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     app.is_dropped(order.index) || Lacks::of(app).lost_in(place, end).is_some()
 }
 
-fn needed(order: OrderRef, known: Option<Status>) -> (Place, Place) {
+fn needed(order: OrderRef, known: Option<Status>) -> (LogPosition, LogPosition) {
     let end = if known.is_some() { (LogIndex(order.index.0.saturating_add(1)), 0) } else { (LogIndex(u64::MAX), u16::MAX) };
     ((order.index, order.position), end)
 }

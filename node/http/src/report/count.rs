@@ -5,7 +5,7 @@ use std::io;
 use holdfast_api::{StockChange, Time};
 use holdfast_inventory::{BY_THE_LINE, EventKind, Line, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use holdfast_node_export::report::{Channel, Ending};
-use holdfast_storage::Place;
+use holdfast_storage::LogPosition;
 
 use crate::app::App;
 use crate::app::reports::Job;
@@ -49,7 +49,7 @@ impl Job {
         event: EventKind,
         annotation: impl FnOnce() -> OrderOptions,
     ) -> io::Result<()> {
-        let (at, place): (_, Place) = (Time(stamp.0), self.next);
+        let (at, place): (_, LogPosition) = (Time(stamp.0), self.next);
         let is_ours = |sku: SkuId| self.subject.skus.binary_search(&sku).is_ok();
         match event {
             EventKind::Accepted { order, status } => self.accept(at, &order, status, annotation),

@@ -9,8 +9,8 @@ use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp};
 use super::rig::{Rig, copy};
 use crate::limits::LIST_MAX;
 use crate::orders::catalog::{database_path, volume_path};
+use crate::orders::log_position::FIRST;
 use crate::orders::packing_tests::story::{self, ENTRIES, Story};
-use crate::orders::place::FIRST;
 use crate::{Query, is_damage, set_aside_in, why_set_aside};
 
 fn flip(file: &Path, at: u64) {

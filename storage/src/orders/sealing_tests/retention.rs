@@ -7,9 +7,9 @@ use holdfast_inventory::{ErasedOrders, EventKind, LogIndex, OrderRef, Stamp, Sta
 
 use super::rig::{Cuts, Rig};
 use crate::orders::keys::page_key;
+use crate::orders::log_position::END;
 use crate::orders::order_reader::OrderReader;
 use crate::orders::packing_tests::story::{ENTRIES, Story};
-use crate::orders::place::END;
 use crate::{Missing, Query};
 
 fn before(index: u64) -> ErasedOrders {

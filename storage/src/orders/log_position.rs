@@ -6,18 +6,18 @@ use serde::{Deserialize, Serialize};
 use crate::limits::MISSING_RANGES;
 
 /// The log position of an event: the index of its Raft entry, and its position within that entry.
-pub type Place = (LogIndex, u16);
+pub type LogPosition = (LogIndex, u16);
 
 /// A half-open range of log positions.
-pub(crate) type Span = std::ops::Range<Place>;
+pub(crate) type Span = std::ops::Range<LogPosition>;
 
 /// The smallest log position.
-pub(crate) const FIRST: Place = (LogIndex(0), 0);
+pub(crate) const FIRST: LogPosition = (LogIndex(0), 0);
 /// A log position after every event.
-pub(crate) const END: Place = (LogIndex(u64::MAX), u16::MAX);
+pub(crate) const END: LogPosition = (LogIndex(u64::MAX), u16::MAX);
 
 /// The log position that directly follows `place`.
-pub(crate) fn after(place: Place) -> Place {
+pub(crate) fn after(place: LogPosition) -> LogPosition {
     place.1.checked_add(1).map_or((LogIndex(place.0.0.saturating_add(1)), 0), |position| (place.0, position))
 }
 
@@ -25,7 +25,7 @@ pub(crate) fn after(place: Place) -> Place {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Missing {
     /// The first missing log position.
-    pub from: Place,
+    pub from: LogPosition,
     /// The last missing entry. The range extends to the end of this entry.
     pub through: LogIndex,
 }
@@ -37,7 +37,7 @@ impl Missing {
     }
 
     /// The first log position after the range.
-    pub fn end(&self) -> Place {
+    pub fn end(&self) -> LogPosition {
         (LogIndex(self.through.0.saturating_add(1)), 0)
     }
 
@@ -57,7 +57,7 @@ impl Missing {
     }
 
     /// Whether this range overlaps `from..to`.
-    pub fn meets(&self, from: Place, to: Place) -> bool {
+    pub fn meets(&self, from: LogPosition, to: LogPosition) -> bool {
         self.from < to && from <= (self.through, u16::MAX)
     }
 }

@@ -5,16 +5,16 @@
 
 use prefetch_index::prefetch_index;
 
-use super::limits::WRITE_AHEAD_BYTES;
+use super::limits::PREFETCH_DISTANCE_BYTES;
 
 const CACHE_LINE_BYTES: usize = 64;
 
-/// Prefetches `bytes` of memory, starting `WRITE_AHEAD_BYTES` after `written`. `T` must be no larger than a cache line. A prefetch is only
-/// a hint, so a wrong address is harmless.
+/// Prefetches `bytes` of memory, starting `PREFETCH_DISTANCE_BYTES` after `written`. `T` must be no larger than a cache line. A prefetch is
+/// only a hint, so a wrong address is harmless.
 #[inline]
-pub(super) fn write_ahead<T>(written: &T, bytes: usize) {
+pub(super) fn prefetch_ahead<T>(written: &T, bytes: usize) {
     for offset in (0..bytes).step_by(CACHE_LINE_BYTES) {
-        prefetch_index(std::slice::from_ref(written), (WRITE_AHEAD_BYTES + offset) / size_of::<T>().max(1));
+        prefetch_index(std::slice::from_ref(written), (PREFETCH_DISTANCE_BYTES + offset) / size_of::<T>().max(1));
     }
 }
 
@@ -30,7 +30,7 @@ pub(super) fn prefetch_all<T>(items: &[T]) {
 #[inline]
 pub(super) fn append<T>(list: &mut Vec<T>, item: T) {
     if let Some(last) = list.last() {
-        write_ahead(last, size_of::<T>());
+        prefetch_ahead(last, size_of::<T>());
     }
     list.push(item);
 }
