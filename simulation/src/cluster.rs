@@ -19,7 +19,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
 use crate::limits::{API_PORT, CLEAN_EVERY_MS, DOWN_FOR_MINUTES, EPOCH, LOOK_EVERY, PEER_PORT, REMEMBERED_MS, STOP_WITHIN};
-use crate::plan::Plan;
+use crate::plan::RunPlan;
 use crate::process::{Process, Ration};
 use crate::scenario::Scenario;
 use crate::secrets::Secrets;
@@ -86,7 +86,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(seed: u64, plan: &Plan) -> Rc<Self> {
+    pub(crate) fn new(seed: u64, plan: &RunPlan) -> Rc<Self> {
         let machine = |node: u64| {
             let disk = SimulatedDisk::insert(PathBuf::from("/").join(host(node)), seed.wrapping_mul(31).wrapping_add(node));
             disk.set_sync_time(Duration::from_micros(plan.sync_us.0), Duration::from_micros(plan.sync_us.1));
@@ -255,7 +255,7 @@ fn member(node: u64, number: u64) -> Member {
     Member { id: NodeId(node), api: address(API_PORT), admin: address(API_PORT), peer: address(PEER_PORT), weight: 1 }
 }
 
-fn config(plan: &Plan) -> Config {
+fn config(plan: &RunPlan) -> Config {
     let members = (1..=plan.nodes + plan.spares()).map(|node| member(node, node)).collect();
     let mut config = Config { members, ..Config::default() };
     config.raft.snapshot_every_entries = plan.snapshot_every;

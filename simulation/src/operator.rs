@@ -21,7 +21,7 @@ use crate::call;
 use crate::cluster::Cluster;
 use crate::directory::Directory;
 use crate::limits::{ATTEMPT_WITHIN, CHANGE_ASKED_WITHIN, HASTY_MS, LOOK_EVERY, PROBE_WITHIN, WATCHED_FOR};
-use crate::plan::{Plan, Target};
+use crate::plan::{RunPlan, Target};
 use crate::progress::{Errand, Progress};
 use crate::trace;
 use crate::wishes::Part;
@@ -51,7 +51,7 @@ enum Outcome {
 }
 
 impl Operator {
-    pub(crate) fn new(cluster: &Rc<Cluster>, progress: &Rc<Progress>, directory: &Arc<Directory>, plan: &Plan, seed: u64) -> Self {
+    pub(crate) fn new(cluster: &Rc<Cluster>, progress: &Rc<Progress>, directory: &Arc<Directory>, plan: &RunPlan, seed: u64) -> Self {
         Self {
             cluster: Rc::clone(cluster),
             progress: Rc::clone(progress),

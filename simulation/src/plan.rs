@@ -143,7 +143,7 @@ pub(crate) struct Planned {
 
 /// Everything that a seed decides in advance.
 #[derive(Clone, Debug)]
-pub(crate) struct Plan {
+pub(crate) struct RunPlan {
     pub(crate) nodes: u64,
     pub(crate) buyers: u64,
     /// How long buyers are active.
@@ -176,12 +176,12 @@ pub(crate) struct Plan {
     pub(crate) standby: Option<u64>,
 }
 
-/// Whether members change. Never with seeds that leave 2 or 3 when divided by four: see [`Plan::notes`].
+/// Whether members change. Never with seeds that leave 2 or 3 when divided by four: see [`RunPlan::notes`].
 fn changes_members(seed: u64) -> bool {
     matches!(seed % 8, 0 | 1 | 4)
 }
 
-impl Plan {
+impl RunPlan {
     pub(crate) fn of(seed: u64) -> Self {
         let mut random = SmallRng::seed_from_u64(seed);
         let nodes = if random.random_range(0..8) == 0 { 5 } else { 3 };

@@ -22,13 +22,13 @@ use crate::limits::{
     SCENARIO_WITHIN, TICKET_HOLD_MS,
 };
 use crate::operator::Operator;
-use crate::plan::Plan;
+use crate::plan::RunPlan;
 use crate::progress::{Errand, Progress};
 use crate::settle::{Members, settle};
 use crate::{call, failover, network, scenario, scrubs, secrets, trace};
 
 pub(crate) struct Shopkeeper {
-    pub(crate) plan: Plan,
+    pub(crate) plan: RunPlan,
     pub(crate) seed: u64,
     pub(crate) cluster: Rc<Cluster>,
     pub(crate) progress: Rc<Progress>,
@@ -37,7 +37,7 @@ pub(crate) struct Shopkeeper {
 }
 
 impl Shopkeeper {
-    pub(crate) fn new(plan: Plan, seed: u64, cluster: &Rc<Cluster>) -> Self {
+    pub(crate) fn new(plan: RunPlan, seed: u64, cluster: &Rc<Cluster>) -> Self {
         let scale = Scale {
             span: plan.load,
             attempt_within: ATTEMPT_WITHIN,
@@ -106,7 +106,7 @@ impl Shopkeeper {
 
     /// Opens the workloads of the seed, those with hours last. A past is sold first, and all nodes are down until it is forgotten.
     async fn open(&self) -> Result<Vec<Workload>> {
-        let (actor, Plan { line, payments, selling, years, .. }) = (&self.actor, &self.plan);
+        let (actor, RunPlan { line, payments, selling, years, .. }) = (&self.actor, &self.plan);
         let (has_past, has_seats) = (years.is_some(), self.plan.sells_seats(self.seed));
         let forgets = has_past && !actor.scale.keeps_orders;
         let open = async |wanted: &[(bool, Feature)]| {

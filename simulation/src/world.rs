@@ -24,7 +24,7 @@ use crate::cluster::{Cluster, STOPPED, host};
 use crate::directory::Directory;
 use crate::limits::{HEAL_AFTER, LONGEST, TCP_SEGMENTS, TICK};
 use crate::outcome::{Counts, Outcome};
-use crate::plan::{Plan, Planned};
+use crate::plan::{Planned, RunPlan};
 use crate::process::{self, Process};
 use crate::progress::Progress;
 use crate::scenario::Scenario;
@@ -40,7 +40,7 @@ pub fn run(seed: u64, keeps_text: bool) -> Outcome {
     network::begin();
     process::begin();
     holdfast_storage::simulated::begin(seed);
-    let plan = Plan::of(seed);
+    let plan = RunPlan::of(seed);
     trace::log(format_args!("{plan:?}"));
     let mut counts = Counts::default();
     if plan.years.is_some() && acts::founding_level(seed) < Level::YEARS {
@@ -73,7 +73,7 @@ enum End {
 
 struct World {
     sim: Sim<'static>,
-    plan: Plan,
+    plan: RunPlan,
     cluster: Rc<Cluster>,
     progress: Rc<Progress>,
     directory: Arc<Directory>,
@@ -101,7 +101,7 @@ struct World {
 }
 
 impl World {
-    fn new(seed: u64, plan: Plan) -> Self {
+    fn new(seed: u64, plan: RunPlan) -> Self {
         let mut builder = turmoil::Builder::new();
         builder.rng_seed(seed).tick_duration(TICK).simulation_duration(LONGEST).tcp_capacity(TCP_SEGMENTS);
         builder

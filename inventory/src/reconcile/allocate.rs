@@ -37,7 +37,7 @@ pub(super) struct RefillAsk {
 
 /// The mode changes, grants and collections that the leader has decided on in one round.
 #[derive(Debug, Default)]
-pub(super) struct Plan {
+pub(super) struct Allocation {
     pub(super) modes: Vec<(SkuId, Mode)>,
     pub(super) grants: Vec<Grant>,
     pub(super) collects: Vec<(NodeId, SkuId, u64)>,
@@ -45,28 +45,28 @@ pub(super) struct Plan {
 
 impl Reconciler {
     /// Plans grants and collections of one SKU. A pooled SKU has none.
-    pub(super) fn allocate(&mut self, now: Moment, stock: &SkuStock, plan: &mut Plan) {
+    pub(super) fn allocate(&mut self, now: Moment, stock: &SkuStock, allocation: &mut Allocation) {
         if stock.mode == Mode::Pooled {
             self.asks.retain(|(sku, _), _| *sku != stock.sku);
             return;
         }
         if let Some(units) = self.units_to_adjust(stock.sku) {
             let missing = units.saturating_sub(stock.pool);
-            self.collect(now, stock, None, missing, |_| 0, plan);
+            self.collect(now, stock, None, missing, |_| 0, allocation);
             return;
         }
         // Do not rebalance while buyers wait: the units being sent to their node may exceed that node's share.
         let somebody_waits = self.ready.iter().any(|ready| self.asks.get(&(stock.sku, ready.node)).is_some_and(|ask| ask.needed > 0));
-        let left = self.refills(now, stock, plan);
-        self.pre_allocate(stock, left, plan);
+        let left = self.refills(now, stock, allocation);
+        self.pre_allocate(stock, left, allocation);
         if !somebody_waits {
-            self.even_out(now, stock, plan);
+            self.even_out(now, stock, allocation);
         }
     }
 
     /// Answers refill requests: first those of nodes with waiting buyers, then the others, each the oldest first, so that every node gets
     /// its turn. Returns the units left in the pool.
-    fn refills(&mut self, now: Moment, stock: &SkuStock, plan: &mut Plan) -> u64 {
+    fn refills(&mut self, now: Moment, stock: &SkuStock, allocation: &mut Allocation) -> u64 {
         let mut left = stock.pool;
         let nodes = self.ready.len().max(1) as u64;
         let asked = |ready: &Ready| self.asks.get(&(stock.sku, ready.node)).map(|ask| (*ready, *ask));
@@ -80,7 +80,7 @@ impl Reconciler {
             let units = ask.units.min(fair).max(ask.needed).min(left);
             if units > 0 {
                 left -= units;
-                plan.grants.push(Grant { sku: stock.sku, session: ready.session, units });
+                allocation.grants.push(Grant { sku: stock.sku, session: ready.session, units });
             }
             let share = stock.available() / nodes;
             let wanted = ask.needed.max(ask.units.min(share.saturating_sub(stock.slice(ready.session))));
@@ -92,7 +92,7 @@ impl Reconciler {
                 // their share.
                 let share = if missing > 0 { 0 } else { share };
                 let keep = |other: &Ready| if keeping.contains(&other.node) { u64::MAX } else { share };
-                self.collect(now, stock, Some(ready.node), wanted - units, keep, plan);
+                self.collect(now, stock, Some(ready.node), wanted - units, keep, allocation);
             }
             if missing == 0 {
                 self.asks.remove(&(stock.sku, ready.node));
@@ -107,7 +107,7 @@ impl Reconciler {
     }
 
     /// Grants what the pool has above its buffer to nodes with less than their share, by weight.
-    fn pre_allocate(&self, stock: &SkuStock, left: u64, plan: &mut Plan) {
+    fn pre_allocate(&self, stock: &SkuStock, left: u64, allocation: &mut Allocation) {
         let available = stock.available();
         let buffer = per_mille(available, self.config.buffer_per_mille);
         let excess = left.saturating_sub(buffer);
@@ -122,7 +122,7 @@ impl Reconciler {
             let lack = lack(ready);
             let units = if lacking <= excess { lack } else { part(excess, lack, lacking) };
             if units > 0 {
-                plan.grants.push(Grant { sku: stock.sku, session: ready.session, units });
+                allocation.grants.push(Grant { sku: stock.sku, session: ready.session, units });
             }
         }
     }
@@ -133,7 +133,7 @@ impl Reconciler {
     ///
     /// After a change of weights, this also serves every node whose shortfall is large enough for pre-allocation. Otherwise unequal
     /// slices are left alone: slices differ in every sale, and buyers would have to wait for the units in transit.
-    fn even_out(&mut self, now: Moment, stock: &SkuStock, plan: &mut Plan) {
+    fn even_out(&mut self, now: Moment, stock: &SkuStock, allocation: &mut Allocation) {
         let weights: u64 = self.ready.iter().map(|ready| ready.weight).sum();
         let buffer = per_mille(stock.available(), self.config.buffer_per_mille);
         let spread = stock.available() - buffer;
@@ -141,7 +141,7 @@ impl Reconciler {
         let least = (stock.available() / LEAST_PART).max(self.ready.len() as u64);
         let is_reweighted = self.reweighted.remove(&stock.sku);
         for ready in self.ready.clone() {
-            let granted = plan.grants.iter().any(|grant| grant.sku == stock.sku && grant.session == ready.session);
+            let granted = allocation.grants.iter().any(|grant| grant.sku == stock.sku && grant.session == ready.session);
             let has = stock.slice(ready.session);
             let lacks = fair(&ready).saturating_sub(has);
             let is_short = is_reweighted && lacks >= least;
@@ -149,13 +149,21 @@ impl Reconciler {
                 self.reweighted.insert(stock.sku);
             }
             if !granted && (is_short || has == 0 && lacks > 0) {
-                self.collect(now, stock, Some(ready.node), lacks, fair, plan);
+                self.collect(now, stock, Some(ready.node), lacks, fair, allocation);
             }
         }
     }
 
     /// Asks nodes other than `but` for `missing` units, starting with those that can spare most. Each node keeps `keep` units.
-    fn collect(&mut self, now: Moment, stock: &SkuStock, but: Option<NodeId>, missing: u64, keep: impl Fn(&Ready) -> u64, plan: &mut Plan) {
+    fn collect(
+        &mut self,
+        now: Moment,
+        stock: &SkuStock,
+        but: Option<NodeId>,
+        missing: u64,
+        keep: impl Fn(&Ready) -> u64,
+        allocation: &mut Allocation,
+    ) {
         let others = self.ready.iter().filter(|ready| Some(ready.node) != but);
         let mut spare: Vec<(u64, NodeId)> = others.map(|ready| self.spare(stock, ready, keep(ready))).collect();
         spare.sort_by_key(|(units, node)| (std::cmp::Reverse(*units), *node));
@@ -167,7 +175,7 @@ impl Reconciler {
             }
             missing -= units;
             self.collected.insert((stock.sku, node), now);
-            plan.collects.push((node, stock.sku, units));
+            allocation.collects.push((node, stock.sku, units));
         }
     }
 

@@ -28,7 +28,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::{Command, Grant, LogIndex, Mode, Moment, NodeId, SessionId, SkuDemand, SkuId, Stamp};
-use allocate::{Plan, Ready, RefillAsk};
+use allocate::{Allocation, Ready, RefillAsk};
 use reclaim::Horizon;
 
 /// Maximum number of SKUs that one call of [`Reconciler::wake`] handles, so that their grants fit into one entry.
@@ -198,24 +198,24 @@ impl Reconciler {
         self.reclaim(now, committed, stock, &mut actions);
         self.find_ready(stock);
         self.forget_old(now);
-        let plan = self.plan(now, stock);
-        push_commands(plan, &mut actions);
+        let allocation = self.plan(now, stock);
+        push_commands(allocation, &mut actions);
         self.tick(now, stamp, stock, &mut actions);
         actions
     }
 
-    fn plan(&mut self, now: Moment, stock: &impl Stock) -> Plan {
-        let mut plan = Plan::default();
+    fn plan(&mut self, now: Moment, stock: &impl Stock) -> Allocation {
+        let mut allocation = Allocation::default();
         let sellers = stock.sellers().len().max(1) as u64;
         let thresholds = (stock.pooled_below_per_node().saturating_mul(sellers), stock.sliced_above_per_node().saturating_mul(sellers));
         for sku in self.take_dirty() {
             let Some(sku_stock) = stock.sku_stock(sku) else { continue };
             match wanted_mode(&sku_stock, thresholds) {
-                Some(mode) => plan.modes.push((sku, mode)),
-                None => self.allocate(now, &sku_stock, &mut plan),
+                Some(mode) => allocation.modes.push((sku, mode)),
+                None => self.allocate(now, &sku_stock, &mut allocation),
             }
         }
-        plan
+        allocation
     }
 
     fn take_dirty(&mut self) -> Vec<SkuId> {
@@ -279,14 +279,14 @@ fn wanted_mode(stock: &SkuStock, (pooled_below, sliced_above): (u64, u64)) -> Op
     }
 }
 
-fn push_commands(plan: Plan, actions: &mut Vec<Action>) {
+fn push_commands(allocation: Allocation, actions: &mut Vec<Action>) {
     for mode in [Mode::Pooled, Mode::Sliced] {
-        let skus: Vec<SkuId> = plan.modes.iter().filter(|(_, wanted)| *wanted == mode).map(|(sku, _)| *sku).collect();
+        let skus: Vec<SkuId> = allocation.modes.iter().filter(|(_, wanted)| *wanted == mode).map(|(sku, _)| *sku).collect();
         if !skus.is_empty() {
             actions.push(Action::Propose(Command::SetMode { skus, mode }));
         }
     }
-    let commands = plan.grants.chunks(MAX_GRANTS_PER_COMMAND).map(<[Grant]>::to_vec);
+    let commands = allocation.grants.chunks(MAX_GRANTS_PER_COMMAND).map(<[Grant]>::to_vec);
     actions.extend(commands.map(|grants| Action::Propose(Command::Grant(grants))));
-    actions.extend(plan.collects.into_iter().map(|(node, sku, units)| Action::CollectReturn { node, sku, units }));
+    actions.extend(allocation.collects.into_iter().map(|(node, sku, units)| Action::CollectReturn { node, sku, units }));
 }

@@ -90,14 +90,14 @@ impl fmt::Display for Step {
 
 /// The steward's decision: the next step, and the changes that have to wait.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Plan {
+pub struct MembershipPlan {
     /// The next step; none if there is nothing to do now.
     pub step: Option<Step>,
     /// The changes that are not complete, each with what it waits for.
     pub pending: Vec<Pending>,
 }
 
-impl Plan {
+impl MembershipPlan {
     /// Makes `step` the next step unless one is already chosen, and lists the change as pending.
     fn take(&mut self, node: NodeId, change: Change, step: Step) {
         self.step.get_or_insert(step);
@@ -125,7 +125,7 @@ impl Steward {
 
     /// Returns the next step and the pending changes. `view` must come from a state that has applied the current membership. Call this
     /// again when the step has completed or failed.
-    pub fn look(&mut self, now: Moment, view: &View<'_>) -> Plan {
+    pub fn look(&mut self, now: Moment, view: &View<'_>) -> MembershipPlan {
         let unwanted = |record: &&MemberRecord| record.stay == Stay::Leaving || (record.stay == Stay::Here && record.drained);
         let unwanted: BTreeMap<_, _> = view
             .records
@@ -138,8 +138,8 @@ impl Steward {
     }
 
     /// Like [`Steward::look`] for member records that are not applied yet, to find out whether a change could be completed.
-    pub fn plan(&self, now: Moment, view: &View<'_>) -> Plan {
-        let mut plan = Plan::default();
+    pub fn plan(&self, now: Moment, view: &View<'_>) -> MembershipPlan {
+        let mut plan = MembershipPlan::default();
         if view.records.membership().is_joint() && !planted::is(Planted::StayJoint) {
             self.end_joint(view, &mut plan);
             return plan;
@@ -154,7 +154,7 @@ impl Steward {
         plan
     }
 
-    fn arrive(&self, view: &View<'_>, record: &MemberRecord, plan: &mut Plan) {
+    fn arrive(&self, view: &View<'_>, record: &MemberRecord, plan: &mut MembershipPlan) {
         match view.records.standing(record.node) {
             Some(Standing::Joining) => plan.take(record.node, Change::Join, Step::AddLearner(record.node)),
             // If the member's vote is changing, that change is reported instead, because it is more informative.
@@ -175,7 +175,7 @@ impl Steward {
     }
 
     /// Ends the sessions of members that shall not sell, then drops those that shall leave.
-    fn leave(&self, now: Moment, view: &View<'_>, record: &MemberRecord, plan: &mut Plan) {
+    fn leave(&self, now: Moment, view: &View<'_>, record: &MemberRecord, plan: &mut MembershipPlan) {
         let membership = view.records.membership();
         let (node, is_leaving) = (record.node, record.stay != Stay::Here);
         let change = if is_leaving { Change::Leave } else { Change::Drain };

@@ -1,6 +1,6 @@
 //! The steward's changes of the set of voters, and the conditions under which they are safe.
 
-use super::{Change, Plan, Step, Steward, View, Wait};
+use super::{Change, MembershipPlan, Step, Steward, View, Wait};
 use crate::{NodeId, Stay};
 
 /// The percentage that means that a member has all history.
@@ -9,7 +9,7 @@ const WHOLE: u8 = 100;
 impl Steward {
     /// Changes the vote of the first member for which that is possible. There may be several candidates: after a replacement was
     /// reverted halfway, two votes differ from their records, and one of those members may be dead.
-    pub(super) fn change_votes(&self, view: &View<'_>, plan: &mut Plan) {
+    pub(super) fn change_votes(&self, view: &View<'_>, plan: &mut MembershipPlan) {
         let records = view.records;
         for node in records.iter().map(|record| record.node) {
             let (wants, has) = (records.wants_vote(node), records.membership().votes(node));
@@ -50,7 +50,7 @@ impl Steward {
 
     /// Ends joint consensus. A leader that is not among the new voters, which both sets may have elected, transfers the leadership
     /// first.
-    pub(super) fn end_joint(&self, view: &View<'_>, plan: &mut Plan) {
+    pub(super) fn end_joint(&self, view: &View<'_>, plan: &mut MembershipPlan) {
         let membership = view.records.membership();
         let is_changing = |node: &NodeId| !membership.voters.iter().all(|voters| voters.contains(node));
         let mut changing: Vec<NodeId> = membership.voters.iter().flatten().copied().filter(is_changing).collect();
@@ -75,7 +75,7 @@ impl Steward {
         self.may_vote(view, node, &remaining).err().filter(Wait::is_blocked)
     }
 
-    pub(super) fn hand_over(&self, view: &View<'_>, (node, change): (NodeId, Change), among: &[NodeId], plan: &mut Plan) {
+    pub(super) fn hand_over(&self, view: &View<'_>, (node, change): (NodeId, Change), among: &[NodeId], plan: &mut MembershipPlan) {
         match self.next_leader(view, among) {
             Some(next) => plan.take(node, change, Step::HandOver(next)),
             None => plan.wait(node, change, Wait::NextLeader),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::steward::{Peer, Plan, Step, Steward, StewardConfig, View, Wait};
+use holdfast_inventory::steward::{MembershipPlan, Peer, Step, Steward, StewardConfig, View, Wait};
 use holdfast_inventory::*;
 use proptest::prelude::*;
 
@@ -65,7 +65,7 @@ impl Cluster {
         self.state.members().iter().map(|node| (*node, peer(node))).collect()
     }
 
-    fn look(&mut self) -> Plan {
+    fn look(&mut self) -> MembershipPlan {
         let peers = self.peers();
         self.steward.look(self.now, &View { leader: self.leader, records: self.state.member_records(), peers: &peers })
     }
@@ -135,7 +135,7 @@ impl Cluster {
         let voters: Vec<NodeId> = wanted.iter().copied().filter(|node| records.wants_vote(*node)).collect();
         assert!(!records.membership().is_joint(), "the membership is still joint at the end");
         assert_eq!(records.membership(), &Membership { members: wanted, voters: vec![voters] });
-        assert_eq!(self.look(), Plan::default());
+        assert_eq!(self.look(), MembershipPlan::default());
     }
 }
 

@@ -6,11 +6,11 @@ use super::clock::Clock;
 use super::log::{Log, Slot};
 use super::members::raising;
 use super::node::Node;
-use super::plan::{BEGIN, Plan};
+use super::plan::{BEGIN, RunPlan};
 use super::random::Random;
 
 /// The entries that every node begins with.
-pub(super) fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory {
+pub(super) fn found(plan: &RunPlan, members: &[NodeId], log: &mut Log) -> Inventory {
     let mut head = Inventory::new();
     let bootstrap = Bootstrap { params: plan.params.clone(), secret: plan.secret };
     let level = if plan.has_seats() { Some(Level::SEATS) } else { (plan.sales > 0).then_some(Level::SALES) };
@@ -29,10 +29,10 @@ pub(super) fn found(plan: &Plan, members: &[NodeId], log: &mut Log) -> Inventory
     head
 }
 
-pub(super) fn clock(plan: &Plan, random: &mut Random) -> Clock {
+pub(super) fn clock(plan: &RunPlan, random: &mut Random) -> Clock {
     Clock::new(BEGIN, Moment(0), clock_speed(plan, random))
 }
 
-pub(super) fn clock_speed(plan: &Plan, random: &mut Random) -> u64 {
+pub(super) fn clock_speed(plan: &RunPlan, random: &mut Random) -> u64 {
     if plan.drift { random.between(950, 1_050) } else { 1_000 }
 }

@@ -87,7 +87,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use holdfast_client::oracle::Judgement;
 use holdfast_inventory::{Answer, Moment, SkuId};
 
-use plan::Plan;
+use plan::RunPlan;
 #[cfg(feature = "planted-bugs")]
 pub use planting::plant;
 use random::Random;
@@ -115,7 +115,7 @@ pub struct Run {
 /// Runs one seed. A panic of the core is a violation like any other.
 pub fn run(seed: u64, traced: bool) -> Run {
     let mut random = Random::new(seed);
-    let plan = Plan::of_seed(seed, &mut random);
+    let plan = RunPlan::of_seed(seed, &mut random);
     let mut world = World::new(plan, random, Trace::new(traced));
     let lasts = Moment(world.plan.lasts.0 * 1000);
     guarded(&mut world, |world| {
@@ -132,7 +132,7 @@ pub fn run(seed: u64, traced: bool) -> Run {
 /// if the run does not get so far.
 pub fn judged_by_oracle_alone(seed: u64) -> Option<Judgement> {
     let mut random = Random::new(seed);
-    let plan = Plan::of(&mut random).steady();
+    let plan = RunPlan::of(&mut random).steady();
     let mut world = World::new(plan, random, Trace::default());
     world.record.judges_alone = true;
     let lasts = Moment(world.plan.lasts.0 * 1000);
@@ -153,7 +153,7 @@ fn guarded(world: &mut World, act: impl FnOnce(&mut World)) {
 /// A sale without faults: `orders` buyers ask for one unit each, at one node after another, `at_once` or as time passes.
 /// Gives how many were accepted and how many heard that the SKU is sold out for good.
 pub fn calm_sale(nodes: usize, stock: u64, orders: usize, at_once: bool) -> Result<(usize, usize), Violation> {
-    let mut world = World::new(Plan::calm(nodes, stock), Random::new(77), Trace::default());
+    let mut world = World::new(RunPlan::calm(nodes, stock), Random::new(77), Trace::default());
     world.run_until(Moment(300_000));
     let mut attempts = Vec::new();
     for order in 0..orders {

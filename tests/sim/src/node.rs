@@ -10,7 +10,7 @@ use holdfast_inventory::{
 
 use super::clock::Clock;
 use super::log::{Log, Slot};
-use super::plan::Plan;
+use super::plan::RunPlan;
 use super::planting;
 use super::violation::{Invariant, Violation};
 use super::years::OrderLog;
@@ -76,7 +76,7 @@ pub(super) struct Node {
 }
 
 impl Node {
-    pub(super) fn new(at: usize, plan: &Plan, founded: &Inventory, clock: Clock) -> Self {
+    pub(super) fn new(at: usize, plan: &RunPlan, founded: &Inventory, clock: Clock) -> Self {
         let id = NodeId(at as u64 + 1);
         Self {
             id,
@@ -116,7 +116,7 @@ impl Node {
     }
 
     /// A node that was just admitted.
-    pub(super) fn joining(at: usize, plan: &Plan, disk: DiskId, clock: Clock) -> Self {
+    pub(super) fn joining(at: usize, plan: &RunPlan, disk: DiskId, clock: Clock) -> Self {
         Self { disk, stage: Stage::Joining, is_up: false, ..Self::new(at, plan, &Inventory::new(), clock) }
     }
 
@@ -192,7 +192,7 @@ impl Node {
     }
 
     /// A new process begins from the newest snapshot and replays the log up to `upto`.
-    pub(super) fn start(&mut self, plan: &Plan, log: &Log, upto: LogIndex, now: Moment) -> Result<Effects, Violation> {
+    pub(super) fn start(&mut self, plan: &RunPlan, log: &Log, upto: LogIndex, now: Moment) -> Result<Effects, Violation> {
         self.is_up = true;
         self.began = now;
         self.paused_until = now;

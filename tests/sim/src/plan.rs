@@ -26,7 +26,7 @@ pub(super) enum Policy {
 
 /// One run, before it begins.
 #[derive(Clone, Debug)]
-pub(super) struct Plan {
+pub(super) struct RunPlan {
     pub(super) nodes: usize,
     /// The SKUs that it begins with.
     pub(super) skus: Vec<(CreateSku, SkuOptions)>,
@@ -103,7 +103,7 @@ const HAPPENING: [Fault; 14] = [
 pub(super) const SHOPS: [Operation; 5] =
     [Operation::OwnTerms, Operation::ReturnPart, Operation::ReturnPart, Operation::LongestHold, Operation::RemoveSku];
 
-impl Plan {
+impl RunPlan {
     /// Lets buyers join lines. `are_guarded`: places are also removed and lowered.
     pub(super) fn draw_lines(&mut self, random: &mut Random, are_guarded: bool) {
         self.operations.extend([Operation::JoinLine; 5]);

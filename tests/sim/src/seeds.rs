@@ -2,7 +2,7 @@
 
 use holdfast_inventory::{Level, Millis};
 
-use super::plan::{Plan, SHOPS, half_of};
+use super::plan::{RunPlan, SHOPS, half_of};
 use super::random::Random;
 use super::tally::{Act, Operation};
 
@@ -21,7 +21,7 @@ pub const SEATS_FROM: u64 = 4_000_000_000;
 /// The million seeds from this one on all change what is sold. Of the others, but for the four ranges above, seven in 23 do.
 pub const CHANGES_FROM: u64 = 6_000_000_000;
 
-impl Plan {
+impl RunPlan {
     /// The run of a seed. Half of all seeds also use a random half of what `Level::SHOPS` added. A quarter changes members, in a random
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
     pub(super) fn of_seed(seed: u64, random: &mut Random) -> Self {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use holdfast_inventory::steward::{Objection, Peer, Plan, Step, Steward, View};
+use holdfast_inventory::steward::{MembershipPlan, Objection, Peer, Step, Steward, View};
 use holdfast_inventory::{Command, Level, MemberCommand, MemberRecords, Membership, Millis, NodeId, Stay, codec};
 
 use super::World;
@@ -41,7 +41,7 @@ impl World {
     }
 
     /// What a leader's steward would do if these were the member records.
-    pub(super) fn plan_of(&self, leader: usize, records: &MemberRecords) -> Plan {
+    pub(super) fn plan_of(&self, leader: usize, records: &MemberRecords) -> MembershipPlan {
         let node = &self.nodes[leader];
         node.steward.plan(node.moment(self.now), &View { leader: node.id, records, peers: &self.peers(leader, None) })
     }

@@ -20,7 +20,7 @@ use super::members::MOST_JOINED;
 use super::node::{Effects, Node};
 use super::oracle::Record;
 use super::payments::Payments;
-use super::plan::Plan;
+use super::plan::RunPlan;
 use super::random::Random;
 use super::roster::Roster;
 use super::tally::{Fault, Seen, Tally};
@@ -76,7 +76,7 @@ pub(super) enum Event {
 
 /// See the top of the file.
 pub(super) struct World {
-    pub(super) plan: Plan,
+    pub(super) plan: RunPlan,
     pub(super) random: Random,
     pub(super) now: Moment,
     queue: BTreeMap<(Moment, u64), Event>,
@@ -106,7 +106,7 @@ pub(super) struct World {
 }
 
 impl World {
-    pub(super) fn new(plan: Plan, mut random: Random, trace: Trace) -> Self {
+    pub(super) fn new(plan: RunPlan, mut random: Random, trace: Trace) -> Self {
         let founders: Vec<NodeId> = (1..=plan.nodes as u64).map(NodeId).collect();
         let mut log = Log::new(Membership::of_voters(&founders));
         let head = found(&plan, &founders, &mut log);

@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::limits::{BRIEF_HOLD_MS, BURST_BUYERS, BURST_TICK, BUYERS, PERSISTENT};
-use super::plan::Plan;
+use super::plan::RoundPlan;
 use super::wires::Wires;
 use crate::nodes::Nodes;
 
@@ -48,7 +48,7 @@ pub struct Burst {
 
 impl Crowd {
     /// Buyers for these nodes, in a round with this plan. `seed` decides what they do.
-    pub fn new(nodes: Arc<Nodes>, plan: Option<&Plan>, seed: u64) -> Arc<Crowd> {
+    pub fn new(nodes: Arc<Nodes>, plan: Option<&RoundPlan>, seed: u64) -> Arc<Crowd> {
         let (wires, actor) = Wires::to(Arc::clone(&nodes), plan, seed);
         Arc::new(Crowd { actor, wires, nodes, tour: plan.filter(|plan| !plan.begins_at_level_0()).map(|_| Tour::endless(BRIEF_HOLD_MS)) })
     }

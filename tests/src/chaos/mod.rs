@@ -61,7 +61,7 @@ use tokio::time::Instant;
 use self::fault::{FaultKind, Made};
 use self::machine::Machine;
 use self::nemesis::Nemesis;
-use self::plan::Plan;
+use self::plan::RoundPlan;
 use self::round::Round;
 use self::tally::Tally;
 use crate::skip;
@@ -110,7 +110,7 @@ impl Chaos {
             if due.is_empty() || is_spare && spare_rounds == 0 {
                 break;
             }
-            let (apart, usual) = (Plan::apart(&due, number), Plan::with(&due, &can, number));
+            let (apart, usual) = (RoundPlan::apart(&due, number), RoundPlan::with(&due, &can, number));
             // Both times are fixed first: a slow cluster may overrun, and must not take the round's place.
             let lasting = if is_spare { self.lasting } else { left }.min(limits::ROUND);
             spare_rounds -= u32::from(is_spare && (!apart.is_empty() || usual.is_some()));
@@ -140,7 +140,7 @@ impl Chaos {
     }
 
     /// The command that repeats a round with the same choices.
-    fn command(&self, plan: &Plan, lasting: Duration, first: &[FaultKind]) -> String {
+    fn command(&self, plan: &RoundPlan, lasting: Duration, first: &[FaultKind]) -> String {
         let list = |kinds: &[FaultKind]| kinds.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
         let (round, kinds) = (plan.number, list(&plan.kinds));
         let first = if first.is_empty() { String::new() } else { format!(" --first {}", list(first)) };

@@ -199,7 +199,7 @@ fn told(kind: FaultKind, made: &Result<Made>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chaos::plan::Plan;
+    use crate::chaos::plan::RoundPlan;
 
     fn rest(kinds: &[FaultKind]) -> Vec<FaultKind> {
         kinds.iter().copied().filter(|kind| !faults::is_often(*kind)).collect()
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn two_rounds_begin_with_every_kind_once_and_a_round_is_the_same_alone() {
-        let all = Plan::of(FaultKind::ALL, 4).unwrap().faults();
+        let all = RoundPlan::of(FaultKind::ALL, 4).unwrap().faults();
         let draws = |round: u64| {
             let half = if round == 5 { rest(&all).len() / 2 } else { rest(&all).len().div_ceil(2) };
             let mut nemesis = Nemesis::new(all.clone(), 7, round);
@@ -251,7 +251,7 @@ mod tests {
     #[test]
     fn kinds_that_have_not_fired_come_first() {
         for seed in 0..20 {
-            let mut nemesis = Nemesis::new(Plan::of(FaultKind::ALL, 2).unwrap().faults(), seed, 2);
+            let mut nemesis = Nemesis::new(RoundPlan::of(FaultKind::ALL, 2).unwrap().faults(), seed, 2);
             nemesis.prefer(&[FaultKind::F5, FaultKind::F27]);
             let draws: Vec<_> = std::iter::from_fn(|| nemesis.draw()).filter(|kind| !faults::is_often(*kind)).take(3).collect();
             assert_eq!(draws, [FaultKind::F40, FaultKind::F27, FaultKind::F5]);

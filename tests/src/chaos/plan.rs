@@ -18,7 +18,7 @@ const ROUTINES: [&[FaultKind]; 4] = [
 
 /// The plan of one round.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
+pub struct RoundPlan {
     /// Its number in the run.
     pub number: u64,
     /// Its faults and routines.
@@ -27,10 +27,10 @@ pub struct Plan {
     pub on_cables: bool,
 }
 
-impl Plan {
+impl RoundPlan {
     /// The round with faults one after another, if any of `asked` belongs there. Some faults need proxies and one needs cables, so two rounds
     /// with the ones and two with the other take turns.
-    pub fn of(asked: &[FaultKind], number: u64) -> Option<Plan> {
+    pub fn of(asked: &[FaultKind], number: u64) -> Option<RoundPlan> {
         let (needs_proxies, place) = (|kind: &FaultKind| faults::needs_proxies(*kind), (number % 4) as usize);
         let on_cables = asked.contains(&F27) && (place >= 2 || !asked.iter().any(needs_proxies));
         let fits = |kind: &FaultKind| match *kind {
@@ -43,23 +43,23 @@ impl Plan {
             kind => !(on_cables && needs_proxies(&kind)),
         };
         let kinds: Vec<FaultKind> = asked.iter().copied().filter(fits).collect();
-        (!kinds.is_empty()).then_some(Plan { number, kinds, on_cables })
+        (!kinds.is_empty()).then_some(RoundPlan { number, kinds, on_cables })
     }
 
     /// The same for the kinds that are still `due`, if any of them belongs there. Every routine of `asked` goes on beside them. Routines
     /// begin their acts during faults, so without a due fault the round has all.
-    pub fn with(due: &[FaultKind], asked: &[FaultKind], number: u64) -> Option<Plan> {
+    pub fn with(due: &[FaultKind], asked: &[FaultKind], number: u64) -> Option<RoundPlan> {
         let has_fault = due.iter().any(|kind| !faults::is_routine(*kind) && !faults::has_own_cluster(*kind));
         let kinds: Vec<FaultKind> =
             asked.iter().copied().filter(|kind| !has_fault || due.contains(kind) || faults::is_routine(*kind)).collect();
-        Plan::of(&kinds, number).filter(|plan| due.iter().any(|kind| plan.has(*kind)))
+        RoundPlan::of(&kinds, number).filter(|plan| due.iter().any(|kind| plan.has(*kind)))
     }
 
     /// The clusters of single kinds that come before that round.
-    pub fn apart(asked: &[FaultKind], number: u64) -> Vec<Plan> {
+    pub fn apart(asked: &[FaultKind], number: u64) -> Vec<RoundPlan> {
         let is_due = asked.iter().all(|kind| faults::has_own_cluster(*kind)) || number.is_multiple_of(APART_EVERY_ROUNDS);
         let kinds = asked.iter().filter(|kind| is_due && faults::has_own_cluster(**kind));
-        kinds.map(|kind| Plan { number, kinds: vec![*kind], on_cables: false }).collect()
+        kinds.map(|kind| RoundPlan { number, kinds: vec![*kind], on_cables: false }).collect()
     }
 
     /// How many nodes found its cluster.
@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn four_rounds_have_every_kind_and_never_proxies_with_cables() {
-        let plans: Vec<Plan> = (0..4).filter_map(|number| Plan::of(FaultKind::ALL, number)).collect();
+        let plans: Vec<RoundPlan> = (0..4).filter_map(|number| RoundPlan::of(FaultKind::ALL, number)).collect();
         let all: BTreeSet<FaultKind> = plans.iter().flat_map(|plan| plan.kinds.clone()).chain([F32, F48]).collect();
         assert_eq!(all.len(), FaultKind::ALL.len());
         for plan in plans {
@@ -136,25 +136,25 @@ mod tests {
             assert_eq!((plan.has(F40), plan.has(F41)), (plan.has(F39), plan.has_secret()));
         }
         assert_eq!(possible(&[F40], &Machine::default()).0, [F40, F39]);
-        assert_eq!(Plan::of(&[F27], 0), Some(Plan { number: 0, kinds: vec![F27], on_cables: true }));
-        assert_eq!(Plan::of(&[F1], 2), Some(Plan { number: 2, kinds: vec![F1], on_cables: false }));
+        assert_eq!(RoundPlan::of(&[F27], 0), Some(RoundPlan { number: 0, kinds: vec![F27], on_cables: true }));
+        assert_eq!(RoundPlan::of(&[F1], 2), Some(RoundPlan { number: 2, kinds: vec![F1], on_cables: false }));
     }
 
     #[test]
     fn a_round_for_due_kinds_has_them_with_its_routines_or_is_left_out() {
-        let with = |due: &[FaultKind], number| Plan::with(due, FaultKind::ALL, number);
+        let with = |due: &[FaultKind], number| RoundPlan::with(due, FaultKind::ALL, number);
         assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49]);
         assert!(with(&[F28], 1).is_none() && with(&[F32], 0).is_none() && with(&[F28], 2).unwrap().has(F1));
-        assert!((0..4).all(|number| with(FaultKind::ALL, number) == Plan::of(FaultKind::ALL, number)));
+        assert!((0..4).all(|number| with(FaultKind::ALL, number) == RoundPlan::of(FaultKind::ALL, number)));
     }
 
     #[test]
     fn a_run_begins_with_the_clusters_of_single_kinds_and_with_every_routine() {
-        let apart = |asked: &[FaultKind], number| Plan::apart(asked, number).into_iter().map(|plan| plan.kinds).collect::<Vec<_>>();
+        let apart = |asked: &[FaultKind], number| RoundPlan::apart(asked, number).into_iter().map(|plan| plan.kinds).collect::<Vec<_>>();
         assert_eq!(apart(FaultKind::ALL, 0), [[F32], [F48]]);
         assert!(apart(FaultKind::ALL, 1).is_empty() && apart(&[F1], 0).is_empty());
-        let first = Plan::of(FaultKind::ALL, 0).unwrap();
+        let first = RoundPlan::of(FaultKind::ALL, 0).unwrap();
         assert!(FaultKind::ALL.iter().filter(|kind| faults::is_routine(**kind)).all(|kind| first.has(*kind)));
-        assert!(apart(&[F32], 3) == [[F32]] && Plan::of(&[F32], 3).is_none());
+        assert!(apart(&[F32], 3) == [[F32]] && RoundPlan::of(&[F32], 3).is_none());
     }
 }

@@ -8,7 +8,7 @@ use anyhow::Result;
 
 use super::authority::{Authority, CERTIFICATE_FILE, KEY_FILE};
 use super::fault::FaultKind;
-use super::plan::Plan;
+use super::plan::RoundPlan;
 use crate::admission::{Admission, Admissions};
 use crate::cluster::Cluster;
 use crate::command_line;
@@ -27,7 +27,7 @@ pub struct Protection {
 
 impl Protection {
     /// Names the files that the nodes of this round need.
-    pub fn configure(plan: &Plan, mut options: ClusterOptions) -> ClusterOptions {
+    pub fn configure(plan: &RoundPlan, mut options: ClusterOptions) -> ClusterOptions {
         if plan.has(FaultKind::F28) {
             options = options.set("access", "secret_file", SECRET_FILE);
         }
@@ -38,7 +38,7 @@ impl Protection {
     }
 
     /// Writes these files for a cluster that has not started yet.
-    pub async fn prepare(plan: &Plan, cluster: &Cluster) -> Result<Protection> {
+    pub async fn prepare(plan: &RoundPlan, cluster: &Cluster) -> Result<Protection> {
         let mut protection = Protection::default();
         if plan.has(FaultKind::F28) {
             run_in(cluster.dir(), &cluster.options().program, &["access", "init"]).await?;

@@ -23,7 +23,7 @@ use super::faults::{Surroundings, slow};
 use super::limits::REMEMBERED_MS;
 use super::machine::Machine;
 use super::nemesis::Nemesis;
-use super::plan::Plan;
+use super::plan::RoundPlan;
 use super::revisit;
 use super::routines::Routines;
 use super::shop;
@@ -44,7 +44,7 @@ pub struct Round<'a> {
     /// Which faults this machine allows.
     pub machine: &'a Machine,
     /// Its faults and its cluster.
-    pub plan: &'a Plan,
+    pub plan: &'a RoundPlan,
     /// Time with faults.
     pub lasting: Duration,
     /// Decides what buyers do.

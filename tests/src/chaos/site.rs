@@ -13,7 +13,7 @@ use tokio::process::Command;
 use super::fault::FaultKind;
 use super::limits::{CLEAN_EVERY_MS, HOSTS, PAST, REMEMBERED_MS, VERIFIED_WITHIN};
 use super::links::Links;
-use super::plan::Plan;
+use super::plan::RoundPlan;
 use super::protection::Protection;
 use super::slowness::{self, Slowness};
 use crate::cables::Cables;
@@ -54,7 +54,7 @@ pub struct Site {
 
 impl Site {
     /// Prepares the cluster of this plan; if `on_disks`, with a file system for each node.
-    pub async fn prepare(turn: &Turn, program: &str, plan: &Plan, on_disks: bool) -> Result<Site> {
+    pub async fn prepare(turn: &Turn, program: &str, plan: &RoundPlan, on_disks: bool) -> Result<Site> {
         let on_cables = plan.on_cables;
         let room = TempDir::with_prefix("holdfast-chaos-")?;
         let disks = PowerCutDisk::several(room.path(), if on_disks { plan.founders().into() } else { 0 }).await?;
@@ -90,7 +90,7 @@ impl Site {
     }
 
     /// Starts the nodes, with the clocks of the past if the plan has one, and waits until all serve.
-    pub async fn open(&mut self, plan: &Plan) -> Result<()> {
+    pub async fn open(&mut self, plan: &RoundPlan) -> Result<()> {
         if plan.has_past() {
             let how = Start { more: vec![format!("--clock-offset-ms=-{}", PAST.as_millis())], ..Start::default() };
             self.ids().into_iter().try_for_each(|id| self.cluster.spawn_as(id, &how))?;

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::fault::FaultKind;
 use super::limits::{BRIEF_HOLD_MS, IMPATIENT_MS, INSISTED_FOR, REMEMBERED_MS, SALE, TICKET_HOLD_MS};
-use super::plan::Plan;
+use super::plan::RoundPlan;
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, TOKEN_LIFE};
 use crate::nodes::Nodes;
@@ -35,7 +35,7 @@ pub struct Wires {
 
 impl Wires {
     /// The driver for these nodes, and the first actor on its stage.
-    pub fn to(nodes: Arc<Nodes>, plan: Option<&Plan>, seed: u64) -> (Arc<Wires>, Actor) {
+    pub fn to(nodes: Arc<Nodes>, plan: Option<&RoundPlan>, seed: u64) -> (Arc<Wires>, Actor) {
         let scale = Scale {
             span: SALE,
             attempt_within: ATTEMPT_WITHIN,
@@ -46,7 +46,7 @@ impl Wires {
             regulars: 300,
             has_notes: false,
             veterans: 32,
-            forgets: plan.is_some_and(Plan::forgets),
+            forgets: plan.is_some_and(RoundPlan::forgets),
             keeps_orders: false,
             remembers_ms: Some(REMEMBERED_MS),
             tokens_end: UNIX_EPOCH.elapsed().unwrap_or_default() + TOKEN_LIFE,

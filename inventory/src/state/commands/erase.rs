@@ -20,12 +20,12 @@ use crate::{
 };
 
 /// A validated erasure: those of its orders and places that are not erased yet.
-struct Plan {
+struct ErasureDecision {
     orders: BTreeSet<Packed>,
     places: Vec<PlaceRef>,
 }
 
-impl Plan {
+impl ErasureDecision {
     fn done(&self) -> UpkeepDone {
         let [orders, places] = [self.orders.len(), self.places.len()].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
         UpkeepDone { changed: true, orders, places }
@@ -47,7 +47,7 @@ impl Inventory {
     /// Validates an erasure of any size without applying it, and returns what it would erase. Validate the whole erasure before proposing
     /// its first [piece](Erasure::pieces): the newest order decides whether the buyer is still active, and that order is in the last piece.
     pub fn judge_erasure(&self, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
-        self.plan_erasure(erasure).map(|plan| plan.done())
+        self.decide_erasure(erasure).map(|decision| decision.done())
     }
 
     /// Builds the command for one piece of an erasure, in the form that the cluster's level allows. `read` must look up an order and its
@@ -84,9 +84,9 @@ impl Inventory {
 
     pub(in crate::state) fn erase_buyer(&mut self, cx: &mut EntryContext, command: &BuyerErasure) -> Result<UpkeepDone, UpkeepRefusal> {
         let BuyerErasure { erasure, buyer, contents } = command;
-        let plan = self.plan_piece(erasure)?;
+        let decision = self.decide_piece(erasure)?;
         let mut masked = Vec::new();
-        for (at, record) in plan.orders.iter().filter_map(|at| Some((*at, self.orders.get(*at)?))) {
+        for (at, record) in decision.orders.iter().filter_map(|at| Some((*at, self.orders.get(*at)?))) {
             let content = contents.iter().find(|content| content.order == at.order() && content.named.0 == record.content);
             masked.push((at, content.ok_or(UpkeepRefusal::OrderChanged)?.masked));
         }
@@ -98,16 +98,16 @@ impl Inventory {
             }
         }
         if self.has_counts(*buyer) && !planted::is(Planted::ErasedStaysCounted) {
-            plan.orders.iter().for_each(|at| self.erased_buyers.insert(*at, *buyer));
+            decision.orders.iter().for_each(|at| self.erased_buyers.insert(*at, *buyer));
         }
-        Ok(self.erase(cx, plan))
+        Ok(self.erase(cx, decision))
     }
 
     pub(in crate::state) fn erase_and_forget(&mut self, cx: &mut EntryContext, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
-        let plan = self.plan_piece(erasure)?;
+        let decision = self.decide_piece(erasure)?;
         // Validation is done: change the state.
-        plan.orders.iter().for_each(|at| self.forget_keyless(*at));
-        Ok(self.erase(cx, plan))
+        decision.orders.iter().for_each(|at| self.forget_keyless(*at));
+        Ok(self.erase(cx, decision))
     }
 
     /// Detects a request that carries the buyer's name of an erased order. A node that had not yet applied the erasure has then put the
@@ -119,23 +119,23 @@ impl Inventory {
         }
     }
 
-    fn erase(&mut self, cx: &mut EntryContext, plan: Plan) -> UpkeepDone {
-        let done = plan.done();
-        for at in plan.orders {
+    fn erase(&mut self, cx: &mut EntryContext, decision: ErasureDecision) -> UpkeepDone {
+        let done = decision.done();
+        for at in decision.orders {
             self.erased.pages_mut().insert(at, ());
         }
-        for place in plan.places {
+        for place in decision.places {
             self.erase_place(cx, place);
         }
         self.latest.erasure = Some(EntryAt { index: cx.index, stamp: cx.clock });
         done
     }
 
-    fn plan_piece(&self, erasure: &Erasure) -> Result<Plan, UpkeepRefusal> {
-        if erasure.size() > MAX_ERASED_AT_ONCE { Err(UpkeepRefusal::OutOfBounds) } else { self.plan_erasure(erasure) }
+    fn decide_piece(&self, erasure: &Erasure) -> Result<ErasureDecision, UpkeepRefusal> {
+        if erasure.size() > MAX_ERASED_AT_ONCE { Err(UpkeepRefusal::OutOfBounds) } else { self.decide_erasure(erasure) }
     }
 
-    fn plan_erasure(&self, erasure: &Erasure) -> Result<Plan, UpkeepRefusal> {
+    fn decide_erasure(&self, erasure: &Erasure) -> Result<ErasureDecision, UpkeepRefusal> {
         // Refuse ids of future entries: an order that later got such an id would count as erased from the start.
         let packed = |order: &OrderRef| Packed::try_new(*order).filter(|_| order.index <= self.last_index);
         let new = erasure.orders.iter().filter(|order| !self.erased.contains(**order));
@@ -150,6 +150,6 @@ impl Inventory {
         if !orders.is_empty() && (self.erased.len() + orders.len()) as u64 > self.more_params.max_erased_orders {
             return Err(UpkeepRefusal::TooManyErased);
         }
-        Ok(Plan { orders, places })
+        Ok(ErasureDecision { orders, places })
     }
 }

@@ -19,7 +19,7 @@ use crate::{Join, Level, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, 
 
 /// What a validated join does: keep the live place, return to the ticket that the buyer left, or append a new ticket. The claim's `picks`
 /// are filled in only when the join is applied.
-enum Plan {
+enum JoinDecision {
     Keep,
     /// The buyer returns to the old ticket. The flag says whether the place now asks for something different.
     Return(Claim, bool),
@@ -28,15 +28,15 @@ enum Plan {
 
 impl Inventory {
     pub(in crate::state) fn join(&mut self, cx: &mut EntryContext, join: &Join<'_>, choices: &[SkuId]) -> Outcome {
-        let (ticket, plan) = match self.judge_join(cx.clock, join, choices) {
+        let (ticket, decision) = match self.judge_join(cx.clock, join, choices) {
             Ok(judged) => judged,
             Err(refusal) => return Outcome::Refused(refusal),
         };
         // Validation is done: change the state.
         let place = PlaceRef { sku: join.sku, ticket };
-        match plan {
-            Plan::Keep => return Outcome::Placed { place, changed: false },
-            Plan::Return(claim, is_other) => {
+        match decision {
+            JoinDecision::Keep => return Outcome::Placed { place, changed: false },
+            JoinDecision::Return(claim, is_other) => {
                 self.change_line(cx, join.sku, |line| {
                     let picks = line.pick(choices);
                     line.places.set(ticket, Claim { picks, ..claim });
@@ -45,7 +45,7 @@ impl Inventory {
                 // line.
                 self.change_mark(place, |mark| mark.changed(mark.by.filter(|_| is_other)).with(None, None));
             }
-            Plan::Append(claim) => {
+            JoinDecision::Append(claim) => {
                 self.freeze_if_due(cx, join.sku);
                 let receipt = Hashes::new(*self.secret()).receipt(place, &join.buyer);
                 self.change_line(cx, join.sku, |line| {
@@ -57,7 +57,7 @@ impl Inventory {
         Outcome::Placed { place, changed: true }
     }
 
-    fn judge_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, Plan), Refusal> {
+    fn judge_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, JoinDecision), Refusal> {
         // The HTTP interface rejects longer names. Refuse them here too, because they would not fit in a page of places.
         let sku = self
             .skus
@@ -70,20 +70,22 @@ impl Inventory {
             |claim: Claim| (u32::from(claim.quantity), claim.confirm, &*line.goods(claim.picks)) == (join.quantity, join.confirm, choices);
         let latest = line.places.find(&join.buyer).and_then(|ticket| Some((PlaceRef { sku: sku.id, ticket }, line.places.get(ticket)?.1)));
         if let Some((place, claim)) = latest.filter(|(place, claim)| self.is_live(*place, claim.status)) {
-            return if is_same(claim) { Ok((place.ticket, Plan::Keep)) } else { Err(Refusal::OtherPlace { place }) };
+            return if is_same(claim) { Ok((place.ticket, JoinDecision::Keep)) } else { Err(Refusal::OtherPlace { place }) };
         }
         let claim = self.judge_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
         let has_share = self.level >= Level::SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
         match latest {
-            Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => Ok((place.ticket, Plan::Return(claim, !is_same(left)))),
+            Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => {
+                Ok((place.ticket, JoinDecision::Return(claim, !is_same(left))))
+            }
             _ if line.head.joined >= line.head.terms.max_places || self.fill_of_places().is_full() => {
                 Err(Refusal::LineFull { sku: sku.id })
             }
             Some((place, _)) if has_share && line.places.tickets_up_to(place.ticket) >= most => {
                 Err(Refusal::TicketsUsed { sku: sku.id, most })
             }
-            _ => Ok((Ticket(line.head.joined), Plan::Append(claim))),
+            _ => Ok((Ticket(line.head.joined), JoinDecision::Append(claim))),
         }
     }
 

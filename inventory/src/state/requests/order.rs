@@ -26,7 +26,7 @@ use crate::{
 };
 
 /// A validated order: everything needed to write its records.
-pub(super) struct Plan<'a> {
+pub(super) struct OrderDecision<'a> {
     /// The lines of the request, and the lines that they imply for the sales above their SKUs.
     pub(super) all: Cow<'a, [Line]>,
     pub(super) key: KeyHash,
@@ -55,8 +55,8 @@ impl Inventory {
         hashes: AskHashes,
     ) -> Outcome {
         match self.judge_order(cx, proposer, ask, (options, do_fit), hashes) {
-            Ok(plan) => {
-                let (order, status) = self.accept(cx, proposer, ask, &plan);
+            Ok(decision) => {
+                let (order, status) = self.accept(cx, proposer, ask, &decision);
                 Outcome::Accepted { order, status }
             }
             Err(outcome) => outcome,
@@ -70,17 +70,17 @@ impl Inventory {
         cx: &mut EntryContext,
         proposer: Proposer,
         ask: &OrderRequest<'_>,
-        plan: &Plan<'_>,
+        decision: &OrderDecision<'_>,
     ) -> (OrderRef, Status) {
-        let options = plan.options;
-        let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, plan);
+        let options = decision.options;
+        let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, decision);
         if !options.is_empty() {
             // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
             let runs = |line: &Line| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
-            let is_presold = self.level >= Level::CHAINS && options.presale().is_some() && plan.all.iter().any(runs);
+            let is_presold = self.level >= Level::CHAINS && options.presale().is_some() && decision.all.iter().any(runs);
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
             cx.annotate_with(order, options.iter().filter(is_noted));
-            if let Some(name) = options.presale().filter(|_| plan.hold.is_some() && self.level >= Level::CHANGES) {
+            if let Some(name) = options.presale().filter(|_| decision.hold.is_some() && self.level >= Level::CHANGES) {
                 self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
             }
         }
@@ -103,7 +103,7 @@ impl Inventory {
         while planted::is(Planted::ServeEachChoice) && self.keys.get(key).is_some() {
             key.0 = key.0.wrapping_add(1);
         }
-        let plan = Plan {
+        let decision = OrderDecision {
             all: self.with_implied(&lines),
             key,
             fingerprint,
@@ -115,7 +115,7 @@ impl Inventory {
             options: &OrderOptions::default(),
         };
         // No session has this number, so all units come from the pool.
-        self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &plan).0
+        self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &decision).0
     }
 
     fn judge_order<'a>(
@@ -125,7 +125,7 @@ impl Inventory {
         ask: &'a OrderRequest<'_>,
         (options, do_fit): (&'a OrderOptions, bool),
         hashes: AskHashes,
-    ) -> Result<Plan<'a>, Outcome> {
+    ) -> Result<OrderDecision<'a>, Outcome> {
         let (clock, AskHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
         let buyer = self.judge_request(clock, ask, do_fit, hashes)?;
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
@@ -140,7 +140,7 @@ impl Inventory {
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
         };
-        Ok(Plan {
+        Ok(OrderDecision {
             all,
             key,
             fingerprint,
@@ -226,7 +226,7 @@ impl Inventory {
         proposer: Proposer,
         buyer: &str,
         lines: &Lines,
-        plan: &Plan<'_>,
+        decision: &OrderDecision<'_>,
     ) -> (OrderRef, Status) {
         let index = if planted::is(Planted::IdOfTheEntryBefore) { self.last_index } else { cx.index };
         let order = Order {
@@ -235,18 +235,18 @@ impl Inventory {
             lines: Lines::from_slice(lines),
             created: cx.clock,
             node: proposer.node,
-            key: plan.key,
-            previous: plan.previous,
+            key: decision.key,
+            previous: decision.previous,
         };
-        let taken = if plan.hold.is_some() { Taken::Held } else { Taken::Confirmed };
-        self.take_units(cx, proposer.session, &plan.all, taken);
-        if let Some(seats) = &plan.seats {
+        let taken = if decision.hold.is_some() { Taken::Held } else { Taken::Confirmed };
+        self.take_units(cx, proposer.session, &decision.all, taken);
+        if let Some(seats) = &decision.seats {
             self.flip_seats(seats, Use::Free, taken.into());
         }
-        let status = self.remember(cx, &order, plan);
+        let status = self.remember(cx, &order, decision);
         let at = order.at;
         cx.record(EventKind::Accepted { order, status });
-        cx.annotate_seats(at, plan.seats.clone());
+        cx.annotate_seats(at, decision.seats.clone());
         (at, status)
     }
 
@@ -265,34 +265,34 @@ impl Inventory {
     }
 
     /// Writes the records of a new order.
-    fn remember(&mut self, cx: &EntryContext, order: &Order, plan: &Plan<'_>) -> Status {
+    fn remember(&mut self, cx: &EntryContext, order: &Order, decision: &OrderDecision<'_>) -> Status {
         let at = packed(order.at);
-        let phase = if plan.hold.is_some() { Phase::Held } else { Phase::Confirmed };
-        let content = hashing::order_fingerprint(self.secret(), order, plan.seats.as_deref().unwrap_or_default());
+        let phase = if decision.hold.is_some() { Phase::Held } else { Phase::Confirmed };
+        let content = hashing::order_fingerprint(self.secret(), order, decision.seats.as_deref().unwrap_or_default());
         let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false };
-        let status = if let Some(ttl) = plan.hold {
-            let notes = Some(HoldNotes::of(plan.options));
-            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: plan.extended, notes };
+        let status = if let Some(ttl) = decision.hold {
+            let notes = Some(HoldNotes::of(decision.options));
+            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: decision.extended, notes };
             // The allocator usually places the next orders right after this one, so prefetch that memory.
             prefetch_ahead(&held.order.created, size_of::<Order>());
             let status = held.status();
             self.hold_deadlines.push(held.until, at);
             self.held.push(at, Hold::new(held));
-            if let Some(seats) = &plan.seats {
+            if let Some(seats) = &decision.seats {
                 self.maps.holds.push(at, Arc::clone(seats));
             }
             status
         } else {
             record.keep_key_until(key_kept_until(self.params(), phase, cx.clock, cx.clock));
-            self.key_deadlines.push(record.key_until(), plan.key);
+            self.key_deadlines.push(record.key_until(), decision.key);
             Status::Confirmed
         };
         self.orders.push(at, record);
-        self.keys.add(plan.key, KeyEntry { order: at, fingerprint: plan.fingerprint, buyer: plan.buyer });
-        if plan.previous.is_none() {
-            self.buyers.add(plan.buyer, Buyer::bought_first(at, &plan.all));
+        self.keys.add(decision.key, KeyEntry { order: at, fingerprint: decision.fingerprint, buyer: decision.buyer });
+        if decision.previous.is_none() {
+            self.buyers.add(decision.buyer, Buyer::bought_first(at, &decision.all));
         } else {
-            self.buyers.update(plan.buyer, |buyer| buyer.note(at, &plan.all));
+            self.buyers.update(decision.buyer, |buyer| buyer.note(at, &decision.all));
         }
         status
     }

@@ -34,7 +34,7 @@ use crate::{
 };
 
 /// A validated partial return: the changes to make.
-struct Plan<'a> {
+struct ReturnDecision<'a> {
     key: KeyHash,
     /// The quota key that this return occupies, if a buyer made it with a token.
     share: Option<KeyHash>,
@@ -56,24 +56,24 @@ impl Inventory {
         phase: Phase,
         options: &OrderOptions,
     ) -> Outcome {
-        let mut plan = match self.judge_part(cx, part, phase, options) {
-            Ok(plan) => plan,
+        let mut decision = match self.judge_part(cx, part, phase, options) {
+            Ok(decision) => decision,
             Err(outcome) => return outcome,
         };
         // Validation is done: change the state.
-        for key in [plan.key].into_iter().chain(plan.share) {
-            self.parts.add(key, PartEntry { order: plan.found.at, fingerprint: plan.fingerprint });
+        for key in [decision.key].into_iter().chain(decision.share) {
+            self.parts.add(key, PartEntry { order: decision.found.at, fingerprint: decision.fingerprint });
             self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
         }
-        let off = std::mem::take(&mut plan.off);
+        let off = std::mem::take(&mut decision.off);
         let status = match phase {
-            _ if !plan.left.is_empty() => self.reduce(cx, part, plan, options.seats()),
+            _ if !decision.left.is_empty() => self.reduce(cx, part, decision, options.seats()),
             Phase::Held => {
-                self.end_hold(cx, plan.found.at, Phase::Released);
+                self.end_hold(cx, decision.found.at, Phase::Released);
                 Status::Released
             }
             _ => {
-                self.return_confirmed(cx, plan.found.at, Ended::from(plan.content), options.seats());
+                self.return_confirmed(cx, decision.found.at, Ended::from(decision.content), options.seats());
                 Status::Cancelled
             }
         };
@@ -88,7 +88,7 @@ impl Inventory {
         part: &'a Part<'_>,
         phase: Phase,
         options: &OrderOptions,
-    ) -> Result<Plan<'a>, Outcome> {
+    ) -> Result<ReturnDecision<'a>, Outcome> {
         let Some(content) = &part.step.content else { return Err(Outcome::Refused(Refusal::UnknownOrder)) };
         self.note_texts_of_erased(cx, &part.step);
         let hashes = Hashes::new(*self.secret());
@@ -103,7 +103,7 @@ impl Inventory {
         let off = self.judge_write_off(if options.writes_off() { &part.lines } else { &[] }, &seats.back).map_err(Outcome::Refused)?;
         let share =
             (*options.author() == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
-        Ok(Plan { key, share, fingerprint, found, content, left, seats, off })
+        Ok(ReturnDecision { key, share, fingerprint, found, content, left, seats, off })
     }
 
     /// Finds an unused key in the buyer's quota of partial returns.
@@ -162,8 +162,8 @@ impl Inventory {
     }
 
     /// Returns the units of a partial return that leaves some units in the order. The order's status does not change.
-    fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, plan: Plan<'_>, had: &[Seated]) -> Status {
-        let Plan { found, content, left, seats: Divided { kept, back }, .. } = plan;
+    fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, decision: ReturnDecision<'_>, had: &[Seated]) -> Status {
+        let ReturnDecision { found, content, left, seats: Divided { kept, back }, .. } = decision;
         let (status, from) = match &found.held {
             Some(held) => (held.status(), Taken::Held),
             None => (Status::Confirmed, Taken::Confirmed),

@@ -12,7 +12,7 @@ use std::borrow::Cow;
 
 use super::basket::{Basket, Hours};
 use super::exchange::units_of;
-use super::order::Plan;
+use super::order::OrderDecision;
 use super::transition::{Ended, Found, wrong_state};
 use super::write_off::WriteOff;
 use crate::planted::{self, Planted};
@@ -37,7 +37,7 @@ struct Old<'a> {
 struct Change<'a> {
     old: Option<Old<'a>>,
     house: Vec<Seated>,
-    new: Plan<'a>,
+    new: OrderDecision<'a>,
     write_off: WriteOff,
 }
 
@@ -109,7 +109,12 @@ impl Inventory {
         if options.writes_off() {
             write_off = self.judge_given_up((old_lines, old_seats), (&ask.lines, seats.as_deref().unwrap_or_default()))?;
         }
-        Ok(Change { old, house, new: Plan { all, key, fingerprint, buyer: hash, previous, hold, extended, seats, options }, write_off })
+        Ok(Change {
+            old,
+            house,
+            new: OrderDecision { all, key, fingerprint, buyer: hash, previous, hold, extended, seats, options },
+            write_off,
+        })
     }
 
     fn judge_old<'a>(

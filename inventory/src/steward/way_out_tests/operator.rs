@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::states::{LOST, WELL, join, short, steward, taken};
-use crate::steward::{Objection, Peer, Pending, Plan, Step, Steward, View, WayOut};
+use crate::steward::{MembershipPlan, Objection, Peer, Pending, Step, Steward, View, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, Moment, NodeId, RecordChange, Stay};
 
 /// After more refusals than this, the advice is assumed to go in circles.
@@ -132,7 +132,7 @@ impl Operator {
         steward().vet(&view, self.level, command, no_spare)
     }
 
-    fn plan(&self) -> Plan {
+    fn plan(&self) -> MembershipPlan {
         steward().plan(Moment(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
     }
 

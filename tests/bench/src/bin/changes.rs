@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Parser;
-use holdfast_bench::changes::{Part, Plan};
+use holdfast_bench::changes::{ChangesPlan, Part};
 use holdfast_bench::start::{self, Program};
 
 /// Change the members of a cluster while it sells, kill its leader meanwhile, restart it, and fail if a promise is broken.
@@ -24,7 +24,7 @@ struct Args {
 fn main() -> ExitCode {
     let Args { only, quick, program } = Args::parse();
     start::run(async {
-        let plan = if quick { Plan::quick(program.find()?) } else { Plan::whole(program.find()?) };
+        let plan = if quick { ChangesPlan::quick(program.find()?) } else { ChangesPlan::whole(program.find()?) };
         plan.run(if only.is_empty() { &Part::ALL } else { &only }).await
     })
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Parser;
-use holdfast_bench::drop::{Plan, by_button, by_draw};
+use holdfast_bench::drop::{DropPlan, by_button, by_draw};
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::turn::Turn;
 
@@ -30,7 +30,7 @@ fn main() -> ExitCode {
 }
 
 async fn both(args: &Args) -> Result<Verdict> {
-    let (program, turn, plan) = (args.program.find()?, Turn::take().await?, Plan { buyers: args.buyers, pairs: args.pairs });
+    let (program, turn, plan) = (args.program.find()?, Turn::take().await?, DropPlan { buyers: args.buyers, pairs: args.pairs });
     println!("{} buyers, {} pairs in twelve sizes, the leader killed at the opening", plan.buyers, plan.pairs);
     by_button(&turn, &program, plan).await?;
     by_draw(&turn, &program, plan, Duration::from_secs(args.seconds)).await?;

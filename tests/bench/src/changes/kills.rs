@@ -18,7 +18,7 @@ use super::members;
 use super::row::{Row, Table, tell};
 use super::site::Site;
 use super::steps::Steps;
-use super::{Plan, closing};
+use super::{ChangesPlan, closing};
 
 const EXIT_REMOVED: i32 = 4;
 const FOUNDERS: u64 = 3;
@@ -61,7 +61,7 @@ struct Kills {
 }
 
 /// Kills the leader at each moment of each change.
-pub(super) async fn run(turn: &Turn, plan: &Plan) -> Result<Table> {
+pub(super) async fn run(turn: &Turn, plan: &ChangesPlan) -> Result<Table> {
     let site = Site::open(turn, ClusterOptions::new(&plan.program), plan.during_kills).await?;
     let mut kills = Kills { site, guest: None, notes: Vec::new(), longest: Duration::ZERO, count: 0 };
     let stuck = kills.all(plan.all_moments).await.err();

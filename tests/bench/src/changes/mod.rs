@@ -55,7 +55,7 @@ impl Part {
 
 /// How much is measured.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct ChangesPlan {
     /// The program under test.
     pub program: String,
     /// Orders per second during changes, as a part of the plateau.
@@ -72,16 +72,24 @@ pub struct Plan {
     pub restarts: u32,
 }
 
-impl Plan {
+impl ChangesPlan {
     /// Some eight minutes.
-    pub fn whole(program: String) -> Plan {
+    pub fn whole(program: String) -> ChangesPlan {
         let (part_of_plateau, during_kills, during_restarts) = (0.45, 500.0, 2_000.0);
-        Plan { program, part_of_plateau, before: Duration::from_secs(10), during_kills, during_restarts, all_moments: true, restarts: 20 }
+        ChangesPlan {
+            program,
+            part_of_plateau,
+            before: Duration::from_secs(10),
+            during_kills,
+            during_restarts,
+            all_moments: true,
+            restarts: 20,
+        }
     }
 
     /// Some three minutes.
-    pub fn quick(program: String) -> Plan {
-        Plan { before: Duration::from_secs(4), all_moments: false, restarts: 2, ..Plan::whole(program) }
+    pub fn quick(program: String) -> ChangesPlan {
+        ChangesPlan { before: Duration::from_secs(4), all_moments: false, restarts: 2, ..ChangesPlan::whole(program) }
     }
 
     /// Runs these parts, and prints a table of each. Returns the worst verdict.

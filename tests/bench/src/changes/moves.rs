@@ -20,7 +20,7 @@ use super::row::{Row, Table, tell};
 use super::site::Site;
 use super::usage::Usage;
 use super::wares::MANY;
-use super::{Plan, closing};
+use super::{ChangesPlan, closing};
 use crate::generator;
 
 const EXIT_REMOVED: i32 = 4;
@@ -49,7 +49,7 @@ struct Moves {
 }
 
 /// Adds two nodes, removes two with the leader, and replaces a dead one.
-pub(super) async fn run(turn: &Turn, plan: &Plan) -> Result<Table> {
+pub(super) async fn run(turn: &Turn, plan: &ChangesPlan) -> Result<Table> {
     let plateau = plateau(turn, &plan.program).await?;
     let rate = plateau * plan.part_of_plateau;
     let site = Site::open(turn, ClusterOptions::new(&plan.program), rate).await?;

@@ -13,13 +13,13 @@ use super::book::Span;
 use super::limits::{CHANGED_WITHIN, GAP, NEAR_ENTRIES, ORDERS_FOR_A_RETRY};
 use super::row::{Row, Table, tell};
 use super::site::Site;
-use super::{Plan, closing};
+use super::{ChangesPlan, closing};
 
 /// What a node has by default to finish its orders.
 const DRAIN_MS: i64 = 10_000;
 
 /// Restarts every node so many times, the leader last.
-pub(super) async fn run(turn: &Turn, plan: &Plan) -> Result<Table> {
+pub(super) async fn run(turn: &Turn, plan: &ChangesPlan) -> Result<Table> {
     let options = ClusterOptions::new(&plan.program).set("http", "drain_timeout_ms", DRAIN_MS);
     let mut site = Site::open(turn, options, plan.during_restarts).await?;
     let (from, mut slowest) = (site.load.now(), Duration::ZERO);

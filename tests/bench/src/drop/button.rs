@@ -10,7 +10,7 @@ use holdfast_harness::operator;
 use holdfast_harness::turn::Turn;
 use serde_json::json;
 
-use super::{Plan, Stage, name_of, wishes};
+use super::{DropPlan, Stage, name_of, wishes};
 use crate::crowd::{self, Caller};
 
 /// One buyer in so many orders both sizes.
@@ -23,7 +23,7 @@ const LATECOMERS: u32 = 100_000;
 const TICKS_PER_SECOND: u64 = 2;
 
 /// Prints the figures. Fails if a promise is broken.
-pub async fn by_button(turn: &Turn, program: &str, plan: Plan) -> Result<()> {
+pub async fn by_button(turn: &Turn, program: &str, plan: DropPlan) -> Result<()> {
     let mut stage = Stage::set(turn, program, plan, Duration::from_secs(8)).await?;
     let (nodes, told) = (stage.cluster.apis(), RefCell::new(BTreeMap::new()));
     stage.open().await?;

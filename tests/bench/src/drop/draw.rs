@@ -10,13 +10,13 @@ use holdfast_harness::wait;
 use hyper::Method;
 use serde_json::json;
 
-use super::{Plan, SALE, Stage, name_of, wishes};
+use super::{DropPlan, SALE, Stage, name_of, wishes};
 use crate::crowd;
 
 const SERVED_WITHIN: Duration = Duration::from_mins(10);
 
 /// Prints the figures. Fails if a promise is broken.
-pub async fn by_draw(turn: &Turn, program: &str, plan: Plan, joining: Duration) -> Result<()> {
+pub async fn by_draw(turn: &Turn, program: &str, plan: DropPlan, joining: Duration) -> Result<()> {
     let (mut stage, line) = (Stage::set(turn, program, plan, joining).await?, format!("/v1/skus/{SALE}/line"));
     let terms = json!({ "order": "draw", "draw_at": stage.opens_at, "max_places": plan.buyers, "any_name": true });
     http::call(stage.cluster.admin(1), &Call::new(Method::PUT, &line).json(&terms)).await?.expect(200)?;

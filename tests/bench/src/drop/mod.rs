@@ -33,7 +33,7 @@ const RARE: u32 = 10_000;
 
 /// The size of the drop.
 #[derive(Clone, Copy, Debug)]
-pub struct Plan {
+pub struct DropPlan {
     /// Buyers, numbered from 0.
     pub buyers: u32,
     /// Pairs of all sizes.
@@ -43,7 +43,7 @@ pub struct Plan {
 /// A cluster with the sale.
 struct Stage {
     cluster: Cluster,
-    plan: Plan,
+    plan: DropPlan,
     opening: Instant,
     opens_at: Time,
     /// A node that stays up.
@@ -65,7 +65,7 @@ fn wishes(buyer: u32) -> [usize; 2] {
 }
 
 impl Stage {
-    async fn set(turn: &Turn, program: &str, plan: Plan, opens_in: Duration) -> Result<Self> {
+    async fn set(turn: &Turn, program: &str, plan: DropPlan, opens_in: Duration) -> Result<Self> {
         let cluster = Cluster::start(turn, ClusterOptions::new(program)).await?;
         let (opening, now) = (Instant::now() + opens_in, SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?);
         let opens_at = Time((now + opens_in).as_millis().try_into()?);

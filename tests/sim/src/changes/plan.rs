@@ -2,11 +2,11 @@
 
 use holdfast_inventory::{Level, Millis};
 
-use crate::plan::{Plan, half_of};
+use crate::plan::{RunPlan, half_of};
 use crate::random::Random;
 use crate::tally::Operation;
 
-impl Plan {
+impl RunPlan {
     /// Comes after all else. It adds lines and seats to many runs, because most rules of a change are about these.
     pub(crate) fn draw_changes(&mut self, random: &mut Random) {
         if !self.uses_lines() && random.chance(200) {

@@ -2,14 +2,14 @@
 
 use holdfast_inventory::{CreateSku, LateConfirm, Millis, Presale, SettingsPatch, SkuId, SkuOption, SkuOptions, Stamp};
 
-use crate::plan::{BEGIN, Plan, half_of, name};
+use crate::plan::{BEGIN, RunPlan, half_of, name};
 use crate::random::Random;
 use crate::tally::Operation;
 
 /// The names that presales may have.
 pub(super) const PRESALES: [&str; 2] = ["fans", "club"];
 
-impl Plan {
+impl RunPlan {
     /// Replaces the SKUs: first come the sales, then the goods. A third of these runs has presales, and a third a line over a sale.
     pub(crate) fn draw_sales(&mut self, random: &mut Random) {
         let (has_presales, has_line) = random.one([(false, false), (true, false), (false, true)]);

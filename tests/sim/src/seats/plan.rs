@@ -2,11 +2,11 @@
 
 use holdfast_inventory::{LateConfirm, Millis, Plan as SeatPlan, Row, SkuOption};
 
-use crate::plan::{Plan, half_of};
+use crate::plan::{RunPlan, half_of};
 use crate::random::Random;
 use crate::tally::Operation;
 
-impl Plan {
+impl RunPlan {
     /// Comes last, because a SKU with a plan must have no stock. The first goods always have a map on their path.
     pub(crate) fn draw_seats(&mut self, random: &mut Random) {
         // The first plan needs two words.

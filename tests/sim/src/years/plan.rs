@@ -2,7 +2,7 @@
 
 use holdfast_inventory::{Level, Millis, Secret};
 
-use crate::plan::{Plan, half_of};
+use crate::plan::{RunPlan, half_of};
 use crate::random::Random;
 use crate::tally::{Fault, Operation};
 
@@ -16,7 +16,7 @@ pub(super) const LONGEST_HOLD: u64 = 10_000;
 /// have none. It is the best of the first twelve million numbers.
 const COLLIDING: Secret = Secret(4_204_740_u128.to_le_bytes());
 
-impl Plan {
+impl RunPlan {
     /// Lets orders grow old, and shops cancel them.
     pub(crate) fn draw_years(&mut self, random: &mut Random) {
         // A change of settings is judged with all others, so these are what a configuration may have.

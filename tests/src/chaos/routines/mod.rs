@@ -22,7 +22,7 @@ use super::crowd::Crowd;
 use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49};
 use super::fault::Made;
 use super::limits::{BETWEEN_SALES, PAST};
-use super::plan::Plan;
+use super::plan::RoundPlan;
 use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
@@ -61,7 +61,7 @@ impl Routines {
     ///
     /// A cluster remembers an order for two minutes at least. So for a past its nodes first run with clocks that are behind, and sell. Then
     /// all of them restart with true clocks. To the cluster and to the oracle that is a long stop.
-    pub async fn open(plan: &Plan, site: &mut Site, crowd: &Arc<Crowd>) -> Result<Routines> {
+    pub async fn open(plan: &RoundPlan, site: &mut Site, crowd: &Arc<Crowd>) -> Result<Routines> {
         let mut workloads = Vec::new();
         for (kind, feature) in FEATURES.into_iter().filter(|(kind, _)| plan.has(*kind)) {
             workloads.push((
@@ -87,7 +87,7 @@ impl Routines {
     }
 
     /// Returns when the round is over and each has completed its last act.
-    pub async fn run(&mut self, plan: &Plan) {
+    pub async fn run(&mut self, plan: &RoundPlan) {
         let workloads = std::mem::take(&mut self.workloads).into_iter();
         (self.workloads, self.certificates, self.backups) = tokio::join!(
             join_all(workloads.map(async |(kind, feature, past)| (kind, feature, self.sell(feature, past).await))),
@@ -127,7 +127,7 @@ impl Routines {
     }
 
     /// Checks the rest against the change feeds, and counts what has happened.
-    pub async fn check(mut self, plan: &Plan, turn: &Turn, site: &Site, feeds: &[(u64, Feed)], tally: &mut Tally) {
+    pub async fn check(mut self, plan: &RoundPlan, turn: &Turn, site: &Site, feeds: &[(u64, Feed)], tally: &mut Tally) {
         self.check_each(async |workload| workload.check(feeds).await).await;
         tally.note_all(F39, self.check_exports().await.map(|()| Vec::new()));
         for (kind, feature, sales) in self.workloads {

@@ -10,14 +10,14 @@ use futures_util::{StreamExt, stream};
 use holdfast_client::{Client, ClientError};
 
 use super::limits::{CHANGES_AT_ONCE, MAX_CHANGES_IN_ORDER};
-use super::plan::{Action, Entry, Plan};
+use super::plan::{Action, Entry, ImportPlan};
 use crate::failure::Failure;
 use crate::progress::Progress;
 use crate::sku::create::{Terms, add_missing};
 use crate::sku::stock::Setter;
 
 /// Begins no change after a failure, and waits for those under way. The plan then shows what was done.
-pub(super) async fn all(client: &Client, plan: &mut Plan, terms: &Terms, sale: Option<&str>, setter: Setter) -> Result<(), Failure> {
+pub(super) async fn all(client: &Client, plan: &mut ImportPlan, terms: &Terms, sale: Option<&str>, setter: Setter) -> Result<(), Failure> {
     let changes = plan.count(Action::New) + plan.count(Action::Update);
     let keeps_order = changes <= MAX_CHANGES_IN_ORDER || (sale.is_some() && plan.count(Action::New) > 0);
     let job = Job { client, terms, sale, setter, progress: Progress::of_items("importing", Some(changes)) };
@@ -53,7 +53,7 @@ struct Failed {
 
 impl Job<'_> {
     /// Begins the changes that are not done yet in the order of the sheet, until one fails.
-    async fn run(&self, plan: &mut Plan, at_once: usize) -> Vec<Failed> {
+    async fn run(&self, plan: &mut ImportPlan, at_once: usize) -> Vec<Failed> {
         let failed = &RefCell::new(Vec::new());
         let changes = plan.entries.iter_mut().filter(|entry| matches!(entry.action, Action::New | Action::Update));
         let changes = stream::iter(changes).take_while(|_| ready(failed.borrow().is_empty()));

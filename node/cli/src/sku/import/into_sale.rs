@@ -6,7 +6,7 @@ use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{SaleState, SkuInfo, SkuKind};
 use thiserror::Error;
 
-use super::plan::{Action, Entry, Plan};
+use super::plan::{Action, Entry, ImportPlan};
 use crate::output::{counted, word};
 
 /// Why the name in `--sale` is no sale.
@@ -38,7 +38,7 @@ impl<'a> Target<'a> {
     }
 
     /// Notes the rows whose SKU exists outside the sale, where an import leaves it.
-    pub(super) fn note(&self, plan: &mut Plan) {
+    pub(super) fn note(&self, plan: &mut ImportPlan) {
         let inside = self.under(self.sale);
         for entry in plan.entries.iter_mut().filter(|entry| is_outside(entry, &inside)) {
             entry.add_note(&format!("not in {}", self.sale.sku));
@@ -46,7 +46,7 @@ impl<'a> Target<'a> {
     }
 
     /// What the user may not expect.
-    pub(super) fn remarks(&self, plan: &Plan) -> Vec<String> {
+    pub(super) fn remarks(&self, plan: &ImportPlan) -> Vec<String> {
         let (name, inside) = (&self.sale.sku, self.under(self.sale));
         let outside = plan.entries.iter().filter(|entry| is_outside(entry, &inside)).count() as u64;
         let remarks = [
@@ -78,7 +78,7 @@ impl<'a> Target<'a> {
         self.path(self.sale).find(|sale| sale.seating.is_some())
     }
 
-    pub(super) fn fault(&self, plan: &Plan) -> Option<String> {
+    pub(super) fn fault(&self, plan: &ImportPlan) -> Option<String> {
         self.lack_of_room(plan.count(Action::New)).map(|reason| reason + "; nothing was changed")
     }
 

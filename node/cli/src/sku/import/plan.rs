@@ -16,7 +16,7 @@ use crate::sku::stock::way_to_reopen;
 pub(super) const NO_SKU_IN_SHOPIFY: &str = "the row has no SKU: --name-by-handle names it";
 
 #[derive(Debug, Serialize)]
-pub(super) struct Plan {
+pub(super) struct ImportPlan {
     pub(super) source: Source,
     pub(super) encoding: &'static str,
     #[serde(rename = "encoding_guessed")]
@@ -127,7 +127,7 @@ impl Entry {
     }
 }
 
-impl Plan {
+impl ImportPlan {
     /// Decides about the SKUs that exist already.
     pub(super) fn compare(&mut self, existing: &[SkuInfo], update: bool, close_if_short: bool) {
         let spellings: HashMap<String, &str> = existing.iter().map(|sku| (spelling(&sku.sku), sku.sku.as_str())).collect();

@@ -13,7 +13,7 @@ use super::file::{Row, encoding, sample};
 use super::header::{self, Header, Mismatch};
 use super::hints::Hints;
 use super::limits::{HEADER_WITHIN_ROWS, MAX_PLAN_TEXT_BYTES, MAX_SHEET_ROWS};
-use super::plan::{Action, Entry, Plan};
+use super::plan::{Action, Entry, ImportPlan};
 use super::{list, settle, shape};
 
 /// Why a whole file of SKUs is refused.
@@ -55,11 +55,11 @@ pub(super) struct Found {
 }
 
 /// The plan for a cluster without SKUs. An error concerns the whole file.
-pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<Plan, SheetError> {
+pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<ImportPlan, SheetError> {
     read_finding(bytes, hints, &mut Found::default())
 }
 
-pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, SheetError> {
+pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<ImportPlan, SheetError> {
     match Workbook::open(bytes)? {
         Some(_) if hints.encoding.is_some() => Err(SheetError::EncodingOfWorkbook),
         Some(workbook) => read_workbook(workbook, hints, found),
@@ -68,7 +68,7 @@ pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Re
     }
 }
 
-fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, SheetError> {
+fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<ImportPlan, SheetError> {
     let decoded = encoding::decode(bytes, hints.encoding)?;
     let mut candidates = SEPARATORS.map(|separator| text::rows(&decoded.text, separator).take(HEADER_WITHIN_ROWS).peekable());
     // In the order of their lines, and few at a time: each may be as large as the file.
@@ -91,10 +91,10 @@ fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<Plan, She
             guess.check(entry.line, &entry.sku)?.inspect(|note| entry.add_note(note));
         }
     }
-    Ok(Plan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.guess.is_some(), ..plan })
+    Ok(ImportPlan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.guess.is_some(), ..plan })
 }
 
-fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -> Result<Plan, SheetError> {
+fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -> Result<ImportPlan, SheetError> {
     let (mut sheets, mut closest) = (Vec::new(), Mismatch { closeness: (0, 0), reason: "the workbook is empty".into() });
     let names = workbook.worksheets(hints.sheet.as_deref())?;
     for name in names.iter().cloned() {
@@ -119,7 +119,7 @@ fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -
         [(name, header)] => {
             let (hidden, mut plan) = (workbook.hidden_rows(name), plan(workbook.rows(name)?, header, hints, found)?);
             plan.entries.iter_mut().for_each(|entry| entry.is_hidden = hidden.contains(&entry.line));
-            Ok(Plan { sheet: Some(name.clone()), ..plan })
+            Ok(ImportPlan { sheet: Some(name.clone()), ..plan })
         }
         _ => {
             let names: Vec<String> = sheets.into_iter().map(|(name, _)| name).collect();
@@ -133,7 +133,7 @@ fn plan<'a>(
     header: &Header,
     hints: &Hints,
     found: &mut Found,
-) -> Result<Plan, SheetError> {
+) -> Result<ImportPlan, SheetError> {
     found.header = Some(header.clone());
     let (mut drafts, locations) = (Drafts::new(header, hints), &mut found.locations);
     let is_data = |row: &Row<'_>| row.line > header.line && !header.is_repeated_in(row);
@@ -173,7 +173,7 @@ fn plan<'a>(
         return Err(SheetError::NoSku { line: header.line });
     }
     let [sku_column, stock_column] = [header.sku, header.stock].map(|column| header.headings[column].clone());
-    Ok(Plan {
+    Ok(ImportPlan {
         source: header.source,
         encoding: "UTF-8",
         is_encoding_guessed: false,

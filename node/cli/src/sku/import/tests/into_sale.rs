@@ -18,7 +18,7 @@ fn existing() -> Vec<SkuInfo> {
     vec![tour, floor, sku("adult", r#","sale":"floor","unlimited":true"#), sku("mug", "")]
 }
 
-fn planned(rows: &str) -> super::super::plan::Plan {
+fn planned(rows: &str) -> super::super::plan::ImportPlan {
     let mut plan = sheet::read(format!("sku,stock\n{rows}").as_bytes(), &Hints::default()).unwrap();
     plan.compare(&existing(), false, false);
     plan
