@@ -79,7 +79,7 @@ pub enum Command<'a> {
         /// If set, the command is refused unless the SKU's settings still have this version.
         if_version: Option<Version>,
     },
-    /// Like [`RaiseLevel`](Self::RaiseLevel), to [`Level::MEMBERS`] or higher, but with the initial member records. The records are
+    /// Like [`RaiseLevel`](Self::RaiseLevel), to [`Level::L2_MEMBERS`] or higher, but with the initial member records. The records are
     /// ignored if the state already has some.
     RaiseWithMembers {
         /// The level to raise the cluster to.
@@ -98,7 +98,7 @@ pub enum Command<'a> {
     },
     /// Create, change, draw or end the waiting line of a SKU.
     Line(LineCommand),
-    /// Carry out an operator's command without an author. Every command from [`Level::SAFEGUARDS`] on has only this form and
+    /// Carry out an operator's command without an author. Every command from [`Level::L6_SAFEGUARDS`] on has only this form and
     /// [`By`](Self::By).
     Operate(Box<OperatorCommand>),
 }
@@ -108,7 +108,7 @@ impl Command<'_> {
     pub fn create_sku(create: CreateSku, options: impl Into<SkuOptions>) -> Self {
         match options.into() {
             options if options.is_empty() => Self::CreateSku(create),
-            options if options.level() <= Level::SHOPS => Self::CreateSkuWith { create, more: options.older_form() },
+            options if options.level() <= Level::L1_SHOPS => Self::CreateSkuWith { create, more: options.older_form() },
             options => Self::Operate(Box::new(OperatorCommand::CreateSkuWith { create, options })),
         }
     }
@@ -118,7 +118,7 @@ impl Command<'_> {
     pub fn patch_sku(patch: PatchSku, options: impl Into<SkuOptions>) -> Self {
         match options.into() {
             options if options.is_empty() => Self::PatchSku(patch),
-            options if options.level() <= Level::SHOPS => Self::PatchSkuWith { patch, more: options.older_form() },
+            options if options.level() <= Level::L1_SHOPS => Self::PatchSkuWith { patch, more: options.older_form() },
             options => Self::Operate(Box::new(OperatorCommand::PatchSkuWith { patch, options })),
         }
     }
@@ -144,10 +144,10 @@ impl Command<'_> {
             Self::AdjustStock(adjust) => adjust.key.len() > RELEASED_NAME_BYTES,
             Self::CreateSkuWith { .. } | Self::PatchSkuWith { .. } | Self::RemoveSku { .. } => true,
             Self::Batch(batch) => return batch.requests.iter().map(Request::level).max().unwrap_or_default(),
-            Self::Member(_) => return Level::MEMBERS,
+            Self::Member(_) => return Level::L2_MEMBERS,
             Self::Line(command) => return command.level(),
             Self::By { command, .. } => return command.level(),
-            Self::Operate(command) => return command.level().max(Level::SAFEGUARDS),
+            Self::Operate(command) => return command.level().max(Level::L6_SAFEGUARDS),
             Self::Bootstrap(_)
             | Self::SetSale { .. }
             | Self::OpenSession(_)
@@ -158,7 +158,7 @@ impl Command<'_> {
             | Self::RaiseLevel { .. }
             | Self::RaiseWithMembers { .. } => false,
         };
-        if needs_shops { Level::SHOPS } else { Level::RELEASED }
+        if needs_shops { Level::L1_SHOPS } else { Level::L0_FIRST_RELEASE }
     }
 }
 
@@ -210,10 +210,10 @@ impl Settings {
 /// Longest title, in characters.
 pub const MAX_TITLE_CHARS: usize = 500;
 
-/// Longest title below [`Level::SHOPS`], in characters.
+/// Longest title below [`Level::L1_SHOPS`], in characters.
 pub(crate) const RELEASED_TITLE_CHARS: usize = 200;
 
-/// The serialized form of [`Settings`], in snapshots and in the digest. From [`Level::SHOPS`] on, both append the skipped `options`
+/// The serialized form of [`Settings`], in snapshots and in the digest. From [`Level::L1_SHOPS`] on, both append the skipped `options`
 /// after it.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Settings")]

@@ -56,7 +56,7 @@ pub enum EventKind {
         /// The SKU that sold out.
         sku: SkuId,
     },
-    /// The older form of [`Restocked`](Self::Restocked), written below [`Level::SAFEGUARDS`].
+    /// The older form of [`Restocked`](Self::Restocked), written below [`Level::L6_SAFEGUARDS`].
     BackInStock {
         /// The SKU that has units again.
         sku: SkuId,
@@ -68,7 +68,7 @@ pub enum EventKind {
         /// The buyer's latest order.
         latest: OrderRef,
     },
-    /// The older serialized form of [`Annotated`](Self::Annotated), for the options of [`Level::SHOPS`].
+    /// The older serialized form of [`Annotated`](Self::Annotated), for the options of [`Level::L1_SHOPS`].
     Noted {
         /// The order that the texts belong to.
         order: OrderRef,
@@ -160,7 +160,7 @@ impl EventKind {
     /// Like [`annotated`](Self::annotated). The event shares the texts of the options.
     #[inline]
     pub(crate) fn annotated_with<'a>(order: OrderRef, options: impl Iterator<Item = &'a OrderOption> + Clone) -> Self {
-        if options.clone().any(|option| option.level() > Level::SHOPS) {
+        if options.clone().any(|option| option.level() > Level::L1_SHOPS) {
             return Self::Annotated { order, options: options.cloned().collect() };
         }
         let (mut reference, mut metadata) = (None, None);

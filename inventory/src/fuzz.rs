@@ -137,11 +137,11 @@ pub(crate) fn sold() -> Inventory {
     state
 }
 
-/// The state of `sold`, raised to [`Level::SHOPS`], with a part of the order returned.
+/// The state of `sold`, raised to [`Level::L1_SHOPS`], with a part of the order returned.
 fn sold_in_shops() -> Inventory {
     let mut state = sold();
     let batch = Command::Batch(Batch { session: SessionId(3), seq: Seq(2), requests: requests_of_shops() });
-    for (index, command) in (6..).zip([Command::RaiseLevel { to: Level::SHOPS }, Command::Tick, batch]) {
+    for (index, command) in (6..).zip([Command::RaiseLevel { to: Level::L1_SHOPS }, Command::Tick, batch]) {
         state.apply(LogIndex(index), &Entry::Command(Stamp(1_000), command));
     }
     state
@@ -153,7 +153,7 @@ fn member_commands() -> [Command<'static>; 5] {
     let admission = Admission { node: NodeId(2), disk: DiskId(2), addresses, weight: 1, vote: true, replaces: Some(NodeId(1)) };
     [
         Command::RaiseWithMembers {
-            to: Level::MEMBERS,
+            to: Level::L2_MEMBERS,
             records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
         },
         Command::Member(MemberCommand::Set { node: NodeId(1), change: RecordChange::Drained(true) }),
@@ -163,7 +163,7 @@ fn member_commands() -> [Command<'static>; 5] {
     ]
 }
 
-/// The state of `sold_in_shops`, raised to [`Level::MEMBERS`], with a joining member.
+/// The state of `sold_in_shops`, raised to [`Level::L2_MEMBERS`], with a joining member.
 fn with_members() -> Inventory {
     let mut state = sold_in_shops();
     for command in member_commands().into_iter().take(3) {
@@ -188,10 +188,10 @@ fn acts() -> [Command<'static>; 6] {
     ]
 }
 
-/// The state of `with_members`, raised to [`Level::ACCESS`], with a policy.
+/// The state of `with_members`, raised to [`Level::L3_ACCESS`], with a policy.
 fn governed() -> Inventory {
     let mut state = with_members();
-    for command in [Command::RaiseLevel { to: Level::ACCESS }].into_iter().chain(acts()) {
+    for command in [Command::RaiseLevel { to: Level::L3_ACCESS }].into_iter().chain(acts()) {
         state.apply(LogIndex(state.last_index().0 + 1), &Entry::Command(Stamp(1_000), command));
     }
     state
@@ -207,7 +207,7 @@ fn line_commands() -> [Command<'static>; 6] {
     let next = sold().session(SessionId(3)).expect("opened").last_seq.0 + 1;
     [
         Command::RaiseWithMembers {
-            to: Level::LINES,
+            to: Level::L4_LINES,
             records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
         },
         Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([8; 32]) }),
@@ -218,7 +218,7 @@ fn line_commands() -> [Command<'static>; 6] {
     ]
 }
 
-/// A state at [`Level::LINES`], with a line that is drawn.
+/// A state at [`Level::L4_LINES`], with a line that is drawn.
 fn lined() -> Inventory {
     let mut state = sold();
     for (stamp, command) in (1_000..1_004).zip(line_commands()) {
@@ -249,14 +249,14 @@ fn upkeep() -> [Command<'static>; 6] {
     ]
 }
 
-/// A state at [`Level::YEARS`], with an erased order of a retired SKU.
+/// A state at [`Level::L9_YEARS`], with an erased order of a retired SKU.
 fn aged() -> Inventory {
     let mut state = sold();
     let confirm = Request::Confirm(Transition { order: ORDER, content: None, apply_before: Stamp(u64::MAX) });
     let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
     let early = [
         Command::Batch(Batch { session: SessionId(3), seq: Seq(2), requests: vec![confirm] }),
-        Command::RaiseWithMembers { to: Level::YEARS, records },
+        Command::RaiseWithMembers { to: Level::L9_YEARS, records },
         Command::SetSale { sku: SkuId(0), open: false },
     ];
     let late = [Command::Tick].into_iter().chain(upkeep().into_iter().take(5));
@@ -284,7 +284,7 @@ fn seat_commands() -> [Command<'static>; 6] {
     let batch = |seq, request| Command::Batch(Batch { session: SessionId(3), seq: Seq(seq), requests: vec![request] });
     [
         Command::RaiseWithMembers {
-            to: Level::SEATS,
+            to: Level::L10_SEATS,
             records: vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }],
         },
         plan.command(),
@@ -295,7 +295,7 @@ fn seat_commands() -> [Command<'static>; 6] {
     ]
 }
 
-/// A state at [`Level::SEATS`], with a train that has held and blocked seats.
+/// A state at [`Level::L10_SEATS`], with a train that has held and blocked seats.
 fn seated() -> Inventory {
     let mut state = sold();
     for command in seat_commands().into_iter().take(5) {

@@ -1,4 +1,4 @@
-//! Gaps in the history of orders that an operator has accepted as lost, from [`Level::REPAIRS`](crate::Level::REPAIRS) on.
+//! Gaps in the history of orders that an operator has accepted as lost, from [`Level::L5_REPAIRS`](crate::Level::L5_REPAIRS) on.
 //!
 //! Gaps do not affect the decisions of `apply`. They are replicated so that every node skips and reports the same gaps, instead of
 //! waiting for history that will never arrive. That includes nodes that join later or are restored from a backup.

@@ -19,45 +19,45 @@ pub struct Level(pub u16);
 
 impl Level {
     /// What version 0.1.0 writes.
-    pub const RELEASED: Self = Self(0);
+    pub const L0_FIRST_RELEASE: Self = Self(0);
 
     /// The state forgets a buyer's unit counts `buyer_retention` after the buyer's last idempotency key, unless a SKU with a buyer
     /// limit needs them. Remembered adjustments get their own limit instead of `max_skus`. Orders may have their own hold time and
     /// note, and can be returned in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and
     /// keys may be longer.
-    pub const SHOPS: Self = Self(1);
+    pub const L1_SHOPS: Self = Self(1);
 
     /// Members join, are drained, get or lose their vote, and are removed. The state has a [member record](crate::MemberRecords) for each,
     /// with its weight. [`Command::RaiseWithMembers`](crate::Command::RaiseWithMembers) raises the level to this one, because the state
     /// does not know the disks of the first members.
-    pub const MEMBERS: Self = Self(2);
+    pub const L2_MEMBERS: Self = Self(2);
 
     /// Operators set an [access policy](crate::Policy), and the audit log records their commands.
-    pub const ACCESS: Self = Self(3);
+    pub const L3_ACCESS: Self = Self(3);
 
     /// A SKU may have a [line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
-    pub const LINES: Self = Self(4);
+    pub const L4_LINES: Self = Self(4);
 
     /// Every unfinished membership change can be reverted, and an operator can accept a gap in history that no node can fill.
-    pub const REPAIRS: Self = Self(5);
+    pub const L5_REPAIRS: Self = Self(5);
 
     /// An order keeps the id of its payment, and history records who ends an order. Nobody can bypass a waiting line or manipulate a
     /// draw without leaving a trace. One buyer may fill only a share of the tables that all buyers use.
-    pub const SAFEGUARDS: Self = Self(6);
+    pub const L6_SAFEGUARDS: Self = Self(6);
 
     /// A SKU may be a sale, whose capacity, limit, hours and line cover the SKUs under it. A SKU may have [presales](crate::Presale).
-    pub const SALES: Self = Self(7);
+    pub const L7_SALES: Self = Self(7);
 
     /// The [policy](crate::Policy) may have keys of merchants, which an older build would refuse. `apply` decides as before.
-    pub const MERCHANTS: Self = Self(8);
+    pub const L8_MERCHANTS: Self = Self(8);
 
     /// A confirmed order can be cancelled [at any age](crate::OrderOption::Forgotten). Operators [change parameters](crate::ParamsPatch),
     /// retire SKUs and [erase buyers](crate::Erasure). The policy may have keys for backups alone, and the state notes the newest backup.
     /// Nodes with a cluster secret refuse plain connections of their peers.
-    pub const YEARS: Self = Self(9);
+    pub const L9_YEARS: Self = Self(9);
 
     /// A SKU may have a [plan](crate::Plan) of seats, and stops. Its orders get seats, and operators block some.
-    pub const SEATS: Self = Self(10);
+    pub const L10_SEATS: Self = Self(10);
 
     /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before a SKU
     /// opens, a late confirm must fit the presale of its own order. Operators can change [the capacities](crate::MoreParams) for seat
@@ -66,7 +66,7 @@ impl Level {
     /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. An
     /// order that cannot get adjacent seats gets seats as close together as possible. Operators can [set a stock](crate::SetStock) to a
     /// number, and remove plans.
-    pub const CHANGES: Self = Self(11);
+    pub const L11_CHANGES: Self = Self(11);
 
     /// A replaced order [records a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for
     /// longer](crate::OrderOption::CartBegan), and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units
@@ -78,10 +78,10 @@ impl Level {
     ///
     /// A SKU may have a waiting line before its presales have ended. Presale orders bypass the line, and history records an order's
     /// presale.
-    pub const CHAINS: Self = Self(12);
+    pub const L12_CHAINS: Self = Self(12);
 
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::CHAINS;
+    pub const NEWEST: Self = Self::L12_CHAINS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

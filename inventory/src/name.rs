@@ -8,7 +8,7 @@ use thiserror::Error;
 /// Longest buyer name, in bytes: the longest `sub` that an identity provider may give.
 pub const MAX_BUYER_BYTES: usize = 255;
 
-/// Longest buyer name below [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS), in bytes.
+/// Longest buyer name below [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS), in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 
 /// Longest SKU name, in bytes.
@@ -65,7 +65,7 @@ impl SkuName {
         &self.0
     }
 
-    /// Whether version 0.1.0 accepts this name. Other names need [`Level::SHOPS`](crate::Level::SHOPS).
+    /// Whether version 0.1.0 accepts this name. Other names need [`Level::L1_SHOPS`](crate::Level::L1_SHOPS).
     pub fn is_plain(&self) -> bool {
         check_sku(&self.0).is_ok()
     }
@@ -104,12 +104,12 @@ pub fn check_sku_text(name: &str) -> Result<(), NameError> {
     if matches!(name, "." | "..") { Err(NameError::Dots) } else { Ok(()) }
 }
 
-/// Checks a buyer's name: 1–255 visible ASCII characters. Names of more than 64 need [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
+/// Checks a buyer's name: 1–255 visible ASCII characters. Names of more than 64 need [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS).
 pub fn check_visible(name: &str) -> Result<(), NameError> {
     check_ascii(name, MAX_BUYER_BYTES)
 }
 
-/// Checks an idempotency key: 1–255 visible ASCII characters. Keys of more than 64 need [`Level::SHOPS`](crate::Level::SHOPS).
+/// Checks an idempotency key: 1–255 visible ASCII characters. Keys of more than 64 need [`Level::L1_SHOPS`](crate::Level::L1_SHOPS).
 pub fn check_key(key: &str) -> Result<(), NameError> {
     check_ascii(key, MAX_KEY_BYTES)
 }

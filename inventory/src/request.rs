@@ -42,7 +42,7 @@ pub enum Request<'a> {
         /// Number of units. If the slice has fewer, all of it is returned.
         units: u64,
     },
-    /// The older serialized form of [`Request::With`], for an order with the options of [`Level::SHOPS`].
+    /// The older serialized form of [`Request::With`], for an order with the options of [`Level::L1_SHOPS`].
     OrderWith(#[serde(borrow, with = "crate::with::three_fields")] Box<With<'a>>),
     /// Return a part of a held order.
     ReleasePart(Box<Part<'a>>),
@@ -70,9 +70,9 @@ impl Request<'_> {
     pub fn level(&self) -> Level {
         match self {
             Request::Order(OrderRequest { buyer, .. }) | Request::Join(Join { buyer, .. }) if buyer.len() > MAX_NAME_BYTES => {
-                Level::SAFEGUARDS
+                Level::L6_SAFEGUARDS
             }
-            Request::Order(order) if order.key.len() > RELEASED_NAME_BYTES => Level::SHOPS,
+            Request::Order(order) if order.key.len() > RELEASED_NAME_BYTES => Level::L1_SHOPS,
             Request::OrderWith(with) | Request::With(with) => with.request.level().max(self.since()),
             _ => self.since(),
         }
@@ -101,11 +101,11 @@ impl Request<'_> {
             | Request::Release(_)
             | Request::Cancel(_)
             | Request::Extend(_)
-            | Request::Return { .. } => Level::RELEASED,
-            Request::OrderWith(_) | Request::ReleasePart(_) | Request::CancelPart(_) => Level::SHOPS,
-            Request::Join(_) | Request::Leave { .. } => Level::LINES,
-            Request::ChangePlace(_) => Level::SAFEGUARDS,
-            Request::With(with) => Level::SAFEGUARDS.max(with.request.since()).max(with.options.level()),
+            | Request::Return { .. } => Level::L0_FIRST_RELEASE,
+            Request::OrderWith(_) | Request::ReleasePart(_) | Request::CancelPart(_) => Level::L1_SHOPS,
+            Request::Join(_) | Request::Leave { .. } => Level::L4_LINES,
+            Request::ChangePlace(_) => Level::L6_SAFEGUARDS,
+            Request::With(with) => Level::L6_SAFEGUARDS.max(with.request.since()).max(with.options.level()),
         }
     }
 }

@@ -27,7 +27,7 @@ impl<'a> Request<'a> {
         match self {
             Self::OrderWith(with) | Self::With(with) => with.request.with(options),
             request if options.is_empty() => request,
-            request @ Self::Order(_) if options.level() <= Level::SHOPS => Self::OrderWith(Box::new(With { request, options })),
+            request @ Self::Order(_) if options.level() <= Level::L1_SHOPS => Self::OrderWith(Box::new(With { request, options })),
             request => Self::With(Box::new(With { request, options })),
         }
     }
@@ -126,7 +126,7 @@ mod tests {
         let old = OrderOptions::of_order(None, Some("A-1"), None);
         let new = OrderOptions::from(OrderOption::By(Author::Buyer));
         for (options, number, level) in
-            [(OrderOptions::NONE, 0, Level::RELEASED), (old, ORDER_WITH, Level::SHOPS), (new, WITH, Level::SAFEGUARDS)]
+            [(OrderOptions::NONE, 0, Level::L0_FIRST_RELEASE), (old, ORDER_WITH, Level::L1_SHOPS), (new, WITH, Level::L6_SAFEGUARDS)]
         {
             let request = order().with(options.clone());
             let bytes = codec::encode(&request);

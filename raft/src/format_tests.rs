@@ -101,7 +101,7 @@ fn frames() -> Vec<(&'static str, Bytes)> {
     ]
 }
 
-/// The frames of the builds that know [`Level::MEMBERS`](holdfast_inventory::Level::MEMBERS).
+/// The frames of the builds that know [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS).
 fn frames_of_members() -> Vec<(&'static str, Bytes)> {
     let (node, change) = (NodeId(4), Change::Promote);
     let addresses = || Addresses { peer: "p:4".into(), api: "a:4".into(), admin: "o:4".into() };
@@ -109,7 +109,7 @@ fn frames_of_members() -> Vec<(&'static str, Bytes)> {
     let records = MemberRecords::first(&[NodeId(1)], &[first]);
     let members =
         KnownMembers { at: LogIndex(7), records: records.clone(), peers: [(NodeId(1), "p:1".to_owned())].into(), own: addresses() };
-    let admitted = Admitted { level: Level::MEMBERS, roster: (5, [(1, 10)].into()), members };
+    let admitted = Admitted { level: Level::L2_MEMBERS, roster: (5, [(1, 10)].into()), members };
     let status = records.iter().map(|record| RecordStatus {
         record: record.clone(),
         standing: Standing::Member,
@@ -163,13 +163,13 @@ fn frames_of_members() -> Vec<(&'static str, Bytes)> {
     ]
 }
 
-/// The frames of the builds that know [`Level::ACCESS`](holdfast_inventory::Level::ACCESS).
+/// The frames of the builds that know [`Level::L3_ACCESS`](holdfast_inventory::Level::L3_ACCESS).
 fn frames_of_operators() -> Vec<(&'static str, Bytes)> {
     let request = MemberRequest::ChangeBy { who: Who::new("anna.1"), command: MemberCommand::Remove { node: NodeId(4) }, no_spare: true };
     vec![("ask to remove by", pack(&CallRequest { id: 3, body: CallBody::Members(request) }))]
 }
 
-/// The frames of the builds that know [`Level::CHANGES`](holdfast_inventory::Level::CHANGES).
+/// The frames of the builds that know [`Level::L11_CHANGES`](holdfast_inventory::Level::L11_CHANGES).
 fn frames_of_pings() -> Vec<(&'static str, Bytes)> {
     let pong = Pong {
         padding: Bytes::from_static(b"body"),

@@ -72,7 +72,16 @@ impl Machine {
     /// Starts with an empty state. `loaded` saves reading the newest snapshot again when openraft installs it.
     pub(crate) fn new(replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
         let (membership, records) = (StoredMembership::default(), Arc::default());
-        Self { replica, last: None, membership, level: Level::RELEASED, records, erased: (LogIndex(0), 0), applied_bytes: 0, loaded }
+        Self {
+            replica,
+            last: None,
+            membership,
+            level: Level::L0_FIRST_RELEASE,
+            records,
+            erased: (LogIndex(0), 0),
+            applied_bytes: 0,
+            loaded,
+        }
     }
 
     /// Raises the alarm, and returns the error for openraft, which stops on it.
@@ -200,7 +209,7 @@ impl Machine {
                     orders.erase_as_of(inventory.erased(), index)?;
                 }
                 orders.jump_to(index)?;
-                if inventory.level() >= Level::REPAIRS {
+                if inventory.level() >= Level::L5_REPAIRS {
                     orders.count_skus(index, inventory.sku_numbers());
                 }
             }

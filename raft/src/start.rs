@@ -146,7 +146,7 @@ async fn start(
         alarm: replica.alarm,
         stopping: host.stopping.clone(),
         levels,
-        is_founded: (config.founding_level == Level::RELEASED).into(),
+        is_founded: (config.founding_level == Level::L0_FIRST_RELEASE).into(),
         roll,
         dialer,
         configured: config.members,

@@ -40,7 +40,7 @@ impl StoreBuilder<TypeConfig, Log, Machine, tempfile::TempDir> for Builder {
         data.start(NodeId(1)).unwrap();
         let stores =
             Stores { log: data.log().unwrap(), orders: data.orders().unwrap(), snapshots: data.snapshots().unwrap(), loaded: None };
-        let levels = Arc::new(Levels::new(Level::RELEASED));
+        let levels = Arc::new(Levels::new(Level::L0_FIRST_RELEASE));
         let replica = Replica::new(&stores, Arc::new(NoObserver), levels, Arc::default(), Alarm::new(), SnapshotPolicy::default());
         Ok((root, replica.log.clone(), Machine::new(replica, None)))
     }

@@ -77,7 +77,7 @@ impl Seller {
         let (state, _, events) = history();
         let mut seller = Self { state, events, now: Stamp(1_000), seq: 2 };
         let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
-        seller.apply(Command::RaiseWithMembers { to: Level::SEATS, records });
+        seller.apply(Command::RaiseWithMembers { to: Level::L10_SEATS, records });
         let row = Row { name: "A".into(), seats: (1..=6).map(|seat| seat.to_string().into()).collect(), at: Vec::new() };
         let plan = Plan::new(vec![row]).unwrap();
         seller.apply(plan.command());

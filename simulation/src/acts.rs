@@ -140,8 +140,8 @@ pub(crate) const SPARES: u64 = 3;
 /// The level at which the cluster of a seed begins. Half of them begin as one that an older release has left, and raise it when they need to.
 pub(crate) fn founding_level(seed: u64) -> Level {
     match SmallRng::seed_from_u64(!seed ^ STREAM).random_range(0..6) {
-        0..2 => Level::RELEASED,
-        2 => Level::LINES,
+        0..2 => Level::L0_FIRST_RELEASE,
+        2 => Level::L4_LINES,
         _ => Level::NEWEST,
     }
 }

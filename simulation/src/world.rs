@@ -43,7 +43,7 @@ pub fn run(seed: u64, keeps_text: bool) -> Outcome {
     let plan = RunPlan::of(seed);
     trace::log(format_args!("{plan:?}"));
     let mut counts = Counts::default();
-    if plan.years.is_some() && acts::founding_level(seed) < Level::YEARS {
+    if plan.years.is_some() && acts::founding_level(seed) < Level::L9_YEARS {
         counts.fired("level-raised-for-the-past");
     }
     let mut world = World::new(seed, plan);

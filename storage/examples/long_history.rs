@@ -109,7 +109,7 @@ impl Shop {
             log.append(LogIndex(index), stamp, &events.map(|(position, kind)| Event { position, kind }).collect::<Vec<_>>())?;
         }
         log.sync_through(last)?;
-        while level >= Level::CHAINS && databases(dir)? > 1 {
+        while level >= Level::L12_CHAINS && databases(dir)? > 1 {
             std::thread::sleep(Duration::from_millis(100));
         }
         for thread in ["writer", "sealer"] {
@@ -147,7 +147,7 @@ impl Shop {
         let (began, data) = (Instant::now(), DataDir::open(dir, OpenMode::Existing)?);
         let (log, mut dropped) = (data.orders()?, ErasedOrders::default());
         println!("old_bytes={}", log.size_on_disk()?);
-        data.raise_level(Level::CHAINS)?;
+        data.raise_level(Level::L12_CHAINS)?;
         let wait_while = |is_busy: &dyn Fn() -> bool| {
             while is_busy() && log.alarms().is_empty() {
                 std::thread::sleep(Duration::from_millis(100));

@@ -78,7 +78,7 @@ fn after_a_kill_every_acknowledged_record_and_synced_order_is_there() {
         let acknowledged = append_and_kill(root.path(), round * 60);
         let dir = started(root.path());
         // The later rounds write packs.
-        dir.raise_level(if round < 2 { Level::RELEASED } else { Level::NEWEST }).unwrap();
+        dir.raise_level(if round < 2 { Level::L0_FIRST_RELEASE } else { Level::NEWEST }).unwrap();
         let log = dir.log().unwrap();
         let last = log.bounds().last.unwrap().0;
         assert!(last >= acknowledged, "acknowledged {acknowledged}, found {last}");

@@ -105,7 +105,7 @@ fn orders_that_are_durable_are_there() {
     let mut rig = Rig::new();
     let orders = rig.data.orders().unwrap();
     rig.disk.trust(rig.data.path());
-    for (last, level) in [(20, Level::RELEASED), (40, Level::NEWEST), (60, Level::NEWEST)] {
+    for (last, level) in [(20, Level::L0_FIRST_RELEASE), (40, Level::NEWEST), (60, Level::NEWEST)] {
         rig.data.raise_level(level).unwrap();
         for index in last - 19..=last {
             orders.append(LogIndex(index), stamp(index), &[accepted(order(at(index, 0), "ann", &[1], None))]).unwrap();

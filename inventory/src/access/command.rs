@@ -89,7 +89,7 @@ pub enum OperatorCommand {
         if_version: Option<Version>,
     },
     /// Erase the buyer from the listed orders and places in lines, and forget the orders. Nodes propose this only below
-    /// [`Level::CHANGES`].
+    /// [`Level::L11_CHANGES`].
     Erase(Erasure),
     /// Record that a complete backup was sent.
     NoteBackup {
@@ -148,18 +148,18 @@ impl OperatorCommand {
             | Self::RemoveSku { .. }
             | Self::RaiseLevel { .. }
             | Self::Member(_)
-            | Self::SetPolicy(_) => Level::ACCESS,
+            | Self::SetPolicy(_) => Level::L3_ACCESS,
             Self::Line(command) => command.level(),
-            Self::AcceptGaps(_) => Level::REPAIRS,
-            Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::SAFEGUARDS),
-            Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::YEARS,
-            Self::AddPlan(_) | Self::Block(_) => Level::SEATS,
+            Self::AcceptGaps(_) => Level::L5_REPAIRS,
+            Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::L6_SAFEGUARDS),
+            Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::L9_YEARS,
+            Self::AddPlan(_) | Self::Block(_) => Level::L10_SEATS,
             Self::EraseBuyer(_)
             | Self::SetParamsWith { .. }
             | Self::SetStock(_)
             | Self::RemovePlan { .. }
-            | Self::AddLabelledPlan { .. } => Level::CHANGES,
-            Self::DropHistory { .. } => Level::CHAINS,
+            | Self::AddLabelledPlan { .. } => Level::L11_CHANGES,
+            Self::DropHistory { .. } => Level::L12_CHAINS,
         }
     }
 
@@ -226,7 +226,7 @@ impl OperatorCommand {
 impl Command<'_> {
     /// Attaches an author to the command. Returns the command unchanged if `who` is `None` or if it is not an operator's command.
     ///
-    /// Below [`Level::ACCESS`] the state refuses commands that have an author.
+    /// Below [`Level::L3_ACCESS`] the state refuses commands that have an author.
     #[must_use]
     pub fn by(self, who: Option<Who>) -> Self {
         match who.zip(self.to_operator_command()) {
@@ -240,15 +240,15 @@ impl Command<'_> {
     pub(crate) fn to_operator_command(&self) -> Option<(OperatorCommand, Level)> {
         let none = MoreSettings::default();
         Some(match self {
-            Self::CreateSku(create) => (OperatorCommand::CreateSku { create: create.clone(), more: none }, Level::RELEASED),
-            Self::PatchSku(patch) => (OperatorCommand::PatchSku { patch: patch.clone(), more: none }, Level::RELEASED),
-            Self::AdjustStock(adjust) => (OperatorCommand::AdjustStock(adjust.clone()), Level::RELEASED),
-            &Self::SetSale { sku, open } => (OperatorCommand::SetSale { sku, open }, Level::RELEASED),
-            &Self::RaiseLevel { to } => (OperatorCommand::RaiseLevel { to }, Level::RELEASED),
-            Self::CreateSkuWith { create, more } => (OperatorCommand::CreateSku { create: create.clone(), more: *more }, Level::SHOPS),
-            Self::PatchSkuWith { patch, more } => (OperatorCommand::PatchSku { patch: patch.clone(), more: *more }, Level::SHOPS),
-            &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::SHOPS),
-            Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::MEMBERS),
+            Self::CreateSku(create) => (OperatorCommand::CreateSku { create: create.clone(), more: none }, Level::L0_FIRST_RELEASE),
+            Self::PatchSku(patch) => (OperatorCommand::PatchSku { patch: patch.clone(), more: none }, Level::L0_FIRST_RELEASE),
+            Self::AdjustStock(adjust) => (OperatorCommand::AdjustStock(adjust.clone()), Level::L0_FIRST_RELEASE),
+            &Self::SetSale { sku, open } => (OperatorCommand::SetSale { sku, open }, Level::L0_FIRST_RELEASE),
+            &Self::RaiseLevel { to } => (OperatorCommand::RaiseLevel { to }, Level::L0_FIRST_RELEASE),
+            Self::CreateSkuWith { create, more } => (OperatorCommand::CreateSku { create: create.clone(), more: *more }, Level::L1_SHOPS),
+            Self::PatchSkuWith { patch, more } => (OperatorCommand::PatchSku { patch: patch.clone(), more: *more }, Level::L1_SHOPS),
+            &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::L1_SHOPS),
+            Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::L2_MEMBERS),
             Self::Line(command) => (OperatorCommand::Line(command.clone()), command.level()),
             Self::Operate(command) => ((**command).clone(), self.level()),
             Self::Bootstrap(_)

@@ -9,7 +9,7 @@
 //! * Every change of the policy has an author. Every command in [`Command::By`](crate::Command::By) leaves one audit entry in history,
 //!   whether it was carried out or refused.
 //!
-//! All of this exists from [`Level::ACCESS`](crate::Level::ACCESS) on.
+//! All of this exists from [`Level::L3_ACCESS`](crate::Level::L3_ACCESS) on.
 //!
 //! | file | holds |
 //! |---|---|

@@ -31,7 +31,7 @@ pub struct Board {
     pub drawn: Option<Drawn>,
     /// Whether an operator has ended the line.
     pub ended: bool,
-    /// The shortest hold time of any offer that the line has made since [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS).
+    /// The shortest hold time of any offer that the line has made since [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS).
     pub shortest_offer: Option<Millis>,
     /// Free units of the SKU. For a sale, this is capped by the free units of its goods.
     pub available: u64,

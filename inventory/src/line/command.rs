@@ -120,7 +120,7 @@ impl LineCommand {
     pub fn level(&self) -> Level {
         match self {
             Self::Set { terms, .. } => terms.level(),
-            Self::Draw { .. } | Self::End { .. } => Level::LINES,
+            Self::Draw { .. } | Self::End { .. } => Level::L4_LINES,
         }
     }
 
@@ -133,7 +133,7 @@ impl LineCommand {
 }
 
 impl LineTerms {
-    /// Most tickets that one buyer gets, from [`Level::SAFEGUARDS`] on.
+    /// Most tickets that one buyer gets, from [`Level::L6_SAFEGUARDS`] on.
     pub fn ticket_share(&self) -> u32 {
         (self.max_places / TICKETS_PER_SHARE).clamp(LEAST_TICKET_SHARE, MOST_TICKET_SHARE).min(self.max_places / 2).max(1)
     }
@@ -144,7 +144,7 @@ impl LineTerms {
     }
 
     pub(crate) fn level(&self) -> Level {
-        if self.order.format().is_some() { Level::SAFEGUARDS } else { Level::LINES }
+        if self.order.format().is_some() { Level::L6_SAFEGUARDS } else { Level::L4_LINES }
     }
 
     pub(crate) fn is_in_bounds(&self, params: &Params) -> bool {

@@ -1,4 +1,4 @@
-//! The public record of a ticket: what happened to it, and who caused that. Kept from [`Level::SAFEGUARDS`](crate::Level::SAFEGUARDS)
+//! The public record of a ticket: what happened to it, and who caused that. Kept from [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS)
 //! on.
 //!
 //! The serving order alone does not prove that a sale was fair: an insider could get a friend a unit by ending the offers or places

@@ -9,13 +9,13 @@
 //! * An id belongs to one disk for ever, and a disk to one id. The record of a removed member is kept, so neither is used again.
 //! * Only one vote changes at a time: a second change is refused until the first is complete or reverted. A pending removal is the
 //!   exception and blocks no other change. It cannot be reverted, and may be waiting for a dead member that the other change takes out.
-//! * From [`Level::REPAIRS`](crate::Level::REPAIRS) on, a change of votes can be reverted even while another one is pending.
+//! * From [`Level::L5_REPAIRS`](crate::Level::L5_REPAIRS) on, a change of votes can be reverted even while another one is pending.
 //! * The last voter keeps its vote.
 //! * A drained, leaving or removed member opens no session. The entry that drops a member also closes its session and returns its
 //!   slices.
 //! * A repeated command has no further effect, so a caller that got no response may retry.
 //!
-//! Member records exist from [`Level::MEMBERS`](crate::Level::MEMBERS) on. The entry that raises the level carries the first ones.
+//! Member records exist from [`Level::L2_MEMBERS`](crate::Level::L2_MEMBERS) on. The entry that raises the level carries the first ones.
 //!
 //! | file | holds |
 //! |---|---|

@@ -4,7 +4,7 @@
 //! the end of [`OrderOption`] or [`SkuOption`], with its level. Requests, events, snapshots and the digest carry the list without
 //! knowing its variants.
 //!
-//! The fields of [`Level::SHOPS`] have older serialized forms. A list with only those fields is still written in the older form, so
+//! The fields of [`Level::L1_SHOPS`] have older serialized forms. A list with only those fields is still written in the older form, so
 //! that it needs no higher level. Decoding converts that form, so all other code sees only lists.
 
 mod change;

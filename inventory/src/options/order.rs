@@ -34,7 +34,7 @@ pub enum OrderOption {
     /// Who returns units, or gives up a place in a waiting line.
     By(Author),
     /// The name of the presale to which the buyer is entitled. It has no effect unless a presale of this name is running. If one is,
-    /// history records the name from [`Level::CHAINS`] on.
+    /// history records the name from [`Level::L12_CHAINS`] on.
     Presale(Arc<str>),
     /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
     Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
@@ -112,26 +112,26 @@ impl OrderOption {
     #[inline]
     fn traits(&self) -> Traits {
         match self {
-            Self::HoldTtl(_) => Traits { rank: 0, level: Level::SHOPS, is_kept: false, is_personal: false },
-            Self::Reference(_) => Traits { rank: 1, level: Level::SHOPS, is_kept: true, is_personal: true },
-            Self::Metadata(_) => Traits { rank: 2, level: Level::SHOPS, is_kept: true, is_personal: true },
-            Self::Payment(_) => Traits { rank: 3, level: Level::SAFEGUARDS, is_kept: true, is_personal: true },
-            Self::By(_) => Traits { rank: 4, level: Level::SAFEGUARDS, is_kept: false, is_personal: false },
-            Self::Presale(_) => Traits { rank: 5, level: Level::SALES, is_kept: false, is_personal: false },
-            Self::Choices(_) => Traits { rank: 6, level: Level::SALES, is_kept: false, is_personal: false },
-            Self::Forgotten { read_at: _, status: _ } => Traits { rank: 7, level: Level::YEARS, is_kept: false, is_personal: false },
-            Self::SeatWish(_) => Traits { rank: 8, level: Level::SEATS, is_kept: false, is_personal: false },
-            Self::Seats(_) => Traits { rank: 9, level: Level::SEATS, is_kept: true, is_personal: false },
-            Self::SeatsBack(_) => Traits { rank: 10, level: Level::SEATS, is_kept: false, is_personal: false },
-            Self::PaymentHash(_) => Traits { rank: 11, level: Level::CHANGES, is_kept: false, is_personal: true },
-            Self::Replaces(_) => Traits { rank: 12, level: Level::CHANGES, is_kept: true, is_personal: false },
-            Self::Former(_) => Traits { rank: 13, level: Level::CHANGES, is_kept: false, is_personal: true },
-            Self::ReplacedBy(_) => Traits { rank: 14, level: Level::CHANGES, is_kept: true, is_personal: false },
-            Self::House => Traits { rank: 15, level: Level::CHANGES, is_kept: false, is_personal: false },
-            Self::WriteOff => Traits { rank: 16, level: Level::CHANGES, is_kept: false, is_personal: false },
-            Self::NewestOrder(_) => Traits { rank: 17, level: Level::CHAINS, is_kept: false, is_personal: false },
-            Self::CartBegan(_) => Traits { rank: 18, level: Level::CHAINS, is_kept: false, is_personal: false },
-            Self::Audited(_) => Traits { rank: 19, level: Level::CHAINS, is_kept: false, is_personal: false },
+            Self::HoldTtl(_) => Traits { rank: 0, level: Level::L1_SHOPS, is_kept: false, is_personal: false },
+            Self::Reference(_) => Traits { rank: 1, level: Level::L1_SHOPS, is_kept: true, is_personal: true },
+            Self::Metadata(_) => Traits { rank: 2, level: Level::L1_SHOPS, is_kept: true, is_personal: true },
+            Self::Payment(_) => Traits { rank: 3, level: Level::L6_SAFEGUARDS, is_kept: true, is_personal: true },
+            Self::By(_) => Traits { rank: 4, level: Level::L6_SAFEGUARDS, is_kept: false, is_personal: false },
+            Self::Presale(_) => Traits { rank: 5, level: Level::L7_SALES, is_kept: false, is_personal: false },
+            Self::Choices(_) => Traits { rank: 6, level: Level::L7_SALES, is_kept: false, is_personal: false },
+            Self::Forgotten { read_at: _, status: _ } => Traits { rank: 7, level: Level::L9_YEARS, is_kept: false, is_personal: false },
+            Self::SeatWish(_) => Traits { rank: 8, level: Level::L10_SEATS, is_kept: false, is_personal: false },
+            Self::Seats(_) => Traits { rank: 9, level: Level::L10_SEATS, is_kept: true, is_personal: false },
+            Self::SeatsBack(_) => Traits { rank: 10, level: Level::L10_SEATS, is_kept: false, is_personal: false },
+            Self::PaymentHash(_) => Traits { rank: 11, level: Level::L11_CHANGES, is_kept: false, is_personal: true },
+            Self::Replaces(_) => Traits { rank: 12, level: Level::L11_CHANGES, is_kept: true, is_personal: false },
+            Self::Former(_) => Traits { rank: 13, level: Level::L11_CHANGES, is_kept: false, is_personal: true },
+            Self::ReplacedBy(_) => Traits { rank: 14, level: Level::L11_CHANGES, is_kept: true, is_personal: false },
+            Self::House => Traits { rank: 15, level: Level::L11_CHANGES, is_kept: false, is_personal: false },
+            Self::WriteOff => Traits { rank: 16, level: Level::L11_CHANGES, is_kept: false, is_personal: false },
+            Self::NewestOrder(_) => Traits { rank: 17, level: Level::L12_CHAINS, is_kept: false, is_personal: false },
+            Self::CartBegan(_) => Traits { rank: 18, level: Level::L12_CHAINS, is_kept: false, is_personal: false },
+            Self::Audited(_) => Traits { rank: 19, level: Level::L12_CHAINS, is_kept: false, is_personal: false },
         }
     }
 }
@@ -220,7 +220,7 @@ impl OrderOption {
 }
 
 impl OrderOptions {
-    /// Builds a list from the three options that [`Level::SHOPS`] serialized as fields.
+    /// Builds a list from the three options that [`Level::L1_SHOPS`] serialized as fields.
     pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
         let mut options =
             Vec::with_capacity(usize::from(hold_ttl.is_some()) + usize::from(reference.is_some()) + usize::from(metadata.is_some()));

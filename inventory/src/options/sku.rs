@@ -30,7 +30,7 @@ pub enum SkuOption {
 /// The options of a SKU, or changes of them.
 pub type SkuOptions = Options<SkuOption>;
 
-/// The serialized form of [`SkuOptions`] in the commands of [`Level::SHOPS`]. `None` keeps a setting, `Some(None)` removes it.
+/// The serialized form of [`SkuOptions`] in the commands of [`Level::L1_SHOPS`]. `None` keeps a setting, `Some(None)` removes it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoreSettings {
     /// See [`SkuOption::MaxHoldTtl`].
@@ -52,10 +52,10 @@ impl Optional for SkuOption {
 
     fn level(&self) -> Level {
         match self {
-            Self::MaxHoldTtl(_) => Level::SHOPS,
-            Self::IsSale | Self::InSale(_) | Self::Presales(_) => Level::SALES,
-            Self::Plan(_) | Self::Stops(_) => Level::SEATS,
-            Self::Picture(_) => Level::CHANGES,
+            Self::MaxHoldTtl(_) => Level::L1_SHOPS,
+            Self::IsSale | Self::InSale(_) | Self::Presales(_) => Level::L7_SALES,
+            Self::Plan(_) | Self::Stops(_) => Level::L10_SEATS,
+            Self::Picture(_) => Level::L11_CHANGES,
         }
     }
 
@@ -127,7 +127,7 @@ impl SkuOptions {
         self.iter().chain(changes.iter()).cloned().collect::<Self>().only(|option| !option.is_removal())
     }
 
-    /// Extracts the options that existed at [`Level::SHOPS`], in the form that those commands use.
+    /// Extracts the options that existed at [`Level::L1_SHOPS`], in the form that those commands use.
     pub(crate) fn older_form(&self) -> MoreSettings {
         MoreSettings {
             max_hold_ttl: self.iter().find_map(|option| if let SkuOption::MaxHoldTtl(ttl) = option { Some(*ttl) } else { None }),

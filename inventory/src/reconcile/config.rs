@@ -8,7 +8,7 @@ use crate::{Millis, NodeId};
 #[derive(Clone, Debug)]
 pub struct ReconcileConfig {
     /// Each node's share of the stock, like its weight in the load balancer. The default is 1. From
-    /// [`Level::MEMBERS`](crate::Level::MEMBERS) on, the weight is in the member record.
+    /// [`Level::L2_MEMBERS`](crate::Level::L2_MEMBERS) on, the weight is in the member record.
     pub weights: BTreeMap<NodeId, u32>,
     /// Per mille of a SKU's available units that pre-allocation keeps in the pool.
     pub buffer_per_mille: u32,

@@ -7,7 +7,7 @@
 //! Goods enter or leave a sale only while no order has units of them, so units always return along the path that they came from. A sale
 //! and everything under it stay pooled: with slices, one order could wait for three refills in a row.
 //!
-//! All of this exists from [`Level::SALES`](crate::Level::SALES) on. The rules are in `state/sales`.
+//! All of this exists from [`Level::L7_SALES`](crate::Level::L7_SALES) on. The rules are in `state/sales`.
 //!
 //! | file | holds |
 //! |---|---|

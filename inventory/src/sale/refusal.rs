@@ -62,7 +62,7 @@ pub enum SaleRefusal {
         /// When the last presale ends.
         until: Stamp,
     },
-    /// The command would extend the presales while a waiting line is running. From [`Level::CHAINS`](crate::Level::CHAINS) on, this
+    /// The command would extend the presales while a waiting line is running. From [`Level::L12_CHAINS`](crate::Level::L12_CHAINS) on, this
     /// applies only once somebody has joined the line.
     #[error("no presale can run beside a line")]
     PresaleWithLine,

@@ -106,7 +106,7 @@ impl Plan {
         Self::labelled(rows.into(), Arc::new([]))
     }
 
-    /// Like [`new`](Self::new). Labels need [`Level::CHANGES`](crate::Level::CHANGES).
+    /// Like [`new`](Self::new). Labels need [`Level::L11_CHANGES`](crate::Level::L11_CHANGES).
     pub fn labelled(rows: Arc<[Row]>, labels: Arc<[Label]>) -> Result<Self, PlanError> {
         let of_all = |fault| PlanError { row: None, seat: None, label: None, fault };
         if rows.is_empty() {
@@ -187,7 +187,8 @@ impl Plan {
         Command::Operate(Box::new(self.addition()))
     }
 
-    /// The operator's command that adds this plan. Only a plan with labels needs a level above [`Level::SEATS`](crate::Level::SEATS).
+    /// The operator's command that adds this plan. Only a plan with labels needs a level above
+    /// [`Level::L10_SEATS`](crate::Level::L10_SEATS).
     pub fn addition(&self) -> OperatorCommand {
         let (rows, labels) = (Arc::clone(&self.rows), Arc::clone(&self.labels));
         if labels.is_empty() { OperatorCommand::AddPlan(rows) } else { OperatorCommand::AddLabelledPlan { rows, labels } }

@@ -37,15 +37,15 @@ impl Inventory {
                 }
                 if matches!(outcome, CommandOutcome::Sku(_)) {
                     hash.bytes(&codec::encode(&*sku.settings));
-                    if self.level >= Level::SAFEGUARDS {
+                    if self.level >= Level::L6_SAFEGUARDS {
                         hash.bytes(&codec::encode(&sku.settings.options));
-                    } else if self.level > Level::RELEASED {
+                    } else if self.level > Level::L0_FIRST_RELEASE {
                         hash.bytes(&codec::encode(&sku.settings.options.max_hold_ttl()));
                     }
                 }
             }
         }
-        if self.level >= Level::MEMBERS && matches!(outcome, CommandOutcome::MembersSet | CommandOutcome::Member(_)) {
+        if self.level >= Level::L2_MEMBERS && matches!(outcome, CommandOutcome::MembersSet | CommandOutcome::Member(_)) {
             hash.bytes(&codec::encode(&*self.member_records));
         }
         if matches!(outcome, CommandOutcome::Policy(_)) {
@@ -73,12 +73,12 @@ impl Inventory {
             hash.u64(member.0);
         }
         hash.bytes(&codec::encode(self.params()));
-        if self.level > Level::RELEASED {
+        if self.level > Level::L0_FIRST_RELEASE {
             hash.u64(self.level.0.into());
             self.timeline.hash_into(&mut hash);
             hash.u128(self.parts.sum());
         }
-        if self.level >= Level::MEMBERS {
+        if self.level >= Level::L2_MEMBERS {
             hash.bytes(&codec::encode(&*self.member_records));
         }
         if self.policy.version > 0 {
@@ -87,7 +87,7 @@ impl Inventory {
         if !self.gaps.is_empty() {
             hash.bytes(&codec::encode(&*self.gaps));
         }
-        if self.level >= Level::YEARS {
+        if self.level >= Level::L9_YEARS {
             hash.bytes(&codec::encode(&(&self.slots, self.latest)));
         }
         self.maps.hash_into(&mut hash);

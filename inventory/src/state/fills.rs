@@ -78,7 +78,7 @@ impl Inventory {
     }
 
     pub(super) fn fill_of_adjustments(&self) -> Fill {
-        let limit = if self.level >= Level::SHOPS { MAX_ADJUSTMENTS } else { self.params().max_skus };
+        let limit = if self.level >= Level::L1_SHOPS { MAX_ADJUSTMENTS } else { self.params().max_skus };
         Fill { used: self.adjustments.len() as u64, limit: limit.into() }
     }
 }

@@ -14,7 +14,7 @@ pub(super) const HOLD_GRANULE: Millis = Millis(50);
 pub(super) const KEEP_GRANULE: Millis = Millis(60_000);
 /// Longest reason or reference of an adjustment, in characters.
 pub(super) const MAX_TEXT_CHARS: usize = 200;
-/// Maximum number of remembered adjustments, 100 bytes each. Below [`Level::SHOPS`](crate::Level::SHOPS) the limit is `max_skus`.
+/// Maximum number of remembered adjustments, 100 bytes each. Below [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) the limit is `max_skus`.
 pub(super) const MAX_ADJUSTMENTS: u32 = 1_000_000;
 /// Maximum number of partial returns whose idempotency key is remembered, 75 bytes each.
 pub(super) const MAX_PARTS: usize = 1_000_000;

@@ -106,11 +106,11 @@ pub struct Inventory {
     orders: Pages<OrderRecord>,
     held: Pages<Hold>,
     /// The fingerprint of the payment id of each remembered order that has one. For an expired order it is the late payment that was
-    /// refused. Empty below [`Level::SAFEGUARDS`].
+    /// refused. Empty below [`Level::L6_SAFEGUARDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,
-    /// Idempotency keys of partial returns. Empty below [`Level::SHOPS`].
+    /// Idempotency keys of partial returns. Empty below [`Level::L1_SHOPS`].
     parts: GradualMap<KeyHash, PartEntry>,
     hold_deadlines: Deadlines<Packed>,
     key_deadlines: Deadlines<KeyHash>,
@@ -122,31 +122,31 @@ pub struct Inventory {
     /// Shard of `buyers` that the next tick sweeps.
     buyer_cursor: usize,
     level: Level,
-    /// Maps cluster time to log indexes. Empty below [`Level::SHOPS`].
+    /// Maps cluster time to log indexes. Empty below [`Level::L1_SHOPS`].
     timeline: Timeline,
-    /// The member record of each member id. Empty below [`Level::MEMBERS`].
+    /// The member record of each member id. Empty below [`Level::L2_MEMBERS`].
     member_records: Arc<MemberRecords>,
-    /// The encoded access policy. Empty below [`Level::ACCESS`].
+    /// The encoded access policy. Empty below [`Level::L3_ACCESS`].
     policy: Policy,
-    /// The waiting lines, by SKU. Empty below [`Level::LINES`].
+    /// The waiting lines, by SKU. Empty below [`Level::L4_LINES`].
     lines: LineTable,
-    /// Ranges of history that an operator has accepted as lost. Empty below [`Level::REPAIRS`].
+    /// Ranges of history that an operator has accepted as lost. Empty below [`Level::L5_REPAIRS`].
     gaps: Arc<AcceptedGaps>,
-    /// Which SKUs belong to each sale. Empty below [`Level::SALES`].
+    /// Which SKUs belong to each sale. Empty below [`Level::L7_SALES`].
     sales: Sales,
-    /// Recent cancels, for validating cancels of forgotten orders. Empty below [`Level::YEARS`], like the next two fields.
+    /// Recent cancels, for validating cancels of forgotten orders. Empty below [`Level::L9_YEARS`], like the next two fields.
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
-    /// Seating plans and seat maps. Empty below [`Level::SEATS`].
+    /// Seating plans and seat maps. Empty below [`Level::L10_SEATS`].
     maps: Maps,
-    /// For each erased order, the hash of the buyer whose unit counts include it. Empty below [`Level::CHANGES`], like the next field.
+    /// For each erased order, the hash of the buyer whose unit counts include it. Empty below [`Level::L11_CHANGES`], like the next field.
     erased_buyers: Pages<BuyerHash>,
     /// For each held or expired order that named a presale, the hash of the presale's name.
     presales: Pages<Fingerprint>,
-    /// Parameters that were added after the first release. They have their defaults below [`Level::CHANGES`].
+    /// Parameters that were added after the first release. They have their defaults below [`Level::L11_CHANGES`].
     more_params: MoreParams,
-    /// Where history begins, if an operator has dropped its older part. None below [`Level::CHAINS`].
+    /// Where history begins, if an operator has dropped its older part. None below [`Level::L12_CHAINS`].
     history_begin: Option<HistoryBegin>,
 }
 
@@ -188,7 +188,7 @@ impl Inventory {
             part_deadlines: Deadlines::new(KEEP_GRANULE),
             keyless: 0,
             buyer_cursor: 0,
-            level: Level::RELEASED,
+            level: Level::L0_FIRST_RELEASE,
             timeline: Timeline::default(),
             member_records: Arc::default(),
             policy: Policy::default(),

@@ -106,12 +106,12 @@ impl Inventory {
         &self.members
     }
 
-    /// The voters, ascending: all members below [`Level::MEMBERS`].
+    /// The voters, ascending: all members below [`Level::L2_MEMBERS`].
     pub fn voters(&self) -> &[NodeId] {
         if self.member_records.is_empty() { &self.members } else { self.member_records.membership().voters() }
     }
 
-    /// The member records: what operators want of each member. Empty below [`Level::MEMBERS`].
+    /// The member records: what operators want of each member. Empty below [`Level::L2_MEMBERS`].
     pub fn member_records(&self) -> &Arc<MemberRecords> {
         &self.member_records
     }

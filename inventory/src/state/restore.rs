@@ -69,7 +69,7 @@ impl Inventory {
         let nodes: Vec<NodeId> = founders.iter().map(|record| record.node).collect();
         let member_records = MemberRecords::first(&nodes, founders);
         let membership = member_records.membership().clone();
-        if self.level >= Level::MEMBERS {
+        if self.level >= Level::L2_MEMBERS {
             self.member_records = Arc::new(member_records);
         }
         if let Some(bytes) = policy.filter(|_| self.policy.version > 0) {

@@ -69,15 +69,15 @@ impl Steward {
         }
     }
 
-    /// Validates a command for a cluster at `level`, and returns the level that the command needs. That is [`Level::REPAIRS`] only if
+    /// Validates a command for a cluster at `level`, and returns the level that the command needs. That is [`Level::L5_REPAIRS`] only if
     /// the older rules refuse to revert a change, and waiting would not help.
     pub fn vet(&self, view: &View<'_>, level: Level, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let (records, node) = (view.records, command.node());
         let (next, needed) = match records.after_at(level, command) {
-            Ok(next) => (next, Level::MEMBERS),
+            Ok(next) => (next, Level::L2_MEMBERS),
             Err(refusal) => match self.explain(view, refusal) {
                 objection if objection.way_out() == WayOut::Wait => return Err(objection),
-                _ => (records.after_at(Level::REPAIRS, command).map_err(|refusal| self.explain(view, refusal))?, Level::REPAIRS),
+                _ => (records.after_at(Level::L5_REPAIRS, command).map_err(|refusal| self.explain(view, refusal))?, Level::L5_REPAIRS),
             },
         };
         if records.sellers().next().is_some() && next.sellers().next().is_none() {

@@ -1,6 +1,6 @@
 //! Maintenance of a cluster that runs for years: changing parameters, erasing buyers, recording backups and dropping history.
 //!
-//! All of this exists from [`Level::YEARS`](crate::Level::YEARS) on. The rules are in `state/commands`.
+//! All of this exists from [`Level::L9_YEARS`](crate::Level::L9_YEARS) on. The rules are in `state/commands`.
 //!
 //! | file | holds |
 //! |---|---|

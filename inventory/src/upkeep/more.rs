@@ -1,4 +1,4 @@
-//! The parameters that were constants below [`Level::CHANGES`](crate::Level::CHANGES), and their changes.
+//! The parameters that were constants below [`Level::L11_CHANGES`](crate::Level::L11_CHANGES), and their changes.
 //!
 //! They have their own type because the serialized layout of [`Params`](crate::Params) is frozen. No configuration file sets them. As
 //! long as they have their defaults, snapshots and the digest omit them.

@@ -10,7 +10,7 @@ const SKU: SkuId = SkuId(0);
 fn lined() -> Bench {
     let mut bench = Bench::ready(100, 50);
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-    bench.commit(&Command::RaiseWithMembers { to: Level::LINES, records });
+    bench.commit(&Command::RaiseWithMembers { to: Level::L4_LINES, records });
     let order = LineOrder::Draw { at: Stamp(u64::MAX), beacon: None };
     let terms = LineTerms { order, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 9 };
     bench.commit(&Command::Line(LineCommand::Set { sku: SKU, terms, secret: DrawSecret([1; 32]) }));

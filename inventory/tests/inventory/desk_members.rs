@@ -10,7 +10,7 @@ use crate::bench::Bench;
 fn a_drained_node_finishes_and_sells_again_when_it_is_resumed() {
     let mut bench = Bench::ready(100, 20);
     let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    bench.commit(&Command::RaiseWithMembers { to: Level::MEMBERS, records: vec![first(1), first(2)] });
+    bench.commit(&Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: vec![first(1), first(2)] });
     let drain = |drained| Command::Member(MemberCommand::Set { node: NodeId(1), change: RecordChange::Drained(drained) });
     bench.ask("a", 2);
     bench.transcript();

@@ -12,7 +12,7 @@ const SALE: SkuId = SkuId(1);
 fn sale(capacity: u64, up_to: Option<u64>) -> Bench {
     let mut bench = Bench::ready(100, 50);
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-    bench.commit(&Command::RaiseWithMembers { to: Level::SALES, records });
+    bench.commit(&Command::RaiseWithMembers { to: Level::L7_SALES, records });
     let fans = up_to.map(|_| Presale { name: "fans".into(), opens_at: Stamp(0), closes_at: None, up_to, per_buyer_limit: None });
     let opens_at = Some(up_to.map(|_| bench.stamp() + Millis(3_600_000)));
     let settings = SettingsPatch { opens_at, per_buyer_limit: Some(Some(1)), ..SettingsPatch::default() };

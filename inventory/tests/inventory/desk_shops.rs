@@ -10,7 +10,7 @@ const SKU: SkuId = SkuId(0);
 
 fn raised(slice: u64) -> Bench {
     let mut bench = Bench::ready(100, slice);
-    bench.commit(&Command::RaiseLevel { to: Level::SHOPS });
+    bench.commit(&Command::RaiseLevel { to: Level::L1_SHOPS });
     bench
 }
 

@@ -17,8 +17,8 @@ fn params() -> Params {
 }
 
 fn raise(world: &mut World) {
-    world.apply(Command::RaiseLevel { to: Level::SHOPS });
-    assert_eq!(world.state.level(), Level::SHOPS);
+    world.apply(Command::RaiseLevel { to: Level::L1_SHOPS });
+    assert_eq!(world.state.level(), Level::L1_SHOPS);
 }
 
 fn confirmed(buyer: &str, lines: &[(SkuId, u32)]) -> Request<'static> {
@@ -68,7 +68,7 @@ fn a_snapshot_says_its_level_and_older_builds_refuse_it_by_its_version() {
     let written = bytes(&world.state);
     assert_eq!(written[4..6], [4, 0]);
     let back = read(&written).expect("own bytes");
-    assert_eq!((back.level(), back.digest()), (Level::SHOPS, world.state.digest()));
+    assert_eq!((back.level(), back.digest()), (Level::L1_SHOPS, world.state.digest()));
     assert_eq!(bytes(&back), written);
     // Both go on alike: the next digest of the whole state covers what was read.
     let (mut one, mut two) = (world.state.clone(), back);
@@ -84,8 +84,8 @@ fn a_snapshot_says_its_level_and_older_builds_refuse_it_by_its_version() {
 fn a_level_never_falls_and_one_that_this_build_does_not_know_is_not_read() {
     let mut world = World::new(params());
     raise(&mut world);
-    world.apply(Command::RaiseLevel { to: Level::RELEASED });
-    assert_eq!(world.state.level(), Level::SHOPS);
+    world.apply(Command::RaiseLevel { to: Level::L0_FIRST_RELEASE });
+    assert_eq!(world.state.level(), Level::L1_SHOPS);
 
     let newer = Level(Level::NEWEST.0 + 1);
     let refused = codec::read_command(&codec::encode(&Command::RaiseLevel { to: newer })).expect_err("it is refused");

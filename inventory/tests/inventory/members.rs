@@ -23,8 +23,8 @@ fn admission(node: NodeId) -> Admission {
 fn raised() -> World {
     let mut world = World::new(Params { pooled_below_per_node: 10, sliced_above_per_node: 20, ..Params::default() });
     world.entry(&Entry::Members(vec![NodeId(1), NodeId(2), NodeId(3)].into()));
-    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: (1..=3).map(first).collect() });
-    assert_eq!(world.state.level(), Level::MEMBERS);
+    world.apply(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: (1..=3).map(first).collect() });
+    assert_eq!(world.state.level(), Level::L2_MEMBERS);
     world
 }
 
@@ -57,13 +57,13 @@ fn standing(world: &World, node: u64) -> Option<Standing> {
 fn below_the_level_there_are_no_member_records_and_a_level_without_them_does_not_rise_so_far() {
     let mut world = World::new(Params::default());
     assert_eq!(remove(&mut world, 1), Err(MemberRefusal::Level));
-    world.apply(Command::RaiseLevel { to: Level::MEMBERS });
-    assert_eq!((world.state.level(), world.state.member_records().is_empty()), (Level::SHOPS, true));
-    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: Vec::new() });
-    assert_eq!(world.state.level(), Level::SHOPS, "nobody would know the disks");
-    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: vec![first(2), first(1)] });
-    assert_eq!((world.state.level(), world.state.voters()), (Level::MEMBERS, &[NodeId(1), NodeId(2)][..]));
-    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: vec![first(9)] });
+    world.apply(Command::RaiseLevel { to: Level::L2_MEMBERS });
+    assert_eq!((world.state.level(), world.state.member_records().is_empty()), (Level::L1_SHOPS, true));
+    world.apply(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: Vec::new() });
+    assert_eq!(world.state.level(), Level::L1_SHOPS, "nobody would know the disks");
+    world.apply(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: vec![first(2), first(1)] });
+    assert_eq!((world.state.level(), world.state.voters()), (Level::L2_MEMBERS, &[NodeId(1), NodeId(2)][..]));
+    world.apply(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: vec![first(9)] });
     assert_eq!(world.state.member_records().iter().count(), 2, "the first records are given once");
 }
 
@@ -145,7 +145,7 @@ fn a_lost_node_comes_back_under_a_new_id_and_in_a_place_that_is_still_there() {
 fn the_last_voter_keeps_its_vote() {
     let mut world = World::new(Params::default());
     world.entry(&Entry::Members(vec![NodeId(1)].into()));
-    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: vec![first(1)] });
+    world.apply(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: vec![first(1)] });
     let last = Err(MemberRefusal::LastVoter { node: NodeId(1) });
     assert_eq!((remove(&mut world, 1), set(&mut world, 1, RecordChange::Vote(false))), (last, last));
     operate(&mut world, MemberCommand::Admit(Admission { vote: true, ..admission(NEW) })).unwrap();
@@ -252,7 +252,7 @@ fn member_records_survive_a_snapshot_and_count_in_the_digest() {
     operate(&mut world, MemberCommand::Admit(Admission { vote: true, ..admission(NEW) })).unwrap();
     membership(&mut world, &[1, 2, 3, 4], &[&[1, 2, 3], &[1, 2, 3, 4]]);
     let back = through_bytes(&world.state);
-    assert_eq!((back.member_records(), back.level()), (world.state.member_records(), Level::MEMBERS));
+    assert_eq!((back.member_records(), back.level()), (world.state.member_records(), Level::L2_MEMBERS));
 
     let digest = |change| {
         let mut state = back.clone();

@@ -9,14 +9,14 @@ fn with_members() -> (World, SkuId) {
     let mut world = World::new(Params { state_hash_every: 3, ..Params::default() });
     let sku = world.create("tee", 100, SettingsPatch::default());
     let first = |node: u64| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    world.apply(Command::RaiseWithMembers { to: Level::MEMBERS, records: [1, 2].map(first).into() });
+    world.apply(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: [1, 2].map(first).into() });
     (world, sku)
 }
 
 fn raised() -> (World, SkuId) {
     let (mut world, sku) = with_members();
-    world.apply(Command::RaiseLevel { to: Level::ACCESS });
-    assert_eq!(world.state.level(), Level::ACCESS);
+    world.apply(Command::RaiseLevel { to: Level::L3_ACCESS });
+    assert_eq!(world.state.level(), Level::L3_ACCESS);
     (world, sku)
 }
 
@@ -99,7 +99,7 @@ fn history_tells_who_did_what_and_what_came_of_it() {
             Command::Member(MemberCommand::Remove { node: NodeId(5) }),
             "member remove 5 (node 5 is not a member: 'holdfast member list' shows the ids)",
         ),
-        (Command::RaiseLevel { to: Level::ACCESS }, "level raise 3 (unchanged)"),
+        (Command::RaiseLevel { to: Level::L3_ACCESS }, "level raise 3 (unchanged)"),
     ];
     for (command, expected) in acts {
         assert_eq!(told(&mut world, command), format!("anna.1: {expected}"));
@@ -140,7 +140,7 @@ fn below_the_level_an_author_s_command_has_no_effect_and_leaves_no_trace() {
     let refused = [
         (adjust(sku, 5).by(Some(anna())), CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds))),
         (drain(1).by(Some(anna())), CommandOutcome::Member(Err(MemberRefusal::Level))),
-        (Command::RaiseLevel { to: Level::ACCESS }.by(Some(anna())), CommandOutcome::Done),
+        (Command::RaiseLevel { to: Level::L3_ACCESS }.by(Some(anna())), CommandOutcome::Done),
         (set(0, b"{}").by(Who::anyone()), CommandOutcome::Policy(Err(PolicyRefusal::Level))),
     ];
     for (command, expected) in refused {
@@ -148,7 +148,7 @@ fn below_the_level_an_author_s_command_has_no_effect_and_leaves_no_trace() {
         assert_eq!((applied.outcome, applied.events), (expected, vec![]));
     }
     assert_eq!((world.state.member_records().clone(), world.state.sku(sku).cloned()), before);
-    assert_eq!((world.state.level(), world.state.policy()), (Level::MEMBERS, &Policy::default()));
+    assert_eq!((world.state.level(), world.state.policy()), (Level::L2_MEMBERS, &Policy::default()));
 }
 
 #[test]
@@ -278,7 +278,7 @@ fn every_command_has_at_least_its_own_level_with_an_author() {
     assert!(unknown.contains(&format!("0 <= i < {}", commands.len())), "add the new kind of command to the list: {unknown}");
     for command in commands {
         let authored = command.clone().by(Some(anna()));
-        let least = if matches!(authored, Command::By { .. }) { command.level().max(Level::ACCESS) } else { command.level() };
+        let least = if matches!(authored, Command::By { .. }) { command.level().max(Level::L3_ACCESS) } else { command.level() };
         assert!(authored.level() >= least && authored.level().is_known(), "{authored:?} has level {}", authored.level());
     }
 }

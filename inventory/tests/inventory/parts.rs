@@ -8,7 +8,7 @@ const MINUTE: u64 = 60_000;
 
 fn world() -> (World, SkuId, SkuId) {
     let mut world = World::new(Params { pooled_below_per_node: 1, ..Params::default() });
-    world.apply(Command::RaiseLevel { to: Level::SHOPS });
+    world.apply(Command::RaiseLevel { to: Level::L1_SHOPS });
     let settings = SettingsPatch { per_buyer_limit: Some(Some(6)), late_confirm: Some(LateConfirm::Reacquire), ..SettingsPatch::default() };
     let tee = world.create("tee", 20, settings.clone());
     let mug = world.create("mug", 20, settings);

@@ -1,4 +1,4 @@
-//! What [`Level::SAFEGUARDS`] adds to orders: one payment each, the authors of returns, and a buyer's share of the partial returns.
+//! What [`Level::L6_SAFEGUARDS`] adds to orders: one payment each, the authors of returns, and a buyer's share of the partial returns.
 
 use holdfast_inventory::*;
 
@@ -41,7 +41,7 @@ fn events_of(world: &mut World, requests: Vec<Request<'_>>) -> Vec<EventKind> {
 
 #[test]
 fn an_order_keeps_its_first_payment_however_it_was_confirmed() {
-    let (mut world, tee) = world_at(Level::SAFEGUARDS);
+    let (mut world, tee) = world_at(Level::L6_SAFEGUARDS);
     let [timely, unnamed, late] = [(); 3].map(|()| hold(&mut world, "ann", tee, 1));
     assert_eq!(pay(&mut world, timely, Some("a")), confirmed(timely, true));
     assert_eq!(pay(&mut world, unnamed, None), confirmed(unnamed, true));
@@ -58,7 +58,7 @@ fn an_order_keeps_its_first_payment_however_it_was_confirmed() {
 
 #[test]
 fn a_late_payment_that_was_refunded_never_buys_the_order() {
-    let (mut world, tee) = world_at(Level::SAFEGUARDS);
+    let (mut world, tee) = world_at(Level::L6_SAFEGUARDS);
     let [refunded, unnamed] = [(); 2].map(|()| hold(&mut world, "ann", tee, 1));
     world.clock += 700_000;
     let all = hold(&mut world, "bob", tee, 200);
@@ -73,7 +73,7 @@ fn a_late_payment_that_was_refunded_never_buys_the_order() {
 
 #[test]
 fn a_payment_is_forgotten_with_its_order() {
-    let (mut world, tee) = world_at(Level::SAFEGUARDS);
+    let (mut world, tee) = world_at(Level::L6_SAFEGUARDS);
     let [kept, cancelled] = [(); 2].map(|()| hold(&mut world, "ann", tee, 1));
     for order in [kept, cancelled] {
         pay(&mut world, order, Some("a"));
@@ -88,11 +88,11 @@ fn a_payment_is_forgotten_with_its_order() {
 
 #[test]
 fn below_its_level_and_on_another_step_a_payment_changes_nothing() {
-    for (level, step) in [(Level::REPAIRS, Request::Confirm as fn(_) -> _), (Level::SAFEGUARDS, Request::Release)] {
+    for (level, step) in [(Level::L5_REPAIRS, Request::Confirm as fn(_) -> _), (Level::L6_SAFEGUARDS, Request::Release)] {
         let (mut world, tee) = world_at(level);
         let order = hold(&mut world, "ann", tee, 1);
         let request: Request<'_> = step(world.step(order, true)).with(OrderOption::Payment("a".into()).into());
-        assert_eq!(request.level(), Level::SAFEGUARDS);
+        assert_eq!(request.level(), Level::L6_SAFEGUARDS);
         assert_eq!(events_of(&mut world, vec![request]), []);
         assert_eq!(bytes(&through_bytes(&world.state)), bytes(&world.state));
         assert!(!world.state.has_payment(order));
@@ -101,7 +101,7 @@ fn below_its_level_and_on_another_step_a_payment_changes_nothing() {
 
 #[test]
 fn the_returns_of_operators_are_acts_and_those_of_others_are_not() {
-    let (mut world, tee) = world_at(Level::SAFEGUARDS);
+    let (mut world, tee) = world_at(Level::L6_SAFEGUARDS);
     let [held, bought, own] = [(); 3].map(|()| hold(&mut world, "ann", tee, 3));
     pay(&mut world, bought, None);
     let operator = || Author::Operator(Who::new("ops.1"));
@@ -123,7 +123,7 @@ fn the_returns_of_operators_are_acts_and_those_of_others_are_not() {
 
 #[test]
 fn a_buyer_has_a_share_of_the_partial_returns_over_all_orders_and_a_shop_has_none() {
-    let (mut world, tee) = world_at(Level::SAFEGUARDS);
+    let (mut world, tee) = world_at(Level::L6_SAFEGUARDS);
     let [first, second, others] = ["ann", "ann", "bob"].map(|buyer| hold(&mut world, buyer, tee, 50));
     let is_returned = |world: &mut World, order, by| match world.request(1, give_back(world, order, tee, by)) {
         Outcome::Transitioned(_) => true,
@@ -142,13 +142,13 @@ fn a_buyer_has_a_share_of_the_partial_returns_over_all_orders_and_a_shop_has_non
 
 #[test]
 fn units_that_come_back_say_whether_they_are_on_sale() {
-    for level in [Level::REPAIRS, Level::SAFEGUARDS] {
+    for level in [Level::L5_REPAIRS, Level::L6_SAFEGUARDS] {
         let (mut world, sku) = world_at(level);
         let order = hold(&mut world, "ann", sku, 200);
         world.apply(Command::SetSale { sku, open: false });
         let release = Request::Release(world.step(order, true));
         let closed = EventKind::Restocked { sku, state: SaleState::Closed };
-        let expected = if level == Level::REPAIRS { EventKind::BackInStock { sku } } else { closed };
+        let expected = if level == Level::L5_REPAIRS { EventKind::BackInStock { sku } } else { closed };
         assert_eq!(events_of(&mut world, vec![release]).last(), Some(&expected));
     }
 }

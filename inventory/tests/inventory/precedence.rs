@@ -55,7 +55,7 @@ fn world() -> World {
         accepted(world.request(1, Request::Order(order(buyer, "limit", &[(LIMITED, 1)]))));
     }
     accepted(world.request(1, Request::Order(order("full", "third", &[(PLENTY, 1)]))));
-    world.raise(Level::LINES);
+    world.raise(Level::L4_LINES);
     world.create("lined", 0, bought_at_once());
     let terms = LineTerms { order: LineOrder::Arrival, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 1 };
     world.apply(Command::Line(LineCommand::Set { sku: LINED, terms, secret: DrawSecret([0; 32]) }));

@@ -6,7 +6,7 @@ use crate::world::{World, order, through_bytes};
 
 fn world() -> World {
     let mut world = World::new(Params { pooled_below_per_node: 1, ..Params::default() });
-    world.apply(Command::RaiseLevel { to: Level::SHOPS });
+    world.apply(Command::RaiseLevel { to: Level::L1_SHOPS });
     world
 }
 
@@ -138,7 +138,7 @@ fn below_the_level_the_new_commands_have_no_effect() {
     let commands =
         [Command::CreateSkuWith { create, more }, Command::PatchSkuWith { patch, more }, Command::RemoveSku { sku: tee, if_version: None }];
     for command in commands {
-        assert_eq!(command.level(), Level::SHOPS);
+        assert_eq!(command.level(), Level::L1_SHOPS);
         assert_eq!(answer(&mut world, command), Err(SkuRefusal::OutOfBounds));
     }
     assert_eq!(world.request(1, with(order("ann", "k", &[(tee, 1)]), Some(1), None)), Outcome::Refused(Refusal::UnknownOrder));
@@ -148,5 +148,5 @@ fn below_the_level_the_new_commands_have_no_effect() {
         let command = Command::PatchSku(patch);
         (command.level(), answer(&mut world, command).is_ok())
     };
-    assert_eq!([title(200, 1), title(201, 2)], [(Level::RELEASED, true), (Level::SHOPS, false)]);
+    assert_eq!([title(200, 1), title(201, 2)], [(Level::L0_FIRST_RELEASE, true), (Level::L1_SHOPS, false)]);
 }

@@ -30,7 +30,7 @@ impl Cluster {
         cluster.entry(&Entry::Members(members.clone().into()));
         cluster.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([1; 16]) }));
         let first = |node: &NodeId| FirstMember { node: *node, disk: DiskId(node.0.into()), weight: 1, votes: true };
-        cluster.command(Command::RaiseWithMembers { to: Level::MEMBERS, records: members.iter().map(first).collect() });
+        cluster.command(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: members.iter().map(first).collect() });
         for node in members {
             cluster.open(node);
         }

@@ -92,21 +92,21 @@ impl PolicyDoc {
         if bytes.len() > MAX_POLICY_BYTES { Err(PolicyError::TooLarge { bytes: bytes.len() }) } else { Ok(bytes) }
     }
 
-    /// The policy as a cluster of `level` keeps it. Below [`Level::SAFEGUARDS`] it remembers no replaced secret.
+    /// The policy as a cluster of `level` keeps it. Below [`Level::L6_SAFEGUARDS`] it remembers no replaced secret.
     #[must_use]
     pub fn at_level(self, level: Level) -> Self {
-        if level < Level::SAFEGUARDS { Self { replaced_checks: Vec::new(), ..self } } else { self }
+        if level < Level::L6_SAFEGUARDS { Self { replaced_checks: Vec::new(), ..self } } else { self }
     }
 
     /// The level that the roles and the ids of the refused buyers need. An older build would take a key of a later role for no key.
     pub fn level(&self) -> Level {
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Backup)) {
-            return Level::YEARS;
+            return Level::L9_YEARS;
         }
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Merchant)) {
-            return Level::MERCHANTS;
+            return Level::L8_MERCHANTS;
         }
-        if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::SAFEGUARDS } else { Level::ACCESS }
+        if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::L6_SAFEGUARDS } else { Level::L3_ACCESS }
     }
 
     /// Whether callers need a key.
@@ -208,7 +208,7 @@ mod tests {
         let written = WRITTEN.replace(r#""role":"shop""#, r#""role":"merchant""#);
         let policy = PolicyDoc::read(written.as_bytes()).unwrap();
         assert_eq!((policy.keys[0].role.known(), policy.write().unwrap()), (Some(Role::Merchant), written.into_bytes()));
-        assert_eq!((policy.level(), PolicyDoc::read(WRITTEN.as_bytes()).unwrap().level()), (Level(8), Level::ACCESS));
+        assert_eq!((policy.level(), PolicyDoc::read(WRITTEN.as_bytes()).unwrap().level()), (Level(8), Level::L3_ACCESS));
         assert_eq!(PolicyDoc::read(WRITTEN.replace(r#""role":"shop""#, r#""role":"backup""#).as_bytes()).unwrap().level(), Level(9));
     }
 

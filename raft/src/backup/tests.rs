@@ -75,7 +75,7 @@ fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
             assert_eq!((state.last_index(), state.voters()), (restored.index, &[NodeId(1), NodeId(5)][..]));
             assert_eq!(
                 state.member_records().get(founder.node).map(|record| record.disk),
-                (level >= Level::MEMBERS).then_some(identity.disk)
+                (level >= Level::L2_MEMBERS).then_some(identity.disk)
             );
             assert_eq!(state.policy().version, 0, "a cluster without a policy gets none");
             let opened = apply(&mut state, open(Incarnation(2))).outcome;
@@ -190,7 +190,7 @@ fn gaps_in_the_history_stay_gaps_and_what_lies_between_them_is_kept() {
 fn a_backup_has_no_dropped_history_and_names_what_was_dropped_after_its_state() {
     let (root, (mut state, _, mut events)) = (tempdir().unwrap(), history());
     let records = vec![FirstMember { node: NodeId(1), disk: DiskId(1), weight: 1, votes: true }];
-    events.push(apply(&mut state, Command::RaiseWithMembers { to: Level::CHAINS, records }));
+    events.push(apply(&mut state, Command::RaiseWithMembers { to: Level::L12_CHAINS, records }));
     let (whole, begin) = (state.clone(), state.droppable_before());
     events.push(apply(&mut state, Command::Operate(Box::new(OperatorCommand::DropHistory { index: begin, at: NOW }))));
     let new = new_cluster(&root, &[1], NOW);

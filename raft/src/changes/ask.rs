@@ -47,7 +47,7 @@ impl RaftNode {
 
     async fn change(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         // Below this level the leader may run an older build, which does not know `ChangeBy`.
-        let request = match by.filter(|_| self.level() >= Level::ACCESS) {
+        let request = match by.filter(|_| self.level() >= Level::L3_ACCESS) {
             Some(who) => MemberRequest::ChangeBy { who, command, no_spare },
             None => MemberRequest::Change { command, no_spare },
         };
@@ -64,7 +64,7 @@ impl RaftNode {
                 MemberCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
             }
             // A founder sends this request when it starts, which must not raise the level.
-            JoinRequest::Move(_) if self.level() < Level::MEMBERS => return Err(MemberError::Refused(MemberRefusal::Level)),
+            JoinRequest::Move(_) if self.level() < Level::L2_MEMBERS => return Err(MemberError::Refused(MemberRefusal::Level)),
             JoinRequest::Move(addresses) => {
                 let records = self.current_records();
                 let record = records.get(node).ok_or(MemberError::NoLeader)?;
@@ -108,7 +108,7 @@ impl RaftNode {
         if view.is_self {
             return timeout_at(until, self.lead(request)).await.unwrap_or(Err(MemberError::Unknown));
         }
-        if self.known_level(leader).is_some_and(|known| known < Level::MEMBERS) {
+        if self.known_level(leader).is_some_and(|known| known < Level::L2_MEMBERS) {
             return Err(MemberError::OlderMembers(vec![leader]));
         }
         let left = until.saturating_duration_since(Instant::now());

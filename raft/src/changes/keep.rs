@@ -68,7 +68,7 @@ pub(crate) async fn look_out(dialer: Dialer, own: u64, leader: watch::Receiver<L
 }
 
 /// Sends this node's addresses to a member, once. This is for a founder that has stored no member records: it may have been down when the
-/// level rose, and then no leader would find it at a new address. Below `Level::MEMBERS` the members use their configured addresses
+/// level rose, and then no leader would find it at a new address. Below `Level::L2_MEMBERS` the members use their configured addresses
 /// instead.
 pub(crate) async fn tell_first_addresses(node: WeakNode, configured: Addresses) {
     loop {
@@ -103,7 +103,7 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
 
 impl RaftNode {
     async fn move_to(&self, addresses: &Addresses) -> Result<(), MemberError> {
-        if self.level() < Level::MEMBERS {
+        if self.level() < Level::L2_MEMBERS {
             return Err(MemberError::NoLeader);
         }
         // Try through any member first: the leader admits this node's connections only once it knows the new address.
@@ -119,7 +119,7 @@ impl RaftNode {
     async fn tell_members(&self, addresses: &Addresses) -> Result<(), MemberError> {
         let (request, mut result) = (JoinRequest::Move(addresses.clone()), Err(MemberError::NoLeader));
         for other in self.0.dialer.others().into_iter().map(NodeId) {
-            if self.known_level(other) >= Some(Level::MEMBERS)
+            if self.known_level(other) >= Some(Level::L2_MEMBERS)
                 && let Ok(answer) = join::ask(other, &request, &self.0.dialer).await
             {
                 result = answer.map(drop);

@@ -1,5 +1,5 @@
-//! Raises the cluster to [`Level::MEMBERS`] at the first change of members, and to [`Level::REPAIRS`] for a change that can be taken back
-//! only there. Both must work while members are lost.
+//! Raises the cluster to [`Level::L2_MEMBERS`] at the first change of members, and to [`Level::L5_REPAIRS`] for a change that can be taken
+//! back only there. Both must work while members are lost.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Res
 impl RaftNode {
     /// The command that raises the cluster to `to`. The command includes the initial member records if the state has none yet.
     pub fn raising(&self, to: Level) -> Command<'static> {
-        if to >= Level::MEMBERS && self.level() < Level::MEMBERS {
+        if to >= Level::L2_MEMBERS && self.level() < Level::L2_MEMBERS {
             Command::RaiseWithMembers { to, records: self.first_members() }
         } else {
             Command::RaiseLevel { to }
@@ -53,7 +53,7 @@ impl RaftNode {
         self.read(holdfast_inventory::Inventory::level)
     }
 
-    /// The applied member records. Below [`Level::MEMBERS`] there are none, so this returns the records that raising the level would
+    /// The applied member records. Below [`Level::L2_MEMBERS`] there are none, so this returns the records that raising the level would
     /// create.
     pub(super) fn current_records(&self) -> Arc<MemberRecords> {
         let (records, members) = self.read(|state| (Arc::clone(state.member_records()), state.members().to_vec()));

@@ -10,9 +10,9 @@
 //! * A call that returned an error other than [`MemberError::Unknown`](crate::MemberError::Unknown) changed no member, but it may have
 //!   raised the level. A repeated call has no further effect.
 //! * A change that could leave a cluster without a majority, or without its history, is refused. Nothing can force it.
-//! * The first change raises the level to [`Level::MEMBERS`](holdfast_inventory::Level::MEMBERS), once every member that answers has
+//! * The first change raises the level to [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS), once every member that answers has
 //!   greeted with a build that knows it. Members that have been silent for some seconds are passed over. A command that takes a change back
-//!   raises it to [`Level::REPAIRS`](holdfast_inventory::Level::REPAIRS) in the same way, if the older rules leave no way out.
+//!   raises it to [`Level::L5_REPAIRS`](holdfast_inventory::Level::L5_REPAIRS) in the same way, if the older rules leave no way out.
 //!
 //! | file | holds |
 //! |---|---|

@@ -55,7 +55,7 @@ impl RaftNode {
 
     /// Carries out the steward's next step, if there is one. `last` is the previous step, so that a retry is not logged again.
     async fn tend(&self, steward: &mut Steward, last: &mut Option<Step>) {
-        if self.level() < Level::MEMBERS {
+        if self.level() < Level::L2_MEMBERS {
             return;
         }
         let records = self.current_records();

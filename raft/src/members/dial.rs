@@ -193,7 +193,7 @@ impl Dialer {
         let connection = wire::connection(self.open(address, call).await?);
         match self.greet(connection, call, PROTOCOL).await {
             // A build of the first protocol closes the connection if offered a newer one, so retry with the first.
-            Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::RELEASED => {}
+            Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::L0_FIRST_RELEASE => {}
             result => return result,
         }
         let connection = wire::connection(self.open(address, call).await?);

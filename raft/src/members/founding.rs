@@ -48,7 +48,9 @@ pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>,
 
 /// Whether nothing has happened in a cluster, except that it may have its parameters.
 fn is_untouched(state: &Inventory) -> bool {
-    state.level() == Level::RELEASED && state.sku_count() == 0 && state.members().iter().all(|node| state.session_of(*node).is_none())
+    state.level() == Level::L0_FIRST_RELEASE
+        && state.sku_count() == 0
+        && state.members().iter().all(|node| state.session_of(*node).is_none())
 }
 
 /// Chooses the level of a new cluster from the levels that the founders know. Returns `None` while it is worth waiting for a founder that
@@ -58,7 +60,7 @@ fn is_untouched(state: &Inventory) -> bool {
 /// upgraded.
 fn first_level(known: &[Option<Level>], most: Level, led: Duration) -> Option<Level> {
     let level = known.iter().flatten().copied().fold(most, Level::min);
-    let is_decided = level == Level::RELEASED || !known.contains(&None) || led >= Duration::from_millis(limits::PASSED_OVER_MS);
+    let is_decided = level == Level::L0_FIRST_RELEASE || !known.contains(&None) || led >= Duration::from_millis(limits::PASSED_OVER_MS);
     is_decided.then_some(level)
 }
 
@@ -80,16 +82,16 @@ impl RaftNode {
         }
         let known = self.levels_of_founders(most).await;
         let Some(level) = first_level(&known, most, led) else { return Ok(()) };
-        if level == Level::RELEASED {
+        if level == Level::L0_FIRST_RELEASE {
             self.0.is_founded.store(true, Ordering::Release);
         }
         if !self.is_bootstrapped() {
             self.propose_first(&Command::Bootstrap(Bootstrap { params: params.clone(), secret: Secret(chance::random()) })).await?;
         }
-        if level > Level::RELEASED {
+        if level > Level::L0_FIRST_RELEASE {
             self.propose_first(&self.raising(level)).await?;
         }
-        if known.contains(&None) && level > Level::RELEASED {
+        if known.contains(&None) && level > Level::L0_FIRST_RELEASE {
             tracing::warn!(%level, "the cluster is founded although a founder does not answer: start it with the build that the others run");
         } else {
             tracing::info!(%level, "the cluster is founded");
@@ -122,16 +124,16 @@ mod tests {
     fn the_oldest_founder_decides() {
         let level = |known: &[Option<Level>]| first_level(known, Level::NEWEST, Duration::ZERO);
         assert_eq!(level(&[NEW]), NEW);
-        assert_eq!(level(&[NEW, Some(Level::LINES), NEW]), Some(Level::LINES));
-        assert_eq!(level(&[Some(Level::LINES), Some(Level::RELEASED), NEW]), Some(Level::RELEASED));
-        assert_eq!(first_level(&[NEW, NEW], Level::SHOPS, Duration::ZERO), Some(Level::SHOPS));
+        assert_eq!(level(&[NEW, Some(Level::L4_LINES), NEW]), Some(Level::L4_LINES));
+        assert_eq!(level(&[Some(Level::L4_LINES), Some(Level::L0_FIRST_RELEASE), NEW]), Some(Level::L0_FIRST_RELEASE));
+        assert_eq!(first_level(&[NEW, NEW], Level::L1_SHOPS, Duration::ZERO), Some(Level::L1_SHOPS));
     }
 
     #[test]
     fn a_founder_that_never_said_hello_is_awaited_for_a_time_and_only_if_it_matters() {
         let long = Duration::from_millis(limits::PASSED_OVER_MS);
         assert_eq!(first_level(&[NEW, None, NEW], Level::NEWEST, long / 2), None);
-        assert_eq!(first_level(&[NEW, None, Some(Level::LINES)], Level::NEWEST, long), Some(Level::LINES));
-        assert_eq!(first_level(&[NEW, None, Some(Level::RELEASED)], Level::NEWEST, Duration::ZERO), Some(Level::RELEASED));
+        assert_eq!(first_level(&[NEW, None, Some(Level::L4_LINES)], Level::NEWEST, long), Some(Level::L4_LINES));
+        assert_eq!(first_level(&[NEW, None, Some(Level::L0_FIRST_RELEASE)], Level::NEWEST, Duration::ZERO), Some(Level::L0_FIRST_RELEASE));
     }
 }

@@ -1,7 +1,7 @@
 //! This node's identity towards its peers, and the validation of a peer's identity during the handshake.
 //!
 //! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The handshake's HMACs cover each side's
-//! protocol version, so an attacker in between cannot hide it, except by forcing the first protocol at level 0. From [`Level::YEARS`] on
+//! protocol version, so an attacker in between cannot hide it, except by forcing the first protocol at level 0. From [`Level::L9_YEARS`] on
 //! only such builds are admitted, and a node that is [`tls_only`](crate::RaftConfig::tls_only) admits no other at any level.
 //!
 //! **Older copies of a disk.** Each side sends the latest start of the other that it has seen. A disk lists its own starts: if the list
@@ -38,7 +38,7 @@ pub(crate) struct Gate {
     own_starts: OwnStarts,
     cluster: OnceLock<u128>,
     pub(super) keys: ClusterKeys,
-    /// Whether this node refuses unencrypted connections even below [`Level::YEARS`].
+    /// Whether this node refuses unencrypted connections even below [`Level::L9_YEARS`].
     pub(crate) is_tls_only: bool,
     pub(crate) strangers: Strangers,
     pub(crate) vetting: Vetting,
@@ -103,7 +103,7 @@ impl Gate {
 
     /// Whether this node encrypts its connections.
     pub(crate) fn traffic(&self) -> PeerTraffic {
-        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::YEARS) {
+        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::L9_YEARS) {
             (false, _) => PeerTraffic::Plain,
             (true, false) => PeerTraffic::Preferred,
             (true, true) => PeerTraffic::Encrypted,
@@ -117,7 +117,7 @@ impl Gate {
     /// Refuses a peer whose protocol version is too old for the cluster's level, or that connected without TLS although TLS is required.
     pub(super) fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
         let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
-        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::YEARS)).then_some(Refusal::Plain)
+        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::L9_YEARS)).then_some(Refusal::Plain)
     }
 
     fn lacks_tls(&self, connection: &Connection) -> bool {

@@ -11,7 +11,7 @@ use crate::wire::frame::Message;
 /// First bytes of every hello.
 pub(crate) const MAGIC: [u8; 8] = *b"HOLDFAST";
 
-/// Peer protocol of the builds that know [`Level::RELEASED`] only. They talk to no other.
+/// Peer protocol of the builds that know [`Level::L0_FIRST_RELEASE`] only. They talk to no other.
 pub(crate) const FIRST_PROTOCOL: u16 = 3;
 
 /// The peer protocol version of this build. Each level has its own version, so the handshake reveals the newest level that a build knows.
@@ -25,7 +25,7 @@ pub(crate) fn level_of(protocol: u16) -> Option<Level> {
 /// Whether, in this protocol version, nodes of two different clusters both send their verdicts. In older versions the handshake ends with
 /// the first refusal.
 pub(super) fn exchanges_verdicts(protocol: u16) -> bool {
-    level_of(protocol) >= Some(Level::CHANGES)
+    level_of(protocol) >= Some(Level::L11_CHANGES)
 }
 
 /// What a connection is for. Each purpose has its own connection, so that a snapshot never delays a heartbeat; the price is more

@@ -11,7 +11,7 @@ async fn an_older_build_is_a_peer_until_the_level_is_raised() {
     let pair = Pair::new();
     let [near, far] = pair.hello(&mut plain().await, FIRST_PROTOCOL).await;
     assert!(near.is_ok() && far.is_ok(), "{near:?} {far:?}");
-    assert_eq!(pair.gates[1].levels().known(1), Some(Level::RELEASED));
+    assert_eq!(pair.gates[1].levels().known(1), Some(Level::L0_FIRST_RELEASE));
     let [near, far] = pair.hello(&mut encrypted().await, PROTOCOL).await;
     assert!(near.is_ok() && far.is_ok(), "{near:?} {far:?}");
     assert_eq!([pair.gates[0].levels().known(2), pair.gates[1].levels().known(1)], [Some(Level::NEWEST); 2]);

@@ -1,8 +1,8 @@
 //! The [`Level`] that the cluster uses, and the newest level that each member's build knows.
 //!
 //! The protocol version in a handshake identifies the newest level of the sender's build. The leader raises the level only when every
-//! member has connected with a build that knows it. From then on this node admits no older build. From [`Level::YEARS`] on, a cluster with
-//! a secret therefore has no unencrypted traffic.
+//! member has connected with a build that knows it. From then on this node admits no older build. From [`Level::L9_YEARS`] on, a cluster
+//! with a secret therefore has no unencrypted traffic.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -50,7 +50,7 @@ impl Levels {
             *used = to.max(*used);
             is_higher
         });
-        if to >= Level::YEARS {
+        if to >= Level::L9_YEARS {
             self.all_know_tls.cancel();
         }
     }

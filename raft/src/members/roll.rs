@@ -15,7 +15,7 @@ pub(crate) struct Roll(watch::Sender<Known>);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known {
     pub(crate) at: LogIndex,
-    /// Empty below [`Level::MEMBERS`](holdfast_inventory::Level::MEMBERS).
+    /// Empty below [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS).
     pub(crate) records: Arc<MemberRecords>,
     /// The peer addresses in the membership of Raft.
     pub(crate) peers: Arc<BTreeMap<NodeId, String>>,

@@ -101,7 +101,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_the_named_cluster_stops_and_only_for_its_own_secret() {
-        let older = FIRST_PROTOCOL + holdfast_inventory::Level::SEATS.0;
+        let older = FIRST_PROTOCOL + holdfast_inventory::Level::L10_SEATS.0;
         let (alarm, stop, nothing) = ((true, false), (true, true), (false, false));
         assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0], PROTOCOL).await, [stop, alarm], "the old cluster calls");
         assert_eq!(meeting([SECRET; 2], 0, CLUSTERS[1], PROTOCOL).await, [alarm, stop], "the new cluster calls");

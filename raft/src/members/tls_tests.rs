@@ -60,14 +60,14 @@ async fn a_caller_that_has_closed_its_half_still_gets_responses() {
 #[tokio::test]
 async fn a_plain_caller_is_refused_at_the_level() {
     let pair = Pair::new();
-    pair.gates[1].levels().raise(Level::YEARS);
+    pair.gates[1].levels().raise(Level::L9_YEARS);
     for protocol in FIRST_PROTOCOL..=PROTOCOL {
         let hello = pair.hello(&mut plain().await, protocol).await;
         assert!(hello.iter().all(Result::is_err), "a plain caller of protocol {protocol} was admitted");
     }
     // A caller without the secret does not refuse by itself.
     let open = Pair::with([("", Some(OLD)), (OLD, Some(""))]);
-    open.gates[1].levels().raise(Level::YEARS);
+    open.gates[1].levels().raise(Level::L9_YEARS);
     let [_, far] = open.hello(&mut plain().await, PROTOCOL).await;
     assert!(matches!(far, Err(HandshakeError::Rejected(Refusal::Plain))), "{far:?}");
 }
@@ -94,7 +94,7 @@ async fn the_level_ends_plain_connections_unless_there_is_no_secret() {
         let (pair, mut ends) = (Pair::with([(secret, None); 2]), plain().await);
         assert!(pair.hello(&mut ends, FIRST_PROTOCOL).await.iter().all(Result::is_ok));
         assert!(frames_pass(&mut ends, 100).await);
-        pair.gates[1].levels().raise(Level::YEARS);
+        pair.gates[1].levels().raise(Level::L9_YEARS);
         assert_eq!(ends[1].next().now_or_never().is_some(), ends_at_level);
     }
 }
@@ -138,7 +138,7 @@ async fn a_broken_handshake_does_not_make_two_new_builds_talk_plainly() {
     assert_eq!(seen, (true, false));
     assert!(dialled.is_err_and(|error| error.to_string().contains("the TLS handshake failed")));
 
-    pair.gates[0].levels().raise(Level::YEARS);
+    pair.gates[0].levels().raise(Level::L9_YEARS);
     let (dialled, was_tls) = tokio::join!(Box::pin(dialer.dial(2, "", Purpose::Inquiry)), hang_up(&listener));
     assert!(was_tls && dialled.is_err());
     assert!(timeout(Duration::from_millis(20), listener.accept()).await.is_err(), "at the level there is no second attempt");

@@ -2,7 +2,8 @@
 //!
 //! Each voter sends every other voter a small and a large ping once a second. A member without a vote pings only the leader. A ping has a
 //! connection of its own, and its response waits for neither consensus nor the disk. So its time is that of the link and of the wait for a
-//! processor. The price is 36 kB a second between two voters. Builds below [`Level::CHANGES`] get no pings, and their links have no grade.
+//! processor. The price is 36 kB a second between two voters. Builds below [`Level::L11_CHANGES`] get no pings, and their links have no
+//! grade.
 //!
 //! | file | holds |
 //! |---|---|
@@ -128,7 +129,7 @@ impl Pings {
 
     /// Whether the peer's build supports pings. `None` before the first handshake with the peer.
     fn knows_pings(&self, peer: u64) -> Option<bool> {
-        self.spares.dialer.known_level(peer).map(|level| level >= Level::CHANGES)
+        self.spares.dialer.known_level(peer).map(|level| level >= Level::L11_CHANGES)
     }
 
     /// Pings `peer` for as long as it is among the targets. Returns `peer`, so that the caller knows which loop ended.

@@ -251,7 +251,7 @@ pub(super) mod tests {
         ];
         let create = CreateSku { name: SkuName::new("mug").unwrap(), stock: 10, settings: SettingsPatch::default() };
         let commands = [
-            Command::RaiseLevel { to: Level::SHOPS },
+            Command::RaiseLevel { to: Level::L1_SHOPS },
             Command::Batch(Batch { session: SessionId(3), seq: Seq(3), requests }),
             Command::CreateSku(create),
             Command::RemoveSku { sku: SkuId(1), if_version: None },
@@ -280,7 +280,7 @@ pub(super) mod tests {
         let terms = LineTerms { order, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 9 };
         let join = Join { sku, buyer: "bob".into(), quantity: 1, confirm: false, apply_before: Stamp(u64::MAX) };
         let commands = [
-            Command::RaiseWithMembers { to: Level::LINES, records },
+            Command::RaiseWithMembers { to: Level::L4_LINES, records },
             Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([1; 32]) }),
             Command::Batch(Batch { session: SessionId(3), seq: Seq(3), requests: vec![Request::Join(join)] }),
             Command::Tick,
@@ -316,7 +316,7 @@ pub(super) mod tests {
             apply_before: Stamp(u64::MAX),
         };
         let commands = [
-            Command::RaiseWithMembers { to: Level::SALES, records },
+            Command::RaiseWithMembers { to: Level::L7_SALES, records },
             create("tour", &[SkuOption::IsSale]),
             create("floor", &[SkuOption::IsSale, SkuOption::InSale(Some(tour))]),
             create("adult", &[SkuOption::InSale(Some(floor))]),

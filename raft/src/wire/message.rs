@@ -160,7 +160,7 @@ pub(crate) enum ControlRequest {
     PreVote(Candidacy),
     /// Transfers leadership.
     Transfer(Transfer),
-    /// Measures the link, with this padding. Sent only to builds that know [`Level::CHANGES`].
+    /// Measures the link, with this padding. Sent only to builds that know [`Level::L11_CHANGES`].
     Ping(Bytes),
 }
 

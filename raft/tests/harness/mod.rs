@@ -115,7 +115,7 @@ impl Cluster {
             running: BTreeMap::new(),
             secret: "a secret for tests".into(),
             other_secret: None,
-            founding_level: Level::RELEASED,
+            founding_level: Level::L0_FIRST_RELEASE,
             clock: Arc::default(),
             timing: CALM,
             snapshots: SnapshotPolicy::default(),

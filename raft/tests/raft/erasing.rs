@@ -96,7 +96,7 @@ async fn until_cleaned(cluster: &Cluster) {
 /// At level 11. Node 2 is scrubbed before it has made any snapshot, node 1 after its cleaning. Node 3 is down until all is over.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_texts_leave_every_file_and_do_not_come_back_from_a_peer() {
-    let mut cluster = started_at(Level::CHANGES, 3, SnapshotPolicy::default()).await;
+    let mut cluster = started_at(Level::L11_CHANGES, 3, SnapshotPolicy::default()).await;
     cluster.stop(NodeId(3)).await;
     let order = buy_and_erase(&cluster).await;
     assert!([1, 2].iter().all(|id| is_masked(cluster.node(*id), order) && cluster.node(*id).cleanliness().orders.due_since.is_some()));

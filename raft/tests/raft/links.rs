@@ -61,7 +61,7 @@ impl Tap {
 async fn with_a_secret_no_text_is_on_the_wire_at_any_level() {
     let cases = [
         ("", Level::NEWEST, PeerTraffic::Plain),
-        ("a secret for tests", Level::RELEASED, PeerTraffic::Preferred),
+        ("a secret for tests", Level::L0_FIRST_RELEASE, PeerTraffic::Preferred),
         ("a secret for tests", Level::NEWEST, PeerTraffic::Encrypted),
     ];
     for (secret, level, traffic) in cases {

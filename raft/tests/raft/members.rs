@@ -14,7 +14,7 @@ async fn a_node_joins_and_is_promoted_and_demoted_and_everyone_restarts_after_ea
     cluster.add(4);
     cluster.try_join(4, LEARNER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3]).await;
-    assert_eq!(cluster.node(1).inventory().read().expect("no holder panicked").level(), Level::MEMBERS);
+    assert_eq!(cluster.node(1).inventory().read().expect("no holder panicked").level(), Level::L2_MEMBERS);
     restart_all(&mut cluster, "joined").await;
 
     // Asks a node that does not lead, and the new one.
@@ -139,7 +139,7 @@ async fn what_could_stop_the_cluster_is_refused_with_a_way_out() {
     );
     assert_eq!(
         cluster.node(1).inventory().read().expect("no holder panicked").level(),
-        Level::RELEASED,
+        Level::L0_FIRST_RELEASE,
         "a refused command raised the level"
     );
     cluster.leader().await;

@@ -99,5 +99,5 @@ async fn a_cluster_in_use_keeps_its_level_when_all_nodes_start_with_a_build_that
     cluster.founding_level = Level::NEWEST;
     cluster.start_all(true).await;
     cluster.everyone_has(cluster.create_sku("after").await).await;
-    assert_eq!([1, 2, 3].map(|id| level(&cluster, NodeId(id))), [Level::RELEASED; 3]);
+    assert_eq!([1, 2, 3].map(|id| level(&cluster, NodeId(id))), [Level::L0_FIRST_RELEASE; 3]);
 }

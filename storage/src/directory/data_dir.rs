@@ -92,7 +92,7 @@ impl DataDir {
         }
         let mut stored = before.unwrap_or_else(|| IdentityV2 {
             identity: IdentityV1 { disk: DiskId(chance::random()), node, incarnation: Incarnation(0), cluster: None },
-            level: Level::RELEASED,
+            level: Level::L0_FIRST_RELEASE,
         });
         stored.identity.incarnation = Incarnation(stored.identity.incarnation.0 + 1);
         self.write_identity(&stored).map_err(OpenError::io(self.identity_file().path()))?;
@@ -140,10 +140,10 @@ impl DataDir {
     /// Lets the order log use the formats of `level`. The identity file must already record that level durably, so that older builds
     /// refuse the directory.
     fn allow_form_of(&self, level: Level) {
-        if level >= Level::CHANGES || planted::is(Planted::PackBeforeIdentity) {
+        if level >= Level::L11_CHANGES || planted::is(Planted::PackBeforeIdentity) {
             self.form.allow_packs();
         }
-        if level >= Level::CHAINS && !self.is_copy {
+        if level >= Level::L12_CHAINS && !self.is_copy {
             self.form.allow_volumes();
         }
     }
@@ -174,7 +174,7 @@ impl DataDir {
 
     /// Opens the order log. Call it once per process. A damaged one is set aside and comes back empty: see [`OrderLog::was_reset`].
     pub fn orders(&self) -> Result<OrderLog, OpenError> {
-        self.allow_form_of(self.read_identity()?.map_or(Level::RELEASED, |stored| stored.level));
+        self.allow_form_of(self.read_identity()?.map_or(Level::L0_FIRST_RELEASE, |stored| stored.level));
         OrderLog::open(&self.path.join("orders"), &self.disk, self.form.clone(), Arc::clone(&self.lock))
     }
 
@@ -208,7 +208,7 @@ impl DataDir {
         let file = self.identity_file();
         let Some((version, body)) = file.read_versioned()? else { return Ok(None) };
         let read = if version == VERSION {
-            codec::decode(&body).map(|identity| IdentityV2 { identity, level: Level::RELEASED })
+            codec::decode(&body).map(|identity| IdentityV2 { identity, level: Level::L0_FIRST_RELEASE })
         } else {
             codec::decode(&body)
         };
@@ -217,7 +217,7 @@ impl DataDir {
     }
 
     pub(super) fn write_identity(&self, stored: &IdentityV2) -> io::Result<()> {
-        if stored.level == Level::RELEASED {
+        if stored.level == Level::L0_FIRST_RELEASE {
             self.identity_file().write(&codec::encode(&stored.identity))
         } else {
             self.identity_file().write_versioned(VERSION_WITH_LEVEL, &codec::encode(stored))
@@ -312,11 +312,11 @@ mod tests {
         let open = || DataDir::open(root.path(), OpenMode::Create).unwrap();
         let version = || std::fs::read(root.path().join("identity")).unwrap()[3];
         let first = open().start(NodeId(1)).unwrap();
-        assert_eq!((first.level, version()), (Level::RELEASED, 4));
+        assert_eq!((first.level, version()), (Level::L0_FIRST_RELEASE, 4));
         open().raise_level(Level(1)).unwrap();
         let second = open().start(NodeId(1)).unwrap();
         assert_eq!((second.disk, second.incarnation, second.level, version()), (first.disk, Incarnation(2), Level(1), 5));
-        open().raise_level(Level::RELEASED).unwrap();
+        open().raise_level(Level::L0_FIRST_RELEASE).unwrap();
         assert_eq!(open().peek().unwrap().unwrap().level, Level(1));
 
         open().raise_level(Level(Level::NEWEST.0 + 1)).unwrap();

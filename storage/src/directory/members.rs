@@ -1,4 +1,4 @@
-//! The members as this node last knew them, from [`Level::MEMBERS`](holdfast_inventory::Level::MEMBERS) on.
+//! The members as this node last knew them, from [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS) on.
 //!
 //! The replicated state has the members too. But before a starting node has loaded that state, it needs the addresses of its peers and
 //! must know which nodes to refuse. The file may be out of date, so a member that it does not name is accepted (see

@@ -19,7 +19,7 @@ const REVOKE: &str = "key revoke";
 impl World {
     /// The command as an operator gives it to this node: with a name, once the node has the level for that.
     pub(super) fn signed<'a>(&mut self, at: usize, command: Command<'a>) -> Command<'a> {
-        let is_signed = self.plan.uses_keys() && self.nodes[at].inventory.level() >= Level::ACCESS && self.random.chance(800);
+        let is_signed = self.plan.uses_keys() && self.nodes[at].inventory.level() >= Level::L3_ACCESS && self.random.chance(800);
         command.by(is_signed.then(|| self.author()))
     }
 

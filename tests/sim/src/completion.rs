@@ -41,7 +41,7 @@ impl World {
         let leader = self.acting_leader();
         hold!(ChangesEnd, leader.is_some(), "nobody leads");
         let Some(leader) = leader else { return Ok(()) };
-        if self.head.level() < Level::MEMBERS {
+        if self.head.level() < Level::L2_MEMBERS {
             return Ok(());
         }
         let (records, now) = (self.head.member_records(), self.log.membership());

@@ -13,7 +13,7 @@ use super::random::Random;
 pub(super) fn found(plan: &RunPlan, members: &[NodeId], log: &mut Log) -> Inventory {
     let mut head = Inventory::new();
     let bootstrap = Bootstrap { params: plan.params.clone(), secret: plan.secret };
-    let level = if plan.has_seats() { Some(Level::SEATS) } else { (plan.sales > 0).then_some(Level::SALES) };
+    let level = if plan.has_seats() { Some(Level::L10_SEATS) } else { (plan.sales > 0).then_some(Level::L7_SALES) };
     let raise = level.map(|level| raising(level.max(plan.rules), members.iter().map(|id| (*id, Node::founders_disk(*id)))));
     let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
     let commands =

@@ -101,11 +101,11 @@ impl Wish {
     pub(super) fn level(&self) -> Level {
         match self {
             Wish::Order { terms, .. } => terms.options.level(),
-            Wish::Step { step: Operation::Pay, .. } | Wish::Line(LineWish::Change { .. }) => Level::SAFEGUARDS,
-            Wish::Part { writes_off: true, .. } => Level::CHANGES,
-            Wish::Part { .. } => Level::SHOPS,
-            Wish::Line(_) => Level::LINES,
-            Wish::Step { .. } => Level::RELEASED,
+            Wish::Step { step: Operation::Pay, .. } | Wish::Line(LineWish::Change { .. }) => Level::L6_SAFEGUARDS,
+            Wish::Part { writes_off: true, .. } => Level::L11_CHANGES,
+            Wish::Part { .. } => Level::L1_SHOPS,
+            Wish::Line(_) => Level::L4_LINES,
+            Wish::Step { .. } => Level::L0_FIRST_RELEASE,
         }
     }
 }

@@ -1,5 +1,5 @@
-//! What [`Level::LINES`](holdfast_inventory::Level::LINES) lets buyers and operators do: set, draw and end lines; join and leave them.
-//! With the safeguards also: remove and lower places, refuse buyers, and give a beacon a format.
+//! What [`Level::L4_LINES`](holdfast_inventory::Level::L4_LINES) lets buyers and operators do: set, draw and end lines; join and leave
+//! them. With the safeguards also: remove and lower places, refuse buyers, and give a beacon a format.
 
 use holdfast_inventory::{
     BeaconFormat, Command, Deed, DrawSecret, LineCommand, LineOrder, LineTerms, Millis, PlaceChange, PlaceRef, PlaceStatus, SetPolicy,

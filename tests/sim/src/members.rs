@@ -32,7 +32,7 @@ impl World {
         self.at(Moment(self.now.0 + pause), Event::Change);
         let Some(act) = self.random.pick(&self.plan.acts) else { return };
         let Some(leader) = self.acting_leader() else { return };
-        if self.nodes[leader].inventory.level() < Level::MEMBERS {
+        if self.nodes[leader].inventory.level() < Level::L2_MEMBERS {
             return self.raise_for(leader, self.plan.first_level);
         }
         if act == Act::Transfer {
@@ -200,7 +200,7 @@ fn addresses() -> Addresses {
 
 /// The command that raises a cluster of these nodes to a level.
 pub(super) fn raising(to: Level, nodes: impl Iterator<Item = (NodeId, DiskId)>) -> Command<'static> {
-    if to < Level::MEMBERS {
+    if to < Level::L2_MEMBERS {
         return Command::RaiseLevel { to };
     }
     Command::RaiseWithMembers { to, records: nodes.map(|(node, disk)| FirstMember { node, disk, weight: 1, votes: true }).collect() }

@@ -32,7 +32,7 @@ impl World {
 
     /// What an attempt at the node `at` says beside its wish.
     pub(super) fn options_of(&mut self, attempt: usize, at: usize) -> OrderOptions {
-        let names_authors = self.plan.pays() && self.nodes[at].inventory.level() >= Level::SAFEGUARDS;
+        let names_authors = self.plan.pays() && self.nodes[at].inventory.level() >= Level::L6_SAFEGUARDS;
         let mut options = OrderOptions::NONE;
         let wish = &self.history.attempts[attempt].wish;
         let returns = matches!(wish, Wish::Step { step: Operation::Release | Operation::Cancel, .. } | Wish::Part { .. });
@@ -91,7 +91,7 @@ impl Payments {
             let payment = request.options().payment().or_else(|| request.options().payment_hash().and_then(of_hash));
             let (Request::Confirm(step), Some(payment)) = (request.bare(), payment) else { continue };
             let is_erased = head.erased().contains(step.order);
-            if is_erased && request.options().payment().is_some() && head.level() >= Level::CHANGES {
+            if is_erased && request.options().payment().is_some() && head.level() >= Level::L11_CHANGES {
                 let is_cleaned = head.last_erasure().is_some_and(|last| last.index == applied.index);
                 hold!(ErasedIsGone, is_cleaned, "entry {} has {payment} of an erased order, and no node will clean it", applied.index);
             }

@@ -32,7 +32,7 @@ pub(super) struct RunPlan {
     pub(super) skus: Vec<(CreateSku, SkuOptions)>,
     /// The level at which a run with sales or seats begins at least, and that its erasures ask for.
     pub(super) rules: Level,
-    /// So many of the first are sales. With any, the cluster begins at [`Level::SALES`].
+    /// So many of the first are sales. With any, the cluster begins at [`Level::L7_SALES`].
     pub(super) sales: usize,
     /// Goods that are created during the run.
     pub(super) late_goods: Option<(CreateSku, SkuOptions)>,
@@ -99,7 +99,7 @@ const HAPPENING: [Fault; 14] = [
     Fault::Crash,
 ];
 
-/// What [`Level::SHOPS`](holdfast_inventory::Level::SHOPS) added.
+/// What [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) added.
 pub(super) const SHOPS: [Operation; 5] =
     [Operation::OwnTerms, Operation::ReturnPart, Operation::ReturnPart, Operation::LongestHold, Operation::RemoveSku];
 
@@ -141,7 +141,7 @@ impl RunPlan {
         self.operations.contains(&Operation::JoinLine)
     }
 
-    /// Whether lines use what [`Level::SAFEGUARDS`] adds. Half of the seeds with lines do.
+    /// Whether lines use what [`Level::L6_SAFEGUARDS`] adds. Half of the seeds with lines do.
     pub(super) fn guards_lines(&self) -> bool {
         self.operations.contains(&Operation::ChangePlace)
     }
@@ -151,7 +151,7 @@ impl RunPlan {
         !self.acts.is_empty()
     }
 
-    /// Whether buyers and operators use what [`Level::SHOPS`](holdfast_inventory::Level::SHOPS) added.
+    /// Whether buyers and operators use what [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) added.
     pub(super) fn uses_shops(&self) -> bool {
         self.operations.iter().any(|operation| SHOPS.contains(operation))
     }
@@ -200,8 +200,8 @@ impl RunPlan {
             acts: Vec::new(),
             act_every: Millis(0),
             loses_nodes: false,
-            first_level: Level::MEMBERS,
-            rules: Level::RELEASED,
+            first_level: Level::L2_MEMBERS,
+            rules: Level::L0_FIRST_RELEASE,
             steward: STEWARD,
         }
     }

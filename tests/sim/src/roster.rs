@@ -91,7 +91,7 @@ impl Roster {
 }
 
 /// A command that changes whether a member shall vote is taken only while no other member's vote is changing, but for removals. From
-/// [`Level::REPAIRS`] on it is also taken if the member's vote is as wanted afterwards.
+/// [`Level::L5_REPAIRS`] on it is also taken if the member's vote is as wanted afterwards.
 fn changes_one_vote(command: &MemberCommand, before: &MemberRecords, head: &Inventory) -> Checked {
     let after: &MemberRecords = head.member_records();
     let wants = |records: &MemberRecords, node| records.get(node).is_some_and(|record| record.vote && record.stay == Stay::Here);
@@ -100,7 +100,7 @@ fn changes_one_vote(command: &MemberCommand, before: &MemberRecords, head: &Inve
     let others: Vec<NodeId> = before.iter().filter(counts).map(|record| record.node).collect();
     let changes = after.iter().any(|record| wants(before, record.node) != wants(after, record.node));
     let is_as_wanted = |voters: &Vec<NodeId>| voters.contains(&command.node()) == wants(after, command.node());
-    let takes_back = head.level() >= Level::REPAIRS && after.membership().voters.iter().all(is_as_wanted);
+    let takes_back = head.level() >= Level::L5_REPAIRS && after.membership().voters.iter().all(is_as_wanted);
     hold!(OneVoteAtATime, !changes || takes_back || others.is_empty(), "{command:?} is taken while the votes of {others:?} change");
     Ok(())
 }

@@ -22,7 +22,7 @@ pub const SEATS_FROM: u64 = 4_000_000_000;
 pub const CHANGES_FROM: u64 = 6_000_000_000;
 
 impl RunPlan {
-    /// The run of a seed. Half of all seeds also use a random half of what `Level::SHOPS` added. A quarter changes members, in a random
+    /// The run of a seed. Half of all seeds also use a random half of what `Level::L1_SHOPS` added. A quarter changes members, in a random
     /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
     pub(super) fn of_seed(seed: u64, random: &mut Random) -> Self {
         let mut plan = Self::of(random);
@@ -41,7 +41,7 @@ impl RunPlan {
             plan.acts = half_of(random, Act::ALL);
             plan.act_every = Millis(random.one([10, 25, 60]));
             plan.loses_nodes = is_new && seed % 32 >= 16;
-            plan.first_level = if is_new && seed % 16 >= 8 { Level::NEWEST } else { Level::MEMBERS };
+            plan.first_level = if is_new && seed % 16 >= 8 { Level::NEWEST } else { Level::L2_MEMBERS };
         }
         if seed % 8 == 5 || is_from(LINES_FROM) {
             plan.draw_lines(random, is_new && seed % 16 >= 8);
@@ -69,7 +69,7 @@ impl RunPlan {
         }
         if seed % 19 >= 6 && !super::regressions::is_before_seats(seed) {
             let is_older = seed.is_multiple_of(3) || super::regressions::is_before_changes(seed);
-            plan.use_rules(if is_older { Level::CHANGES } else { Level::NEWEST }, seed % 19 >= 12);
+            plan.use_rules(if is_older { Level::L11_CHANGES } else { Level::NEWEST }, seed % 19 >= 12);
         }
         let is_plain = is_ordinary && !is_from(YEARS_FROM) && !is_from(SEATS_FROM) && !super::regressions::is_before_changes(seed);
         if is_plain && seed % 23 >= 16 || is_from(CHANGES_FROM) {

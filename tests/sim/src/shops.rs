@@ -1,5 +1,5 @@
-//! What [`Level::SHOPS`](holdfast_inventory::Level::SHOPS) lets buyers and operators do: orders on terms of their own, partial returns, longer
-//! holds, removed SKUs.
+//! What [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) lets buyers and operators do: orders on terms of their own, partial
+//! returns, longer holds, removed SKUs.
 
 use holdfast_inventory::{Command, Line, Lines, Millis, MoreSettings, OrderOptions, OrderRef, PatchSku, SettingsPatch, Status};
 

@@ -35,7 +35,7 @@ impl World {
     /// Whether a leader has applied what the leaders before it have committed, and the membership that it counts by.
     pub(super) fn may_tend(&self, leader: usize) -> bool {
         let state = &self.nodes[leader].inventory;
-        state.level() >= Level::MEMBERS
+        state.level() >= Level::L2_MEMBERS
             && self.log.is_caught_up(state.last_index())
             && self.log.membership() == state.member_records().membership()
     }

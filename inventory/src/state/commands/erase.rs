@@ -58,7 +58,7 @@ impl Inventory {
         erasure: Erasure,
         mut read: impl FnMut(OrderRef) -> Result<Option<(Order, Vec<Seated>)>, E>,
     ) -> Result<OperatorCommand, E> {
-        if self.level < Level::CHANGES {
+        if self.level < Level::L11_CHANGES {
             return Ok(OperatorCommand::Erase(erasure));
         }
         let mut contents = Vec::new();
@@ -114,7 +114,7 @@ impl Inventory {
     /// name into the Raft log again. That counts as a new erasure, so that the nodes scrub their files up to and including this entry.
     pub(in crate::state) fn note_texts_of_erased(&mut self, cx: &EntryContext, step: &Transition<'_>) {
         let has_name = || step.content.as_ref().is_some_and(|content| !content.buyer.is_empty());
-        if self.level >= Level::CHANGES && self.erased.contains(step.order) && has_name() {
+        if self.level >= Level::L11_CHANGES && self.erased.contains(step.order) && has_name() {
             self.latest.erasure = Some(EntryAt { index: cx.index, stamp: cx.clock });
         }
     }

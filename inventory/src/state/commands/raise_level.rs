@@ -8,18 +8,19 @@ use crate::state::tables::slots::Slots;
 use crate::{CommandOutcome, FirstMember, Level, MemberRecords};
 
 impl Inventory {
-    /// Raises the level. Without member records it stays below [`Level::MEMBERS`], because that level needs the id of each member's disk.
+    /// Raises the level. Without member records it stays below [`Level::L2_MEMBERS`], because that level needs the id of each member's
+    /// disk.
     pub(in crate::state) fn raise_level(&mut self, to: Level) -> CommandOutcome {
-        let most = if self.member_records.is_empty() { Level::SHOPS } else { to };
+        let most = if self.member_records.is_empty() { Level::L1_SHOPS } else { to };
         self.level = self.level.max(to.min(most));
-        if self.level >= Level::YEARS && !self.slots.are_kept() {
+        if self.level >= Level::L9_YEARS && !self.slots.are_kept() {
             self.slots = Slots::after(self.last_index);
         }
         CommandOutcome::Done
     }
 
     pub(in crate::state) fn raise_with_members(&mut self, to: Level, first: &[FirstMember]) -> CommandOutcome {
-        if self.member_records.is_empty() && to >= Level::MEMBERS {
+        if self.member_records.is_empty() && to >= Level::L2_MEMBERS {
             self.member_records = Arc::new(MemberRecords::first(&self.members, first));
         }
         self.raise_level(to)

@@ -1,6 +1,6 @@
 //! `RemoveSku`: removes a SKU that has no held or confirmed units. The units in its pool and slices leave the stock, with an adjustment
-//! event. Its waiting line is deleted too; from [`Level::SAFEGUARDS`] on, the removal is refused while buyers wait. The name becomes free
-//! for a new SKU. A sale can be removed only after the SKUs under it.
+//! event. Its waiting line is deleted too; from [`Level::L6_SAFEGUARDS`] on, the removal is refused while buyers wait. The name becomes
+//! free for a new SKU. A sale can be removed only after the SKUs under it.
 //!
 //! The SKU's record is kept, so that its id is never reused and history can still show its name. All other lookups fail: orders, grants and
 //! adjustments in flight are refused or have no effect, as for an unknown SKU.
@@ -64,7 +64,7 @@ impl Inventory {
         }
         self.judge_removal_by_sales(sku)?;
         match sku.waiting {
-            Some(waiting @ 1..) if self.level >= Level::SAFEGUARDS => Err(SkuRefusal::BuyersWait { waiting }),
+            Some(waiting @ 1..) if self.level >= Level::L6_SAFEGUARDS => Err(SkuRefusal::BuyersWait { waiting }),
             _ => Ok(sku),
         }
     }

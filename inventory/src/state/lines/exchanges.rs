@@ -1,5 +1,5 @@
 //! Tracks winners of a waiting line who exchange their order, for example for another size. The place is then linked to the new order, so
-//! the buyer still counts as a winner. Requires [`Level::CHAINS`].
+//! the buyer still counts as a winner. Requires [`Level::L12_CHAINS`].
 //!
 //! A replacement is an exchange if it has the same buyer and at least as many units under the line's SKU. Any other replacement counts as a
 //! return.
@@ -122,7 +122,7 @@ impl Inventory {
         (order, lines): (OrderRef, &[Line]),
         options: &OrderOptions,
     ) {
-        let Some(place) = self.place_of_offer(old.0, old.1).filter(|_| self.level >= Level::CHAINS) else { return };
+        let Some(place) = self.place_of_offer(old.0, old.1).filter(|_| self.level >= Level::L12_CHAINS) else { return };
         let (had, has) = (self.with_implied(old.1), self.with_implied(lines));
         let goods = lines.iter().map(|line| line.sku).find(|sku| self.top(*sku) == place.sku);
         let Some(goods) = goods.filter(|_| units_of(&has, place.sku) >= units_of(&had, place.sku)) else { return };

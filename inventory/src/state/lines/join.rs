@@ -74,7 +74,7 @@ impl Inventory {
         }
         let claim = self.judge_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
-        let has_share = self.level >= Level::SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
+        let has_share = self.level >= Level::L6_SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
         match latest {
             Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => {
                 Ok((place.ticket, JoinDecision::Return(claim, !is_same(left))))

@@ -15,7 +15,7 @@ use crate::{Level, MAX_BUYER_BYTES, MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus
 
 /// Longest name of a place's buyer, in bytes.
 pub(super) fn longest_buyer(level: Level) -> usize {
-    if level >= Level::SAFEGUARDS { MAX_BUYER_BYTES } else { MAX_NAME_BYTES }
+    if level >= Level::L6_SAFEGUARDS { MAX_BUYER_BYTES } else { MAX_NAME_BYTES }
 }
 
 /// What a place asks for, and its status: all of a place except the buyer's name.
@@ -307,8 +307,8 @@ mod tests {
             let name = |buyer: u32| format!("{buyer:x>length$}");
             (0..900).for_each(|buyer| places.push(&name(buyer), claim));
             let pages: Vec<Page> = places.pages().iter().map(|page| Page { beyond: 0, ..Page::clone(page) }).collect();
-            assert!(!read.push_page(&pages[0], repeat(Picks::NONE), Level::REPAIRS));
-            assert!(pages.iter().all(|page| read.push_page(page, repeat(Picks::NONE), Level::SAFEGUARDS)));
+            assert!(!read.push_page(&pages[0], repeat(Picks::NONE), Level::L5_REPAIRS));
+            assert!(pages.iter().all(|page| read.push_page(page, repeat(Picks::NONE), Level::L6_SAFEGUARDS)));
             assert!((0..900).all(|buyer| read.get(Ticket(buyer)) == Some((&*name(buyer), claim)) && read.find(&name(buyer)).is_some()));
             assert_eq!((read.sum(), read.pages()), (places.sum(), places.pages()));
         }

@@ -2,7 +2,7 @@
 //! and those that winners got in exchange for them.
 //!
 //! An order's idempotency key also identifies its place, but the key is forgotten while the order can still be cancelled. The record is
-//! empty below [`Level::SAFEGUARDS`].
+//! empty below [`Level::L6_SAFEGUARDS`].
 
 use std::sync::Arc;
 
@@ -133,10 +133,10 @@ impl Inventory {
         }
     }
 
-    /// Changes a place's public mark. Has no effect below `Level::SAFEGUARDS`. The entry must touch the line's SKU, so that the digest
+    /// Changes a place's public mark. Has no effect below `Level::L6_SAFEGUARDS`. The entry must touch the line's SKU, so that the digest
     /// covers the change.
     pub(super) fn change_mark(&mut self, place: PlaceRef, change: impl FnOnce(Mark) -> Mark) {
-        if self.level < Level::SAFEGUARDS {
+        if self.level < Level::L6_SAFEGUARDS {
             return;
         }
         self.lines.change(place.sku, |line| {

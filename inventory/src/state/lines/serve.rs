@@ -104,9 +104,10 @@ impl Inventory {
         });
     }
 
-    /// Refreshes the cache of refused buyers if the policy has changed. Below `Level::SAFEGUARDS` a line serves them like all other buyers.
+    /// Refreshes the cache of refused buyers if the policy has changed. Below `Level::L6_SAFEGUARDS` a line serves them like all other
+    /// buyers.
     fn learn_refused(&mut self) {
-        if self.level >= Level::SAFEGUARDS && self.lines.refused.0 != self.policy.version {
+        if self.level >= Level::L6_SAFEGUARDS && self.lines.refused.0 != self.policy.version {
             self.lines.refused = (self.policy.version, Arc::new(self.policy.refused_buyers()));
         }
     }
@@ -121,7 +122,7 @@ impl Inventory {
         let hold = line.and_then(|(line, sku)| line.head.terms.offer_time(&sku.settings));
         let order = self.order_for_place(cx, place, &buyer, units, hold);
         cx.record(EventKind::Served { place, order, buyer });
-        if self.level >= Level::SAFEGUARDS {
+        if self.level >= Level::L6_SAFEGUARDS {
             self.lines.change(place.sku, |line| line.record.offer(order, place.ticket, hold));
         }
     }

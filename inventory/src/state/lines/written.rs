@@ -109,7 +109,7 @@ impl Inventory {
                 self.lines.change(sku, |line| line.choice(choice).is_some() && line.aside.push_chunk((choice, quantity), chunk))
                     == Some(true)
             }
-            LinePart::Marks(..) | LinePart::Offers(..) | LinePart::ShortestOffer(..) if level < Level::SAFEGUARDS => false,
+            LinePart::Marks(..) | LinePart::Offers(..) | LinePart::ShortestOffer(..) if level < Level::L6_SAFEGUARDS => false,
             LinePart::Marks(sku, first, page) => {
                 self.lines.change(sku, |line| line.record.push_marks(first, &page, line.places.len())) == Some(true)
             }
@@ -117,7 +117,7 @@ impl Inventory {
                 self.lines.change(sku, |line| line.record.push_offers(&offers, line.places.len())) == Some(true)
             }
             LinePart::Exchanges(sku, part) => {
-                level >= Level::CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
+                level >= Level::L12_CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
             }
             LinePart::ShortestOffer(sku, time) => self.lines.change(sku, |line| line.record.shortest_offer.replace(time)) == Some(None),
         }

@@ -48,7 +48,7 @@ use crate::{Plan, PlanId, Seats, Secret, SkuId};
 pub(super) struct Maps {
     plans: Arc<BTreeMap<PlanId, Arc<Plan>>>,
     /// Placeholders for removed plans that a removed or retired SKU used. They are kept because that SKU's orders may still be cancelled.
-    /// Empty below [`Level::CHANGES`](crate::Level::CHANGES).
+    /// Empty below [`Level::L11_CHANGES`](crate::Level::L11_CHANGES).
     removed: Arc<BTreeMap<PlanId, Arc<Plan>>>,
     /// The seat map of each SKU that has a plan and is neither removed nor retired.
     by_sku: Arc<BTreeMap<SkuId, Arc<Map>>>,

@@ -131,9 +131,9 @@ impl Inventory {
         Some(Refusal::Seats { sku, why })
     }
 
-    /// Whether a party that accepts separate seats gets those closest together. Below `Level::CHANGES` it gets the first free seats.
+    /// Whether a party that accepts separate seats gets those closest together. Below `Level::L11_CHANGES` it gets the first free seats.
     fn sits_close(&self, party: &SeatParty) -> bool {
-        party.apart && self.level >= Level::CHANGES
+        party.apart && self.level >= Level::L11_CHANGES
     }
 
     /// The seats that a party gets, ascending.

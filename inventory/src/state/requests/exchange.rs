@@ -71,7 +71,7 @@ impl Inventory {
         let house = units_of(&credit.house, sku.id);
         judge_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
             // Report as available both the free units and those that the order supplies itself.
-            (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::CHAINS => {
+            (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::L12_CHAINS => {
                 Refusal::InsufficientStock { sku: sku.id, available: sku.available().saturating_add(brought.into()) }
             }
             _ => refusal,
@@ -83,7 +83,7 @@ impl Inventory {
     fn may_enter(&self, credit: &Credit, sku: &Sku, clock: Stamp) -> bool {
         let top = self.top(sku.id);
         let has_ended = self.skus.get(top).and_then(|top| top.settings.closes_at).is_some_and(|at| at <= clock);
-        self.level < Level::CHAINS || has_ended || credit.house.iter().any(|line| self.top(line.sku) == top)
+        self.level < Level::L12_CHAINS || has_ended || credit.house.iter().any(|line| self.top(line.sku) == top)
     }
 }
 

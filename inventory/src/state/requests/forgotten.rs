@@ -17,7 +17,8 @@ use crate::{Line, LogIndex, OrderOptions, OrderRef, Refusal, Seated, Status, Tra
 
 impl Inventory {
     /// A log index after which the order has returned no units. If the state has forgotten the order, an order log that has reached this
-    /// index has its current status and lines. Zero below [`Level::YEARS`](crate::Level::YEARS), where a forgotten order never changes.
+    /// index has its current status and lines. Zero below [`Level::L9_YEARS`](crate::Level::L9_YEARS), where a forgotten order never
+    /// changes.
     pub fn last_cancel_in_slot(&self, order: OrderRef) -> LogIndex {
         self.slots.last(self.secret(), order)
     }

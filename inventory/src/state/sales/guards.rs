@@ -30,7 +30,7 @@ impl Inventory {
         }
     }
 
-    /// Checks that the rules for sales allow a waiting line on this SKU. Below [`Level::CHAINS`] no presale may be pending, because the
+    /// Checks that the rules for sales allow a waiting line on this SKU. Below [`Level::L12_CHAINS`] no presale may be pending, because the
     /// line would refuse the presale's orders.
     pub(in crate::state) fn judge_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         if sku.sale().is_some() {
@@ -39,7 +39,7 @@ impl Inventory {
         if self.count_under(sku.id) > MAX_LINE_SKUS {
             return Err(SaleRefusal::TooManySkus { most: MAX_LINE_SKUS });
         }
-        let end = self.presales_end(&sku.settings).filter(|_| self.level < Level::CHAINS);
+        let end = self.presales_end(&sku.settings).filter(|_| self.level < Level::L12_CHAINS);
         end.map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
     }
 

@@ -33,8 +33,8 @@ pub(in crate::state) fn judge_ceiling(sku: &Sku, presale: &Presale, units: u32) 
 
 impl Inventory {
     /// Validates a late confirm before the SKU's opening time. It must respect the limits of its order's presale, even if that presale has
-    /// ended. Otherwise expired holds could bypass those limits. Below [`Level::CHANGES`] the state does not record the order's presale, so
-    /// any presale that has begun is accepted.
+    /// ended. Otherwise expired holds could bypass those limits. Below [`Level::L11_CHANGES`] the state does not record the order's
+    /// presale, so any presale that has begun is accepted.
     pub(in crate::state) fn judge_late_presale(
         &self,
         sku: &Sku,
@@ -44,7 +44,7 @@ impl Inventory {
     ) -> Result<(), Refusal> {
         let Some(opens_at) = sku.settings.opens_at.filter(|opening| self.clock < *opening) else { return Ok(()) };
         let presales = sku.settings.options.presales();
-        let takes_any = self.level < Level::CHANGES || planted::is(Planted::LateConfirmInAnyPresale);
+        let takes_any = self.level < Level::L11_CHANGES || planted::is(Planted::LateConfirmInAnyPresale);
         let is_own = |presale: &&Presale| takes_any || own == Some(Hashes::new(*self.secret()).presale(&presale.name));
         let fits = |presale: &Presale| {
             presale.opens_at <= self.clock

@@ -33,11 +33,11 @@ pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
 /// Bytes of the length before each part.
 pub(in crate::state) const LENGTH_BYTES: usize = 8;
 
-/// Version of the format below [`Level::SHOPS`](crate::Level::SHOPS).
+/// Version of the format below [`Level::L1_SHOPS`](crate::Level::L1_SHOPS).
 pub(in crate::state) const VERSION: u16 = 3;
 
-/// Version of the format from `Level::SHOPS` on. It adds [`Raised`] after the numbers of shards, a longer form of the SKUs, and the keys of
-/// partial returns. Higher levels only add kinds of parts, and need no new version: an older build refuses the level in [`Raised`].
+/// Version of the format from `Level::L1_SHOPS` on. It adds [`Raised`] after the numbers of shards, a longer form of the SKUs, and the keys
+/// of partial returns. Higher levels only add kinds of parts, and need no new version: an older build refuses the level in [`Raised`].
 pub(in crate::state) const VERSION_WITH_LEVEL: u16 = 4;
 
 // Kinds of parts. 2, 3, 5 and 7 to 10 belonged to version 2.

@@ -13,7 +13,7 @@ pub(in crate::state) struct Shards {
     pub(in crate::state) adjustments: usize,
 }
 
-/// The state that was added by [`Level::SHOPS`]. This type exists only in snapshots: a new field needs a new kind of part.
+/// The state that was added by [`Level::L1_SHOPS`]. This type exists only in snapshots: a new field needs a new kind of part.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Raised {
     pub(in crate::state) level: Level,

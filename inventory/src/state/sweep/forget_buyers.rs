@@ -1,7 +1,7 @@
 //! Forgets per-buyer unit counts that no limit needs any more, and then buyers with an empty record. Each tick sweeps one shard of buyers.
 //! An event records a forgotten buyer's latest order, so that the buyer's orders can still be listed.
 //!
-//! A buyer's count for a SKU is forgotten `buyer_retention` after the SKU or a sale above it closed. From [`Level::SHOPS`] on, the count
+//! A buyer's count for a SKU is forgotten `buyer_retention` after the SKU or a sale above it closed. From [`Level::L1_SHOPS`] on, the count
 //! for a SKU without a per-buyer limit is forgotten even while the SKU is on sale. That happens when the buyer has no remembered
 //! idempotency key, and the last order is older than `buyer_retention` plus `idempotency_ttl`. So the state does not grow for ever in a
 //! shop that never closes a SKU.
@@ -48,7 +48,7 @@ impl Inventory {
 
     /// Records the current time and log index in the timeline, from which [`forget_buyers`](Self::forget_buyers) tells an order's age.
     pub(in crate::state) fn note_time(&mut self, cx: &EntryContext) {
-        if self.level >= Level::SHOPS {
+        if self.level >= Level::L1_SHOPS {
             let span = self.quiet_for();
             self.timeline.note(cx.clock, cx.index, span);
         }

@@ -63,8 +63,8 @@ pub struct Sku {
     pub(in crate::state) sliced: u64,
 }
 
-/// The serialized form of [`Sku`]. From [`Level::SHOPS`](crate::Level::SHOPS) on, snapshots store `removed` after it. Separate snapshot
-/// parts list the SKUs that are `retired` or `is_short`.
+/// The serialized form of [`Sku`]. From [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) on, snapshots store `removed` after it. Separate
+/// snapshot parts list the SKUs that are `retired` or `is_short`.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {

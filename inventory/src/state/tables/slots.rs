@@ -17,7 +17,7 @@ use crate::{LogIndex, OrderRef, Secret};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Slots {
     /// The last entry before the slots began to record cancels, and the value of every unused slot. Zero below
-    /// [`Level::YEARS`](crate::Level::YEARS).
+    /// [`Level::L9_YEARS`](crate::Level::L9_YEARS).
     before: LogIndex,
     last: Arc<BTreeMap<u64, LogIndex>>,
 }

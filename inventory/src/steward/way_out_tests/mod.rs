@@ -42,7 +42,7 @@ fn commands(usual: usize) -> usize {
 #[test]
 fn every_change_can_be_finished_or_taken_back_whoever_is_lost() {
     for (founders, usual, drains) in [(1, 3, false), (2, 2, true), (3, 2, true), (4, 1, true), (5, 1, true), (7, 1, false)] {
-        let (tried, _) = all_get_out(Reach { founders, commands: commands(usual), drains }, Level::REPAIRS);
+        let (tried, _) = all_get_out(Reach { founders, commands: commands(usual), drains }, Level::L5_REPAIRS);
         assert!(tried > 500, "only {tried} cases with {founders} founders");
     }
 }
@@ -50,10 +50,10 @@ fn every_change_can_be_finished_or_taken_back_whoever_is_lost() {
 #[test]
 fn a_cluster_of_an_older_level_gets_out_too_and_seldom_has_to_raise_it() {
     for (founders, usual) in [(1, 3), (3, 2)] {
-        let (tried, raised) = all_get_out(Reach { founders, commands: commands(usual), drains: false }, Level::MEMBERS);
+        let (tried, raised) = all_get_out(Reach { founders, commands: commands(usual), drains: false }, Level::L2_MEMBERS);
         assert!(raised < tried / 20, "the level rose in {raised} of {tried} cases");
     }
-    let (_, raised) = all_get_out(Reach { founders: 3, commands: 1, drains: true }, Level::MEMBERS);
+    let (_, raised) = all_get_out(Reach { founders: 3, commands: 1, drains: true }, Level::L2_MEMBERS);
     assert_eq!(raised, 0, "a single change never needs the newer rules");
 }
 
@@ -68,10 +68,10 @@ fn replacing() -> MemberRecords {
 #[test]
 fn a_replacement_that_is_lost_before_it_votes_is_removed_at_once_at_any_level() {
     let trouble = Trouble { lost: vec![OLD, NEW], leader: NodeId(1), has_gap: false };
-    let operator = Operator::new(replacing(), Level::MEMBERS, trouble);
+    let operator = Operator::new(replacing(), Level::L2_MEMBERS, trouble);
     let again = operator.vet(&join(&replacing(), false, Some(OLD)), false).unwrap_err();
     assert_eq!(again.to_string(), "node 4 is taking the place of node 3: remove node 4 to take that back");
-    assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(Level::MEMBERS));
+    assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(Level::L2_MEMBERS));
 }
 
 /// The steward's step for node 4 is logged after the operator has taken that replacement back and begun the next one.
@@ -82,17 +82,17 @@ fn the_older_rules_stay_and_the_level_rises_where_they_leave_no_way_out() {
     let steps = [Step::SetVoters([1, 2, 4].map(NodeId).into()), Step::EndJoint, Step::AddLearner(NodeId(5))];
     let records = steps.iter().fold(records, |records, step| taken(&records, step));
     let remove = MemberCommand::Remove { node: NodeId(5) };
-    assert_eq!(records.after_at(Level::LINES, &remove), Err(MemberRefusal::VoteChange { node: OLD }));
+    assert_eq!(records.after_at(Level::L4_LINES, &remove), Err(MemberRefusal::VoteChange { node: OLD }));
     let demote = MemberCommand::Set { node: OLD, change: RecordChange::Vote(false) };
-    assert_eq!(records.after_at(Level::LINES, &demote), Err(MemberRefusal::Replaced { node: OLD, by: NodeId(5) }));
+    assert_eq!(records.after_at(Level::L4_LINES, &demote), Err(MemberRefusal::Replaced { node: OLD, by: NodeId(5) }));
 
-    let operator = Operator::new(records, Level::LINES, Trouble { lost: vec![OLD, NodeId(5)], leader: NodeId(1), has_gap: false });
-    assert_eq!(operator.vet(&remove, false), Ok(Level::REPAIRS));
+    let operator = Operator::new(records, Level::L4_LINES, Trouble { lost: vec![OLD, NodeId(5)], leader: NodeId(1), has_gap: false });
+    assert_eq!(operator.vet(&remove, false), Ok(Level::L5_REPAIRS));
 }
 
 #[test]
 fn a_vote_that_a_member_has_is_still_guarded() {
-    let operator = Operator::new(founded(3), Level::REPAIRS, Trouble { lost: vec![OLD], leader: NodeId(1), has_gap: false });
+    let operator = Operator::new(founded(3), Level::L5_REPAIRS, Trouble { lost: vec![OLD], leader: NodeId(1), has_gap: false });
     let remove = MemberCommand::Remove { node: NodeId(2) };
     assert_eq!(operator.vet(&remove, false), Err(Objection::NoSpare { node: NodeId(2) }));
     assert_eq!(operator.vet(&remove, true).map_err(|objection| objection.way_out()), Err(WayOut::Remove(OLD)));

@@ -113,8 +113,8 @@ impl Run {
         let more = MoreSettings { max_hold_ttl: Some(most.map(|most| Millis(most.into()))) };
         let outcome = self.apply(Command::CreateSkuWith { create, more });
         let expected = match self.model.level {
-            Level::RELEASED => Err(SkuRefusal::OutOfBounds),
-            level if self.author.is_some() && level < Level::ACCESS => Err(SkuRefusal::OutOfBounds),
+            Level::L0_FIRST_RELEASE => Err(SkuRefusal::OutOfBounds),
+            level if self.author.is_some() && level < Level::L3_ACCESS => Err(SkuRefusal::OutOfBounds),
             _ if is_taken => Err(SkuRefusal::Exists),
             _ if self.model.skus.len() >= self.model.params.max_skus as usize => Err(SkuRefusal::OutOfBounds),
             _ => Ok(SkuDone { sku: id, version: Version(1), replayed: false, index: LogIndex(self.index) }),
@@ -141,7 +141,7 @@ impl Run {
         let level = command.level();
         let bytes = codec::stamp_entry(Stamp(self.clock), &codec::encode(&command.by(self.author.clone())));
         let (stamp, command) = codec::read_entry(&bytes).expect("own bytes");
-        let is_act = matches!(command, Command::By { .. }) && self.model.level >= Level::ACCESS.max(level);
+        let is_act = matches!(command, Command::By { .. }) && self.model.level >= Level::L3_ACCESS.max(level);
         let entry = Entry::Command(stamp, command);
         let applied = self.state.apply(LogIndex(self.index), &entry);
         let modelled = self.model.apply(LogIndex(self.index), &entry);

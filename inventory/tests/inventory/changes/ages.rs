@@ -19,7 +19,7 @@ fn below_the_level_every_change_is_refused() {
         writing_off(venue.step(sold, Request::Cancel)),
     ];
     for request in &requests {
-        assert_eq!((request.level(), venue.attempt(request.clone())), (Level::CHANGES, Err(Refusal::UnknownOrder)));
+        assert_eq!((request.level(), venue.attempt(request.clone())), (Level::L11_CHANGES, Err(Refusal::UnknownOrder)));
     }
     assert_eq!((venue.set_stock(venue.count(cap, 5)), venue.story()), (Err(SkuRefusal::OutOfBounds), String::new()));
     assert_eq!((venue.remove_plan(unused, true), venue.story()), (Err(UpkeepRefusal::Level), String::new()));

@@ -59,7 +59,7 @@ fn below_the_level_it_gets_the_first_free_seats() {
 
 #[test]
 fn from_the_level_on_its_search_counts_as_more_words() {
-    for (level, expected) in [(Level::SEATS, 600), (Level::CHANGES, MAX_SCAN_WORDS / (10 + APART_SEATS))] {
+    for (level, expected) in [(Level::L10_SEATS, 600), (Level::L11_CHANGES, MAX_SCAN_WORDS / (10 + APART_SEATS))] {
         let (mut venue, hall) = Venue::with(&[64; 10], &[]);
         venue.apply(Command::RaiseLevel { to: level });
         let party = |buyer: usize| venue.request(paid(&buyer.to_string(), &[(hall, 1)]).wishing(Wish { apart: true, ..best(hall) }));

@@ -1,4 +1,4 @@
-//! The rules that [`Level::CHAINS`] adds, each beside what the level before it does.
+//! The rules that [`Level::L12_CHAINS`] adds, each beside what the level before it does.
 
 use holdfast_inventory::*;
 

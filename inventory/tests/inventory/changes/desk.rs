@@ -11,8 +11,8 @@ const SHOE: SkuId = SkuId(0);
 
 fn raised(mut bench: Bench) -> Bench {
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-    bench.commit(&Command::RaiseWithMembers { to: Level::CHANGES, records });
-    assert_eq!(bench.inventory.level(), Level::CHANGES);
+    bench.commit(&Command::RaiseWithMembers { to: Level::L11_CHANGES, records });
+    assert_eq!(bench.inventory.level(), Level::L11_CHANGES);
     bench
 }
 

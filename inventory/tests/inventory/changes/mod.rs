@@ -1,5 +1,5 @@
-//! [`Level::CHANGES`]: replacements, house seats, write-offs, set stock and removed plans, case by case and against a model. Their seats
-//! are in the model of `seats`.
+//! [`Level::L11_CHANGES`]: replacements, house seats, write-offs, set stock and removed plans, case by case and against a model. Their
+//! seats are in the model of `seats`.
 
 mod ages;
 mod apart;
@@ -87,12 +87,12 @@ impl Draft {
 
 impl Venue {
     pub(crate) fn raised(mut self) -> Self {
-        self.apply(Command::RaiseLevel { to: Level::CHANGES });
+        self.apply(Command::RaiseLevel { to: Level::L11_CHANGES });
         self
     }
 
     pub(crate) fn with_chains(mut self) -> Self {
-        self.apply(Command::RaiseLevel { to: Level::CHAINS });
+        self.apply(Command::RaiseLevel { to: Level::L12_CHAINS });
         self
     }
 

@@ -23,7 +23,7 @@ pub(crate) fn picture() -> Plan {
 #[test]
 fn only_labels_change_the_id_and_the_level_of_a_plan() {
     let plain = labelled(&[]).unwrap();
-    assert_eq!((plain.id().to_string().as_str(), plain.addition().level()), ("7a426b47a5487be39d571ddc7f3325f2", Level::SEATS));
+    assert_eq!((plain.id().to_string().as_str(), plain.addition().level()), ("7a426b47a5487be39d571ddc7f3325f2", Level::L10_SEATS));
     assert_ne!(picture().id(), plain.id());
     let mut venue = Venue::new();
     assert_eq!(venue.keep_up(picture().addition()), Err(UpkeepRefusal::Level));

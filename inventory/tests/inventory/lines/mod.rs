@@ -48,7 +48,7 @@ fn signed(request: Request<'static>, by: Party) -> Request<'static> {
 impl World {
     fn with_line(params: Params, stock: u64, settings: SettingsPatch, terms: LineTerms) -> Self {
         let mut world = Self::new(params);
-        world.raise(Level::LINES);
+        world.raise(Level::L4_LINES);
         world.create("tee", stock, settings);
         assert_eq!(world.operate(set(SKU, terms)), Ok(false));
         world
@@ -102,21 +102,21 @@ impl World {
 #[test]
 fn below_its_level_there_is_no_line() {
     let mut world = World::new(Params::default());
-    world.raise(Level::ACCESS);
+    world.raise(Level::L3_ACCESS);
     world.create("tee", 5, SettingsPatch::default());
     for who in [None, Some(Who::anyone())] {
         let command = Command::Line(set(SKU, ARRIVAL)).by(who);
-        assert_eq!(command.level(), Level::LINES);
+        assert_eq!(command.level(), Level::L4_LINES);
         let applied = world.apply(command);
         assert_eq!((applied.outcome, applied.events), (CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)), vec![]));
     }
-    assert_eq!(Request::Join(join(SKU, "ann", 1)).level(), Level::LINES);
+    assert_eq!(Request::Join(join(SKU, "ann", 1)).level(), Level::L4_LINES);
 }
 
 #[test]
 fn a_line_takes_all_slices_back_and_is_never_sliced() {
     let mut world = World::new(Params::default());
-    world.raise(Level::LINES);
+    world.raise(Level::L4_LINES);
     let [_, other] = ["tee", "mug"].map(|name| world.create(name, 10_000, SettingsPatch::default()));
     let grant = Command::Grant(vec![Grant { sku: SKU, session: world.state.session_of(NodeId(1)).expect("open").id, units: 70 }]);
     assert_eq!(world.apply(grant.clone()).touched, [SKU]);

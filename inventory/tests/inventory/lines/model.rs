@@ -62,7 +62,7 @@ struct Model {
     stock: u32,
     limit: u32,
     stopped: bool,
-    /// Whether the level is [`Level::SAFEGUARDS`].
+    /// Whether the level is [`Level::L6_SAFEGUARDS`].
     is_guarded: bool,
     refused: BTreeSet<u8>,
     /// Tickets by rank, once they are known.
@@ -241,7 +241,7 @@ impl Model {
             }
             Op::Raise => {
                 self.is_guarded = true;
-                world.raise(Level::SAFEGUARDS);
+                world.raise(Level::L6_SAFEGUARDS);
             }
             Op::Return(which, by) => {
                 let at = which.index(self.sales.len());

@@ -1,4 +1,4 @@
-//! What [`Level::SAFEGUARDS`] changes for lines, and that the levels below judge as they did.
+//! What [`Level::L6_SAFEGUARDS`] changes for lines, and that the levels below judge as they did.
 
 use holdfast_inventory::*;
 
@@ -8,7 +8,7 @@ use crate::world::{World, order};
 impl World {
     fn guarded(stock: u64, settings: SettingsPatch, terms: LineTerms) -> Self {
         let mut world = Self::with_line(Params::default(), stock, settings, terms);
-        world.raise(Level::SAFEGUARDS);
+        world.raise(Level::L6_SAFEGUARDS);
         world
     }
 
@@ -44,7 +44,7 @@ fn the_stock_of_a_pending_draw_cannot_be_ordered() {
     let mut world = World::with_line(Params::default(), 9, SettingsPatch::default(), draw(2_000, Some("lottery")));
     let buy = |world: &mut World, key| world.request(1, Request::Order(order("bob", key, &[(SKU, 1)])));
     assert!(matches!(buy(&mut world, "below the level"), Outcome::Accepted { .. }));
-    world.raise(Level::SAFEGUARDS);
+    world.raise(Level::L6_SAFEGUARDS);
     for clock in [1_999, 2_000] {
         world.tick_at(clock);
         assert_eq!(buy(&mut world, "k"), Outcome::Refused(Refusal::InLine { sku: SKU, waiting: 0 }));
@@ -124,9 +124,9 @@ fn the_time_of_offers_cannot_fall_after_the_clock_was_set_back_to_before_the_fre
 fn a_beacon_with_a_format_takes_one_spelling() {
     let with = |format| LineTerms { order: LineOrder::DrawWithFormat { at: Stamp(2_000), beacon: "lottery".into(), format }, ..ARRIVAL };
     let (format, mut world) = (BeaconFormat::Ascending(2), World::with_line(Params::default(), 1, SettingsPatch::default(), ARRIVAL));
-    assert_eq!(Command::Line(set(SKU, with(format))).by(Some(Who::anyone())).level(), Level::SAFEGUARDS);
+    assert_eq!(Command::Line(set(SKU, with(format))).by(Some(Who::anyone())).level(), Level::L6_SAFEGUARDS);
     assert_eq!(world.operate(set(SKU, with(format))), Err(SkuRefusal::OutOfBounds));
-    world.raise(Level::SAFEGUARDS);
+    world.raise(Level::L6_SAFEGUARDS);
     assert_eq!(
         [BeaconFormat::Hex(0), format].map(|format| world.operate(set(SKU, with(format)))),
         [Err(SkuRefusal::OutOfBounds), Ok(false)]
@@ -225,8 +225,8 @@ fn buyers_with_the_longest_ids_join_and_order() {
     let long = |at: u32| format!("{at:b>MAX_BUYER_BYTES$}");
     let (first, longer) = (long(0), long(0) + "b");
     let asks = [Request::Join(join(SKU, &first, 1)), Request::Order(order(&first, "k", &[(SKU, 1)]))];
-    assert_eq!(asks.map(|ask| ask.level()), [Level::SAFEGUARDS; 2]);
-    assert_eq!(Request::Order(order(&first[..MAX_NAME_BYTES], "k", &[(SKU, 1)])).level(), Level::RELEASED);
+    assert_eq!(asks.map(|ask| ask.level()), [Level::L6_SAFEGUARDS; 2]);
+    assert_eq!(Request::Order(order(&first[..MAX_NAME_BYTES], "k", &[(SKU, 1)])).level(), Level::L0_FIRST_RELEASE);
     let mut world = World::guarded(1, SettingsPatch::default(), ARRIVAL);
     assert_eq!(world.request(1, Request::Join(join(SKU, &longer, 1))), Outcome::Refused(Refusal::UnknownSku { sku: SKU }));
     (0..600).for_each(|at| _ = world.request(1, Request::Join(join(SKU, &long(at), 1))));

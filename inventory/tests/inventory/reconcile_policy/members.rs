@@ -13,7 +13,7 @@ fn with_members() -> Bench {
     let weights = [(NodeId(1), 50)].into();
     let mut bench = Bench::new(1_000, ReconcileConfig { weights, ..ReconcileConfig::default() });
     let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    bench.apply(&Command::RaiseWithMembers { to: Level::MEMBERS, records: (1..=3).map(first).collect() });
+    bench.apply(&Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: (1..=3).map(first).collect() });
     bench.report_all();
     bench.wake();
     assert_eq!(bench.slices(), (100, [300, 300, 300]));

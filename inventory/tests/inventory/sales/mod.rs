@@ -24,7 +24,7 @@ fn refused(refusal: SaleRefusal) -> Result<SkuId, SkuRefusal> {
 impl World {
     fn for_sales(params: Params) -> Self {
         let mut world = Self::new(params);
-        world.raise(Level::SALES);
+        world.raise(Level::L7_SALES);
         world
     }
 
@@ -71,11 +71,11 @@ impl World {
 #[test]
 fn below_its_level_there_is_no_sale() {
     let mut world = World::new(Params::default());
-    world.raise(Level::SAFEGUARDS);
+    world.raise(Level::L6_SAFEGUARDS);
     assert_eq!(world.add_sale(5, None), Err(SkuRefusal::OutOfBounds));
     let tee = world.create("tee", 5, opening(9_000));
     assert_eq!(world.change(tee, SettingsPatch::default(), Some(SkuOption::Presales(vec![fans(1)]))), Err(SkuRefusal::OutOfBounds));
-    assert_eq!(Request::Order(order("ann", "k", &[(tee, 1)])).with(OrderOption::Presale("fans".into()).into()).level(), Level::SALES);
+    assert_eq!(Request::Order(order("ann", "k", &[(tee, 1)])).with(OrderOption::Presale("fans".into()).into()).level(), Level::L7_SALES);
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn below_the_level_of_chains_a_presale_and_a_line_never_run_together() {
 #[test]
 fn a_presale_sells_past_a_draw_that_serves_the_rest_at_the_opening() {
     let mut world = World::for_sales(Params::default());
-    world.apply(Command::RaiseLevel { to: Level::CHAINS });
+    world.apply(Command::RaiseLevel { to: Level::L12_CHAINS });
     let tour = world.add(2, opening(9_000), [SkuOption::IsSale]).unwrap();
     let tee = world.add_goods(9, tour).unwrap();
     let until = |end| Some(SkuOption::Presales(vec![Presale { closes_at: Some(Stamp(end)), ..fans(2_000) }]));
@@ -239,7 +239,7 @@ fn counts_are_kept_for_the_limit_of_a_presale_and_forgotten_after_their_sale_has
 
 #[test]
 fn a_late_confirm_must_fit_its_own_presale_from_level_11_on() {
-    for (level, expected) in [(Level::SEATS, [true; 4]), (Level::CHANGES, [true, false, true, true])] {
+    for (level, expected) in [(Level::L10_SEATS, [true; 4]), (Level::L11_CHANGES, [true, false, true, true])] {
         let mut world = World::for_sales(Params::default());
         world.raise(level);
         let presales = vec![Presale { per_buyer_limit: Some(1), ..fans(1) }, Presale { name: "staff".into(), ..fans(1) }];

@@ -17,9 +17,12 @@ fn retire(venue: &mut Venue, sku: SkuId) {
 #[test]
 fn below_its_level_nothing_of_it_has_an_effect() {
     let mut venue = Venue { world: World::new(Params::default()), ..Venue::new() };
-    venue.world.raise(Level::YEARS);
+    venue.world.raise(Level::L9_YEARS);
     let (plan, shirt) = (Plan::new(rows(&[1])).unwrap(), venue.create("shirt", 9, &[]).unwrap());
-    assert_eq!((plan.command().level(), venue.apply(plan.command())), (Level::SEATS, CommandOutcome::Upkeep(Err(UpkeepRefusal::Level))));
+    assert_eq!(
+        (plan.command().level(), venue.apply(plan.command())),
+        (Level::L10_SEATS, CommandOutcome::Upkeep(Err(UpkeepRefusal::Level)))
+    );
     assert_eq!(venue.create("hall", 0, &[SkuOption::Plan(plan.id())]), Err(SkuRefusal::OutOfBounds));
     assert_eq!(venue.block(shirt, &[0], true), Err(SkuRefusal::OutOfBounds));
     assert_eq!(venue.get(1, best(shirt)), Err(Refusal::UnknownOrder));

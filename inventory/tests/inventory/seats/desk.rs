@@ -11,7 +11,7 @@ pub(crate) const SEATED: SkuId = SkuId(1);
 pub(crate) fn with(lengths: &[usize], more: &[SkuOption]) -> Bench {
     let (mut bench, plan) = (Bench::ready(100, 0), Plan::new(rows(lengths)).unwrap());
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-    bench.commit(&Command::RaiseWithMembers { to: Level::SEATS, records });
+    bench.commit(&Command::RaiseWithMembers { to: Level::L10_SEATS, records });
     bench.commit(&plan.command());
     let create = CreateSku { name: SkuName::new("seated").unwrap(), stock: 0, settings: SettingsPatch::default() };
     bench.commit(&Command::create_sku(create, more.iter().cloned().chain([SkuOption::Plan(plan.id())]).collect::<SkuOptions>()));

@@ -1,4 +1,4 @@
-//! [`Level::SEATS`]: plans, maps and the seats of orders, case by case and against a model.
+//! [`Level::L10_SEATS`]: plans, maps and the seats of orders, case by case and against a model.
 
 mod commands;
 pub(crate) mod desk;
@@ -76,7 +76,7 @@ impl Venue {
 
     pub(crate) fn of(params: Params) -> Self {
         let mut world = World::new(params);
-        world.raise(Level::SEATS);
+        world.raise(Level::L10_SEATS);
         Self { world, seats: BTreeMap::new(), statuses: BTreeMap::new(), successors: BTreeMap::new(), events: Vec::new() }
     }
 

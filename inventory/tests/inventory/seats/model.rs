@@ -159,7 +159,7 @@ impl Model {
             (Some(taken), _) => SeatRefusal::Taken(Seat(*taken)),
             _ if !named.is_empty() => return Ok(named.to_vec()),
             (_, Some(run)) => return Ok(run),
-            _ if apart && self.level >= Level::CHANGES => return Ok(self.closest(&free, units)),
+            _ if apart && self.level >= Level::L11_CHANGES => return Ok(self.closest(&free, units)),
             _ if apart => return Ok(free[..units as usize].to_vec()),
             _ => SeatRefusal::NotTogether { most: (1..units).rfind(|length| self.best(journey, *length).is_some()).unwrap() },
         };
@@ -258,7 +258,7 @@ impl Run {
         match op {
             Op::Buy(units, ends, how, confirm) => self.buy(units, ends, &how, confirm),
             Op::Pay(_) | Op::Return(_) | Op::Part(..) | Op::WriteOff(_) if orders == 0 => {}
-            Op::Move(_) | Op::WriteOff(_) if self.model.level < Level::CHANGES => {}
+            Op::Move(_) | Op::WriteOff(_) if self.model.level < Level::L11_CHANGES => {}
             Op::Move(wanted) => self.make_move(&wanted),
             Op::WriteOff(at) => self.write_off(at.index(orders)),
             Op::Join(quantity) => self.join(quantity),
@@ -312,7 +312,7 @@ proptest! {
     fn every_party_gets_the_seats_of_the_slow_model(
         lengths in vec(prop_oneof![5 => 1_usize..9, 2 => 1_usize..65, 1 => Just(64)], 1..6),
         train_legs in prop_oneof![2 => Just(0), 3 => 1_u8..6],
-        level in prop_oneof![1 => Just(Level::SEATS), 2 => Just(Level::CHANGES)],
+        level in prop_oneof![1 => Just(Level::L10_SEATS), 2 => Just(Level::L11_CHANGES)],
         ops in vec(op(), 1..120),
     ) {
         let mut run = Run::new(&lengths, train_legs, level);

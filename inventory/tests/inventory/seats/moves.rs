@@ -265,7 +265,7 @@ impl Run {
 /// Makes 10,000 moves while other buyers keep the map nearly full. Each of the `outcomes` must be common.
 fn move_a_crowd(lengths: &[usize], train_legs: u8, outcomes: &[&str]) {
     const MOVES: usize = 10_000;
-    let (mut run, mut runner) = (Run::new(lengths, train_legs, Level::CHANGES), TestRunner::deterministic());
+    let (mut run, mut runner) = (Run::new(lengths, train_legs, Level::L11_CHANGES), TestRunner::deterministic());
     let ops = prop_oneof![2 => any_move().prop_map(Op::Move), 3 => op()];
     let (mut free, mut all) = (0, 0);
     while run.counts.iter().filter(|(name, _)| *name != "served").map(|(_, count)| count).sum::<usize>() < MOVES {

@@ -1,4 +1,4 @@
-//! The room for plans and maps, which operators change from [`Level::CHANGES`] on.
+//! The room for plans and maps, which operators change from [`Level::L11_CHANGES`] on.
 
 use holdfast_inventory::*;
 
@@ -17,7 +17,7 @@ impl Venue {
 #[test]
 fn a_railway_of_90_000_trains_fits_after_a_raise_and_is_read_back() {
     let mut venue = Venue::new();
-    venue.world.raise(Level::CHANGES);
+    venue.world.raise(Level::L11_CHANGES);
     // 1,280 seats and 20 stops: 3,200 bytes.
     let train = [venue.add_plan(&[64; 20]), stops(19)];
     let refused = (0..90_000).find(|number: &u32| venue.create(&number.to_string(), 0, &train) == FULL);
@@ -35,7 +35,7 @@ fn less_room_evicts_nothing_and_retiring_makes_some() {
     let (plan, before) = (venue.add_plan(&[4]), venue.state().fills());
     assert_eq!(venue.set_room(Some(1), Some(16)), CommandOutcome::Upkeep(Err(UpkeepRefusal::Level)));
     assert_eq!(venue.state().fills(), before);
-    venue.world.raise(Level::CHANGES);
+    venue.world.raise(Level::L11_CHANGES);
     venue.set_room(Some(1), Some(16));
     venue.world.state = through_bytes(venue.state());
     let fills = venue.state().fills();
@@ -56,7 +56,7 @@ fn less_room_evicts_nothing_and_retiring_makes_some() {
 fn replicas_with_other_room_differ_and_the_defaults_are_not_written() {
     let after = |maps| {
         let mut venue = Venue::new();
-        venue.world.raise(Level::CHANGES);
+        venue.world.raise(Level::L11_CHANGES);
         venue.set_room(None, Some(5));
         venue.set_room(None, Some(maps));
         (venue.state().digest(), bytes(venue.state()).len())

@@ -248,7 +248,7 @@ proptest! {
 
     #[test]
     fn any_request_about_seats_is_answered_and_leaves_a_state_that_reads_back(
-        level in prop_oneof![1 => Just(Level::SEATS), 3 => Just(Level::CHANGES)],
+        level in prop_oneof![1 => Just(Level::L10_SEATS), 3 => Just(Level::L11_CHANGES)],
         ops in vec(op(), 1..160),
     ) {
         let mut venue = venue();

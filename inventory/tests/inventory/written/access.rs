@@ -1,4 +1,4 @@
-//! What clusters write from [`Level::ACCESS`] on: the policy, commands with an author, and a run that begins where that of the members
+//! What clusters write from [`Level::L3_ACCESS`] on: the policy, commands with an author, and a run that begins where that of the members
 //! ends.
 
 use holdfast_inventory::*;
@@ -51,7 +51,7 @@ fn commands() -> Vec<Written> {
             ("adjust stock by", anna(adjust(SKU, -5))),
             ("set sale by", anna(Command::SetSale { sku: SKU, open: true })),
             ("remove sku by", anna(Command::RemoveSku { sku: SKU, if_version: Some(Version(300)) })),
-            ("raise level by", anna(Command::RaiseLevel { to: Level::ACCESS })),
+            ("raise level by", anna(Command::RaiseLevel { to: Level::L3_ACCESS })),
             ("drain by", anna(Command::Member(drain))),
             ("set policy by", set_policy(300, b"{}")),
         ],
@@ -82,7 +82,7 @@ fn events() -> Vec<Written> {
 pub(crate) fn run() -> Run {
     let mut run = members::run();
     run.digests.clear();
-    run.command(Command::RaiseLevel { to: Level::ACCESS });
+    run.command(Command::RaiseLevel { to: Level::L3_ACCESS });
     run.command(Command::Tick);
     let new = SkuId(run.state.sku_numbers());
     let record = |node, change| Command::Member(MemberCommand::Set { node: NodeId(node), change });
@@ -93,7 +93,7 @@ pub(crate) fn run() -> Run {
         Command::SetSale { sku: new, open: false },
         Command::SetSale { sku: new, open: true },
         Command::RemoveSku { sku: new, if_version: None },
-        Command::RaiseLevel { to: Level::ACCESS },
+        Command::RaiseLevel { to: Level::L3_ACCESS },
         record(4, RecordChange::Drained(true)),
         record(4, RecordChange::Drained(false)),
         record(4, RecordChange::Vote(true)),

@@ -1,4 +1,4 @@
-//! What [`Level::CHAINS`] writes, with a fixture of its own.
+//! What [`Level::L12_CHAINS`] writes, with a fixture of its own.
 
 use holdfast_inventory::*;
 

@@ -1,4 +1,4 @@
-//! What [`Level::CHANGES`] writes, with a fixture of its own.
+//! What [`Level::L11_CHANGES`] writes, with a fixture of its own.
 
 use holdfast_inventory::*;
 
@@ -14,7 +14,7 @@ const FIXTURE: &str = include_str!("../../fixtures/changes.txt");
 fn all() -> Vec<Written> {
     let mut run = members::run();
     run.digests.clear();
-    run.command(Command::RaiseLevel { to: Level::CHANGES });
+    run.command(Command::RaiseLevel { to: Level::L11_CHANGES });
     run.command(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(9), attempt: Attempt(1) }));
     let window = ParamsPatch { cancel_window: Some(Millis(1 << 40)), ..ParamsPatch::default() };
     run.command(Command::Operate(Box::new(OperatorCommand::SetParams(window))));
@@ -51,7 +51,7 @@ fn all() -> Vec<Written> {
 
 fn more_params() -> Vec<Written> {
     let mut run = members::run();
-    run.command(Command::RaiseLevel { to: Level::CHANGES });
+    run.command(Command::RaiseLevel { to: Level::L11_CHANGES });
     run.digests.clear();
     let more = MoreParamsPatch { max_plans_bytes: Some(1 << 30), max_maps_bytes: Some(1 << 33), max_erased_orders: Some(7) };
     let patch = ParamsPatch { max_skus: Some(9), ..ParamsPatch::default() };

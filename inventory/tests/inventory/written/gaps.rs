@@ -16,7 +16,7 @@ fn accept() -> Command<'static> {
 #[test]
 fn the_command_and_its_part_of_a_snapshot_are_as_they_always_were() {
     let mut run = lines::run();
-    run.command(Command::RaiseLevel { to: Level::REPAIRS });
+    run.command(Command::RaiseLevel { to: Level::L5_REPAIRS });
     run.command(accept());
     let part =
         run::parts("", &run.state).into_iter().filter(|(name, _)| name.ends_with("of kind 18")).map(|(_, bytes)| ("part".into(), bytes));
@@ -29,7 +29,7 @@ fn the_command_and_its_part_of_a_snapshot_are_as_they_always_were() {
 #[test]
 fn below_its_level_no_gap_is_accepted() {
     let mut run = lines::run();
-    assert_eq!(accept().level(), Level::REPAIRS);
+    assert_eq!(accept().level(), Level::L5_REPAIRS);
     run.command(accept());
     assert!(run.state.accepted_gaps().is_empty());
 }

@@ -1,4 +1,4 @@
-//! What clusters write for lines from [`Level::SAFEGUARDS`] on, and a run that begins where that of the lines ends.
+//! What clusters write for lines from [`Level::L6_SAFEGUARDS`] on, and a run that begins where that of the lines ends.
 
 use holdfast_inventory::*;
 
@@ -50,7 +50,7 @@ fn run() -> Run {
     let buyers = ["ann", "bob", "cleo", "dora", "eve", "finn", &"g".repeat(MAX_BUYER_BYTES)].map(str::to_owned);
     let join =
         |buyer: String| Request::Join(Join { sku, confirm: buyer == "finn", buyer: buyer.into(), quantity: 2, apply_before: FOREVER });
-    run.command(Command::RaiseLevel { to: Level::SAFEGUARDS });
+    run.command(Command::RaiseLevel { to: Level::L6_SAFEGUARDS });
     run.command(Command::CreateSku(CreateSku { name: SkuName::new("hat").expect("a name"), stock: 9, settings: SettingsPatch::default() }));
     run.command(set(sku, run.clock + 300, FORMATS[0]));
     run.batch(node.0, buyers.map(join).into());

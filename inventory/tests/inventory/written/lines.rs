@@ -1,4 +1,4 @@
-//! What clusters write from [`Level::LINES`] on, and a run that begins where that of the operators ends.
+//! What clusters write from [`Level::L4_LINES`] on, and a run that begins where that of the operators ends.
 
 use holdfast_inventory::*;
 
@@ -93,7 +93,7 @@ pub(crate) fn run() -> Run {
     let by = |command: Command<'static>| command.by(Some(Who::anyone()));
     let (sku, node) = (SkuId(run.state.sku_numbers()), run.state.sellers()[0]);
     let leave = |ticket| Request::Leave { place: PlaceRef { sku, ticket: Ticket(ticket) }, apply_before: FOREVER };
-    run.command(Command::RaiseLevel { to: Level::LINES });
+    run.command(Command::RaiseLevel { to: Level::L4_LINES });
     run.command(Command::OpenSession(OpenSession { node, incarnation: Incarnation(9), attempt: Attempt(1) }));
     run.command(Command::CreateSku(CreateSku { name: SkuName::new("cap").expect("a name"), stock: 3, settings: SettingsPatch::default() }));
     run.command(by(set(sku, by_lot(run.clock + 300))));
@@ -113,7 +113,7 @@ pub(crate) fn run() -> Run {
 /// The fixture shows this for the levels below. Here the level is raised, and only its own number may differ.
 #[test]
 fn without_a_line_the_level_changes_no_record() {
-    let [before, raised] = [Level::ACCESS, Level::LINES].map(|to| {
+    let [before, raised] = [Level::L3_ACCESS, Level::L4_LINES].map(|to| {
         let mut run = access::run();
         let node = run.state.sellers()[0];
         run.command(Command::RaiseLevel { to });

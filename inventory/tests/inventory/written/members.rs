@@ -1,4 +1,4 @@
-//! What clusters write from [`Level::MEMBERS`] on: the commands on members, and a run that begins where that of the shops ends.
+//! What clusters write from [`Level::L2_MEMBERS`] on: the commands on members, and a run that begins where that of the shops ends.
 
 use holdfast_inventory::*;
 
@@ -32,7 +32,7 @@ fn commands() -> Vec<Written> {
     encoded(
         "command",
         vec![
-            ("raise with members", Command::RaiseWithMembers { to: Level::MEMBERS, records: vec![first(1), first(300)] }),
+            ("raise with members", Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: vec![first(1), first(300)] }),
             ("admit", Command::Member(MemberCommand::Admit(admission(4, Some(NodeId(2)))))),
             ("drain", set(300, RecordChange::Drained(true))),
             ("promote", set(300, RecordChange::Vote(true))),
@@ -74,7 +74,7 @@ pub(crate) fn run() -> Run {
         let nodes = |ids: &[u64]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
         Entry::Membership(Membership { members: nodes(members), voters: voters.iter().map(|set| nodes(set)).collect() })
     };
-    run.command(Command::RaiseWithMembers { to: Level::MEMBERS, records: (1..=3).map(first).collect() });
+    run.command(Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: (1..=3).map(first).collect() });
     run.command(Command::Member(MemberCommand::Admit(admission(4, Some(NodeId(2))))));
     run.entry(&membership(&[1, 2, 3, 4], &[&[1, 2]]));
     run.entry(&membership(&[1, 2, 3, 4], &[&[1, 2], &[1, 4]]));

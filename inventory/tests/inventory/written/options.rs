@@ -1,4 +1,4 @@
-//! The lists of options and the payments of [`Level::SAFEGUARDS`], with a fixture of their own.
+//! The lists of options and the payments of [`Level::L6_SAFEGUARDS`], with a fixture of their own.
 
 use holdfast_inventory::*;
 
@@ -52,7 +52,7 @@ fn values() -> Vec<Written> {
 
 fn state() -> Vec<Written> {
     let mut run = members::run();
-    run.command(Command::RaiseLevel { to: Level::SAFEGUARDS });
+    run.command(Command::RaiseLevel { to: Level::L6_SAFEGUARDS });
     run.command(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(9), attempt: Attempt(1) }));
     run.digests.clear();
     run.command(create());

@@ -1,4 +1,4 @@
-//! The sales, presales and choices of [`Level::SALES`], with a fixture of their own.
+//! The sales, presales and choices of [`Level::L7_SALES`], with a fixture of their own.
 
 use holdfast_inventory::*;
 
@@ -54,7 +54,7 @@ fn values() -> Vec<Written> {
 
 fn state() -> Vec<Written> {
     let mut run = members::run();
-    run.command(Command::RaiseLevel { to: Level::SALES });
+    run.command(Command::RaiseLevel { to: Level::L7_SALES });
     run.command(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(9), attempt: Attempt(1) }));
     run.digests.clear();
     let [sale, small, large] = [0, 1, 2].map(|later| SkuId(run.state.sku_numbers() + later));

@@ -1,4 +1,4 @@
-//! The plans, maps and seats of [`Level::SEATS`], with a fixture of their own.
+//! The plans, maps and seats of [`Level::L10_SEATS`], with a fixture of their own.
 
 use holdfast_inventory::*;
 
@@ -90,7 +90,7 @@ fn values() -> Vec<Written> {
 fn state() -> Vec<Written> {
     let mut run = members::run();
     run.digests.clear();
-    run.command(Command::RaiseLevel { to: Level::SEATS });
+    run.command(Command::RaiseLevel { to: Level::L10_SEATS });
     run.command(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(9), attempt: Attempt(1) }));
     let [hall, train] = [0, 1].map(|later| SkuId(run.state.sku_numbers() + later));
     for command in [by(plan().command()), create("hall", None), create("train", Some(stops(3))), block(hall)] {

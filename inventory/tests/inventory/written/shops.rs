@@ -1,4 +1,4 @@
-//! What clusters write from [`Level::SHOPS`] on: further values, and a run that begins where the other one ends.
+//! What clusters write from [`Level::L1_SHOPS`] on: further values, and a run that begins where the other one ends.
 
 use holdfast_inventory::*;
 
@@ -72,7 +72,7 @@ fn events() -> Vec<Written> {
 pub(crate) fn run() -> Run {
     let mut run = run::run();
     run.digests.clear();
-    run.command(Command::RaiseLevel { to: Level::SHOPS });
+    run.command(Command::RaiseLevel { to: Level::L1_SHOPS });
     run.command(Command::Tick);
     run.command(Command::create_sku(create("Tee, größer"), MoreSettings { max_hold_ttl: Some(Some(Millis(150_000))) }));
     run.command(Command::create_sku(create("gone"), MoreSettings::default()));

@@ -51,7 +51,7 @@ fn commands() -> Vec<Written> {
             ("grant", Command::Grant(vec![Grant { sku: SKU, session: SessionId(4), units: 1_000 }])),
             ("set mode", Command::SetMode { skus: vec![SkuId(1), SKU], mode: Mode::Pooled }),
             ("tick", Command::Tick),
-            ("raise level", Command::RaiseLevel { to: Level::SHOPS }),
+            ("raise level", Command::RaiseLevel { to: Level::L1_SHOPS }),
         ],
     )
 }

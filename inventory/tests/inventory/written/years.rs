@@ -1,4 +1,4 @@
-//! The cancels at any age, settings, retirements and erasures of [`Level::YEARS`], with a fixture of their own.
+//! The cancels at any age, settings, retirements and erasures of [`Level::L9_YEARS`], with a fixture of their own.
 
 use holdfast_inventory::*;
 
@@ -60,7 +60,7 @@ fn values() -> Vec<Written> {
 fn state() -> Vec<Written> {
     let mut run = members::run();
     run.digests.clear();
-    run.command(Command::RaiseLevel { to: Level::YEARS });
+    run.command(Command::RaiseLevel { to: Level::L9_YEARS });
     run.command(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(9), attempt: Attempt(1) }));
     run.command(by(OperatorCommand::SetParams(PATCH)));
     let [cap, hat] = [0, 1].map(|later| SkuId(run.state.sku_numbers() + later));

@@ -61,13 +61,13 @@ pub(super) fn an_order_that_is_cancelled_and_forgotten_after_the_read_returns_on
 #[test]
 fn a_read_from_before_the_raise_is_refused_because_no_slot_has_the_cancels_of_that_time() {
     let mut world = World::new(params());
-    world.raise(Level::MERCHANTS);
+    world.raise(Level::L8_MERCHANTS);
     let tee = world.create("tee", 10, SettingsPatch::default());
     let order = world.sell_to("ann", tee, 3);
     world.sell_to("bob", tee, 4);
     let slow = world.read_for_cancel(order, None);
     assert_eq!(world.request(2, Request::Cancel(world.step(order, true))), changed(order, Status::Cancelled));
-    world.raise(Level::YEARS);
+    world.raise(Level::L9_YEARS);
     world.pass_minutes(70);
     assert_eq!(world.request(1, slow), CHANGED);
 }
@@ -183,7 +183,7 @@ fn a_restored_state_keeps_its_slots_and_cancels_by_a_read_of_its_own() {
 fn a_desk_passes_the_cancel_of_an_order_that_its_state_does_not_know_on_to_apply() {
     let mut bench = Bench::ready(100, 50);
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
-    bench.commit(&Command::RaiseWithMembers { to: Level::YEARS, records });
+    bench.commit(&Command::RaiseWithMembers { to: Level::L9_YEARS, records });
     bench.sell_elsewhere("k", 2);
     let (order, created) = (OrderRef { index: bench.inventory.last_index(), position: 0 }, bench.stamp());
     bench.commit(&Command::SetSale { sku: SkuId(0), open: false });

@@ -16,7 +16,7 @@ fn with_past() -> (World, SkuId, [OrderRef; 3]) {
     let (first, second) = (world.sell_to("ann", tee, 2), world.sell_to("bob", tee, 2));
     world.pass_minutes(70);
     assert_eq!(drop_before(&mut world, behind(first)), Err(UpkeepRefusal::Level));
-    world.raise(Level::CHAINS);
+    world.raise(Level::L12_CHAINS);
     let young = world.sell_to("ann", tee, 1);
     (world, tee, [first, second, young])
 }

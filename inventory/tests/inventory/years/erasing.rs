@@ -162,7 +162,7 @@ pub(super) fn no_event_of_an_erased_order_keeps_a_text_or_a_hash_of_its_buyer() 
 /// A cluster of the newest rules, and an order of two that has lost its key.
 fn due_for_erasure() -> (World, SkuId, OrderRef) {
     let (mut world, tee) = World::of_years();
-    world.raise(Level::CHANGES);
+    world.raise(Level::L11_CHANGES);
     let order = world.sell_to(NAME, tee, 2);
     world.pass_minutes(10);
     (world, tee, order)

@@ -1,4 +1,4 @@
-//! [`Level::YEARS`]: cancels at any age, settings, retiring and erasing, case by case.
+//! [`Level::L9_YEARS`]: cancels at any age, settings, retiring and erasing, case by case.
 
 mod any_age;
 mod dropping;
@@ -32,7 +32,7 @@ impl World {
     /// With ten units of `tee`.
     fn of_years() -> (Self, SkuId) {
         let mut world = Self::new(params());
-        world.raise(Level::YEARS);
+        world.raise(Level::L9_YEARS);
         let tee = world.create("tee", 10, SettingsPatch::default());
         (world, tee)
     }
@@ -111,12 +111,12 @@ fn deed(applied: &Applied) -> String {
 #[test]
 fn below_its_level_nothing_of_it_has_an_effect() {
     let mut world = World::new(params());
-    world.raise(Level::MERCHANTS);
+    world.raise(Level::L8_MERCHANTS);
     let tee = world.create("tee", 10, SettingsPatch::default());
     let order = world.sell_to("ann", tee, 1);
     world.apply(Command::SetSale { sku: tee, open: false });
     world.pass_minutes(70);
-    assert_eq!(world.read_for_cancel(order, None).level(), Level::YEARS);
+    assert_eq!(world.read_for_cancel(order, None).level(), Level::L9_YEARS);
     assert_eq!(world.cancel_at_any_age(order, None), Outcome::Refused(Refusal::UnknownOrder));
     let upkeep = CommandOutcome::Upkeep(Err(UpkeepRefusal::Level));
     for (command, outcome) in [
@@ -125,7 +125,7 @@ fn below_its_level_nothing_of_it_has_an_effect() {
         (OperatorCommand::NoteBackup { index: LogIndex(1) }, upkeep),
         (OperatorCommand::RetireSku { sku: tee, if_version: None }, CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds))),
     ] {
-        assert_eq!(command.level(), Level::YEARS);
+        assert_eq!(command.level(), Level::L9_YEARS);
         let applied = world.give(command);
         assert_eq!((applied.outcome, applied.events), (outcome, Vec::new()));
     }

@@ -47,7 +47,7 @@ pub(super) fn the_longest_hold_only_rises() {
 fn a_change_is_in_the_digest_at_once() {
     let digest = |max_skus| {
         let mut world = World::new(Params::default());
-        world.raise(Level::YEARS);
+        world.raise(Level::L9_YEARS);
         world.apply(Command::Operate(Box::new(OperatorCommand::SetParams(ParamsPatch { max_skus, ..ParamsPatch::default() }))));
         world.state.digest()
     };

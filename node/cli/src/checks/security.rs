@@ -27,7 +27,7 @@ pub(crate) enum PeerTraffic {
 }
 
 pub(crate) fn peer_traffic(look: &Look) -> PeerTraffic {
-    let is_below = look.cluster.level < Level::YEARS.0;
+    let is_below = look.cluster.level < Level::L9_YEARS.0;
     if look.facts().next().is_none() {
         return if is_below && look.is_older { PeerTraffic::Plain } else { PeerTraffic::Unknown };
     }
@@ -64,7 +64,7 @@ pub(super) fn access(look: &Look) -> Vec<Finding> {
     // Older builds have one mode for all nodes, and none below that level.
     match look.access.as_ref().map(|access| access.mode) {
         Some(AccessMode::Keys) => Vec::new(),
-        None if look.cluster.level >= Level::ACCESS.0 => Finding::unknown(look),
+        None if look.cluster.level >= Level::L3_ACCESS.0 => Finding::unknown(look),
         _ => vec![Finding::fault(OPEN, FIX)],
     }
 }

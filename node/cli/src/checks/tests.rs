@@ -109,7 +109,7 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
 #[test]
 fn below_level_12_daily_backups_are_enough() {
     for (later, wanted) in [(DAY, "level"), (DAY + DAY / 12, "level backup")] {
-        let faults = found(Verdict::Fault, |case| (case.look.cluster.level, case.now.0) = (Level::CHANGES.0, NOW + later));
+        let faults = found(Verdict::Fault, |case| (case.look.cluster.level, case.now.0) = (Level::L11_CHANGES.0, NOW + later));
         assert_eq!(checks(&faults), wanted);
     }
 }

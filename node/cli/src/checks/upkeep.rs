@@ -43,12 +43,13 @@ impl fmt::Display for Unscrubbed {
 
 pub(super) fn scrub(look: &Look) -> Vec<Finding> {
     // Below that level nobody can be erased.
-    if look.cluster.level < Level::YEARS.0 || look.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !look.is_older) {
+    if look.cluster.level < Level::L9_YEARS.0 || look.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !look.is_older)
+    {
         return Vec::new();
     }
     let finding = |dirty: Unscrubbed| {
         let node = dirty.node;
-        let fix = if dirty.orders && look.cluster.level < Level::CHAINS.0 {
+        let fix = if dirty.orders && look.cluster.level < Level::L12_CHAINS.0 {
             "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
         } else {
             format!(
@@ -87,11 +88,11 @@ pub(super) fn settings(look: &Look) -> Vec<Finding> {
 
 /// The time is replicated, so one node's is enough.
 pub(super) fn backup(look: &Look, now: Time) -> Vec<Finding> {
-    if look.cluster.level < Level::YEARS.0 {
-        let problem = format!("below level {} the cluster does not note its backups", Level::YEARS.0);
+    if look.cluster.level < Level::L9_YEARS.0 {
+        let problem = format!("below level {} the cluster does not note its backups", Level::L9_YEARS.0);
         return vec![Finding::unchecked(problem, "look at your backup files, or `holdfast level raise` and take one")];
     }
-    let most = if look.cluster.level < Level::CHAINS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
+    let most = if look.cluster.level < Level::L12_CHAINS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
     let problem = match look.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
         None => return Finding::unknown(look),
         Some(None) => "the cluster knows of no backup, so losing its disks would lose every order".to_owned(),

@@ -29,10 +29,10 @@ pub(super) async fn wanted<'a>(
     }
     // An import of a released script must not raise the level, which rules out a rollback.
     let level = client.settings().await.ok().and_then(|settings| settings.level).unwrap_or(0);
-    if level < Level::CHANGES.0 {
+    if level < Level::L11_CHANGES.0 {
         return Err(format!(
             "Below level {} {ALONE}. For one picture, have an operator run `holdfast level raise`, and repeat this.",
-            Level::CHANGES.0
+            Level::L11_CHANGES.0
         ));
     }
     Ok(Some(picture))

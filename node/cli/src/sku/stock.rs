@@ -23,7 +23,7 @@ pub(super) struct Setter {
 impl Setter {
     /// Only a flag that needs the level raises it.
     pub(super) async fn choose(client: &Client, close_if_short: bool, is_strict: bool) -> Self {
-        let sends_stock = close_if_short || is_strict || client.cluster().await.is_ok_and(|status| status.level >= Level::CHANGES.0);
+        let sends_stock = close_if_short || is_strict || client.cluster().await.is_ok_and(|status| status.level >= Level::L11_CHANGES.0);
         Self { sends_stock, close_if_short, is_strict }
     }
 

@@ -63,7 +63,7 @@ pub(super) fn send<P: Port>(
 
 /// Records the backup of the state at this index. It raises no level, and a failure does not spoil the backup.
 async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
-    let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::YEARS) else { return };
+    let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::L9_YEARS) else { return };
     let command = Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(caller.author());
     if !matches!(timeout(BACKUP_NOTED_WITHIN, caller.port.operate(command)).await, Ok(Ok(_))) {
         tracing::warn!(index = index.0, "a backup was sent, but the cluster may not have recorded it");

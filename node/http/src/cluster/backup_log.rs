@@ -37,7 +37,7 @@ async fn hold<P: Port>(caller: &Caller<P>, request: Request) -> Result<BackupSou
         (state.level(), state.last_index())
     };
     let after = reader.after.map_or(applied, LogIndex);
-    if level >= Level::CHAINS {
+    if level >= Level::L12_CHAINS {
         port.log_source().hold(reader.id, after, Duration::from_millis(reader.keep_for_ms));
     }
     Ok(BackupSource::new(ClusterId(port.cluster_id()).to_string(), level.0, applied.0, port.log_source().has_after(after)))
@@ -89,7 +89,7 @@ async fn record<P: Port>(caller: &Caller<P>, request: Request) -> Result<bool, R
             |gap: &HistoryGap| state.accepted_gaps().since(Gap { from: LogIndex(gap.from), through: LogIndex(gap.through) }).is_some();
         if index > state.last_index() {
             return Err(Reply::malformed_at("/index", FUTURE));
-        } else if state.level() < Level::YEARS || !receipt.gaps.iter().all(is_accepted) {
+        } else if state.level() < Level::L9_YEARS || !receipt.gaps.iter().all(is_accepted) {
             return Ok(false);
         }
     }

@@ -96,7 +96,7 @@ impl<P: Port> Caller<P> {
             Identity::Key { name, role: Role::Operator | Role::Merchant } => core::Author::Operator(core::Who::new(name)),
             Identity::Key { .. } | Identity::Nobody => return request,
         };
-        if self.port.inventory().level() < core::Level::SAFEGUARDS {
+        if self.port.inventory().level() < core::Level::L6_SAFEGUARDS {
             return request;
         }
         let mut options = request.options().clone();
@@ -106,7 +106,7 @@ impl<P: Port> Caller<P> {
 
     /// The option that puts a house sale or a write-off into the audit log, if the request is one and the cluster's level records them.
     pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
-        let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::CHAINS;
+        let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::L12_CHAINS;
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
     }
 

@@ -83,7 +83,7 @@ async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitte
 
 /// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.
 async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
-    let level = |draft: &Result<(Draft, Ask), Reply>| draft.as_ref().map_or(Level::RELEASED, |(_, ask)| ask.request.level());
+    let level = |draft: &Result<(Draft, Ask), Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |(_, ask)| ask.request.level());
     if let Err(reply) = app.reach(drafts.iter().map(level).max().unwrap_or_default()).await {
         let reached = app.port.inventory().level();
         drafts.iter_mut().filter(|draft| level(draft) > reached).for_each(|draft| *draft = Err(reply.clone()));

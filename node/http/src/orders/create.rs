@@ -148,7 +148,7 @@ pub(crate) async fn place<P: Port>(
         caller.may_name_presale()?;
     }
     let at_box_office = caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())?;
-    caller.reach(if at_box_office { Level::CHAINS } else { ask.request.level() }).await?;
+    caller.reach(if at_box_office { Level::L12_CHAINS } else { ask.request.level() }).await?;
     let admitted = content.purchase.admit(caller, limited, content.deadline, &ask, &content.lines)?;
     let (Answered { answer, given }, pass) = match admitted {
         // Boxed, because every waiting order would have the memory for it.

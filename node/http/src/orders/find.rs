@@ -145,7 +145,7 @@ pub(super) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
     // Below this level there are no options, and no units were returned by themselves.
-    if caller.port.inventory().level() < Level::SHOPS {
+    if caller.port.inventory().level() < Level::L1_SHOPS {
         return Ok(found);
     }
     let mut found = if found.history.is_some() { found } else { in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)? };

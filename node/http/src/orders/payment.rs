@@ -72,7 +72,7 @@ pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -
 /// Whether the order was replaced, and the state could still keep a payment for it.
 pub(super) fn takes_late_payment<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let inventory = app.port.inventory();
-    inventory.level() >= Level::CHAINS
+    inventory.level() >= Level::L12_CHAINS
         && inventory.is_replaced(order)
         && !inventory.has_payment(order)
         && !planted::is(Planted::ReplacedDropsPayment)

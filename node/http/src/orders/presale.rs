@@ -54,7 +54,7 @@ impl Entitlement {
             let Some(name) = of_token else { return };
             options.set(OrderOption::Presale(Arc::clone(name)));
         }
-        self.is_left_out = app.port.inventory().level() < Level::SALES;
+        self.is_left_out = app.port.inventory().level() < Level::L7_SALES;
         if self.is_left_out {
             *options = options.only(|option| !matches!(option, OrderOption::Presale(_)));
         }
@@ -62,7 +62,7 @@ impl Entitlement {
 
     /// The refusal of the order. If this node learned of the level only after it left the presale out, "not open" may be wrong.
     pub(super) fn explain<P: Port>(self, app: &App<P>, refusal: Reply) -> Reply {
-        if self.is_left_out && refusal.kind == ProblemType::NotOpen && app.port.inventory().level() >= Level::SALES {
+        if self.is_left_out && refusal.kind == ProblemType::NotOpen && app.port.inventory().level() >= Level::L7_SALES {
             return Reply::new(ProblemType::Stale, "A presale may have been set a moment ago. Repeat the request with the same key.");
         }
         refusal

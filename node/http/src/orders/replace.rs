@@ -102,7 +102,7 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line],
     }
     let at = |refusal: Reply| refusal.at(found.index, found.stamp);
     check_units(&found, terms.if_units.map(Into::into)).and_then(|()| check_names(caller, &found, lines)).map_err(at)?;
-    if caller.port.inventory().level() >= Level::CHAINS {
+    if caller.port.inventory().level() >= Level::L12_CHAINS {
         let Side { orders: earlier, is_whole } = Side::before(caller, &found).await?;
         if earlier.len() + 1 >= MAX_CHAIN_ORDERS {
             let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. End this order, and place a new one.");

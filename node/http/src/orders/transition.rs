@@ -385,7 +385,7 @@ fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> boo
     };
     has_ended && {
         let inventory = app.port.inventory();
-        inventory.is_replaced(found.order.at) || inventory.level() >= Level::CHANGES && inventory.order(found.order.at).is_none()
+        inventory.is_replaced(found.order.at) || inventory.level() >= Level::L11_CHANGES && inventory.order(found.order.at).is_none()
     }
 }
 

@@ -42,7 +42,7 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
 
 /// Below the level the state removes a SKU although buyers wait. This look protects them there, except those who join at this moment.
 async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
-    if app.port.inventory().level() >= Level::SAFEGUARDS {
+    if app.port.inventory().level() >= Level::L6_SAFEGUARDS {
         return Ok(());
     }
     app.prove_fresh().await?;

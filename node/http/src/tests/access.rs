@@ -322,7 +322,7 @@ async fn the_first_policy_raises_the_level_and_the_secret_file_opens_every_door(
     assert_eq!(shop.get("/v1/cluster").await.problem(), "unauthorized");
     let root = guarded.root.key(&KeyName::root(START / 1_000 + 60));
     let cluster = shop.admin(signed(get("/v1/cluster"), root.reveal())).await;
-    assert_eq!(cluster.body["level"], Level::ACCESS.0, "{cluster:?}");
+    assert_eq!(cluster.body["level"], Level::L3_ACCESS.0, "{cluster:?}");
 
     let without = shop.neighbour();
     let health = without.api(get("/readyz")).await;

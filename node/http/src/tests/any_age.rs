@@ -43,7 +43,7 @@ async fn confirmed(shop: &Shop) -> Value {
 /// Ann and Bob bought two units each long ago. Returns Ann's order.
 async fn old_order() -> (Shop, String) {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::YEARS, None);
+    shop.node.raise(Level::L9_YEARS, None);
     let id = bought(&shop, "ann", "tee", 2).await;
     bought(&shop, "bob", "tee", 2).await;
     age(&shop);

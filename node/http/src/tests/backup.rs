@@ -24,8 +24,8 @@ async fn a_base_counts_only_with_a_receipt_that_fits() {
     let shop = Shop::selling(10);
     let last = || shop.node.inventory().last_backup().map(|backup| backup.index.0);
     assert_eq!(shop.admin(receipt(value!({ "index": 1 }))).await.body["recorded"], false);
-    assert_eq!(shop.node.inventory().level(), Level::RELEASED);
-    shop.node.raise(Level::YEARS, None);
+    assert_eq!(shop.node.inventory().level(), Level::L0_FIRST_RELEASE);
+    shop.node.raise(Level::L9_YEARS, None);
     let index = shop.node.inventory().last_index().0;
     assert_eq!(shop.admin(backup("/base")).await.status, 200);
     for wrong in [value!({ "index": index + 1 }), value!({ "index": index, "cluster_id": format!("{:032x}", 8) })] {
@@ -65,8 +65,8 @@ async fn the_cluster_records_a_backup_that_was_read_to_its_end_and_raises_no_lev
     let shop = Shop::selling(10);
     let last = || shop.node.inventory().last_backup().map(|backup| backup.index);
     assert_eq!(shop.admin(backup("")).await.status, 200);
-    assert_eq!((last(), shop.node.inventory().level()), (None, Level::RELEASED));
-    shop.node.raise(Level::YEARS, None);
+    assert_eq!((last(), shop.node.inventory().level()), (None, Level::L0_FIRST_RELEASE));
+    shop.node.raise(Level::L9_YEARS, None);
     drop(shop.raw(backup("")).await);
     assert_eq!(last(), None);
     let index = shop.node.inventory().last_index();

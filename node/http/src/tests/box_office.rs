@@ -31,7 +31,7 @@ async fn a_merchant_sells_and_changes_with_a_record_in_the_same_entry() {
     let mut door = Guarded::new(Mode::Keys);
     let anna = door.merchant();
     let sold = door.admin(&anna, order("k", &sale("tee", 2, &value!({})))).await;
-    assert_eq!((sold.status.as_u16(), door.shop.node.inventory().level()), (201, Level::CHAINS));
+    assert_eq!((sold.status.as_u16(), door.shop.node.inventory().level()), (201, Level::L12_CHAINS));
     assert_eq!(door.admin(&anna, order("k", &sale("tee", 2, &value!({})))).await.body["id"], sold.body["id"]);
     assert_eq!(acts(&door, &sold).await, ["anna.4 order box-office sale tee:2"]);
     let history = door.admin(&anna, get(&format!("/v1/orders/{}/history", sold.body["id"].as_str().unwrap()))).await;
@@ -77,7 +77,7 @@ async fn a_merchant_cannot_hold_batch_use_a_presale_or_confirm_a_hold() {
             assert_eq!(reply.problem(), "forbidden");
         }
     }
-    assert_eq!((door.shop.reached(), door.shop.node.inventory().level()), (reached, Level::MERCHANTS));
+    assert_eq!((door.shop.reached(), door.shop.node.inventory().level()), (reached, Level::L8_MERCHANTS));
     assert_eq!(door.admin(&anna, order("m", &sale("tee", 1, &value!({ "replaces": id })))).await.problem(), "order-state");
     assert_eq!(door.admin(&anna, get(&format!("/v1/orders/{id}"))).await.body["status"], "held");
 }

@@ -52,7 +52,7 @@ async fn orders_warn_first_and_are_an_alarm_only_while_they_are_refused() {
     }
     set(&shop, &value!({ "max_orders": 7, "max_skus": 1 })).await;
     assert_eq!(worries(&shop).await, (vec!["skus".to_owned()], value!([])), "a cluster without room for SKUs sells");
-    assert_eq!(shop.node.inventory().level(), Level::YEARS);
+    assert_eq!(shop.node.inventory().level(), Level::L9_YEARS);
 }
 
 #[tokio::test]
@@ -89,7 +89,7 @@ async fn a_refused_erasure_succeeds_after_the_setting_that_it_names() {
     }
     shop.node.pass(2 * DAY);
     assert_eq!(set(&shop, &value!({ "max_erased_orders": 1 })).await.body["max_erased_orders"], 1);
-    assert_eq!(shop.node.inventory().level(), Level::CHANGES);
+    assert_eq!(shop.node.inventory().level(), Level::L11_CHANGES);
     let erase = async |buyer: &str| shop.admin(json("POST", "/v1/erasures", &[], &value!({ "buyer": buyer }).to_string())).await;
     assert_eq!(erase("ann").await.body["orders"], 1);
     let refused = erase("bob").await;
@@ -102,7 +102,7 @@ async fn a_refused_erasure_succeeds_after_the_setting_that_it_names() {
 #[tokio::test]
 async fn a_refused_line_is_set_after_another_has_ended() {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::LINES, None);
+    shop.node.raise(Level::L4_LINES, None);
     let terms = LineTerms { order: LineOrder::Arrival, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 1 };
     for sku in (1..).map(SkuId).take(MAX_LINES) {
         shop.node.create(&sku.0.to_string(), 1, SettingsPatch::default());

@@ -12,7 +12,7 @@ use super::{Reply, Shop, json};
 fn shop() -> Shop {
     let shop = Shop::selling(9);
     shop.node.create("cap", 9, SettingsPatch::default());
-    shop.node.raise(Level::CHAINS, None);
+    shop.node.raise(Level::L12_CHAINS, None);
     shop
 }
 

@@ -44,7 +44,7 @@ async fn an_active_buyer_and_a_dry_run_lose_nothing() {
         assert_eq!(shop.admin(json("POST", "/v1/erasures", &[], bad)).await.problem(), "malformed", "{bad}");
     }
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["reference"], "private-reference");
-    assert!(shop.node.inventory().level() < Level::YEARS);
+    assert!(shop.node.inventory().level() < Level::L9_YEARS);
 }
 
 #[tokio::test]
@@ -193,7 +193,7 @@ pub(super) async fn an_erasure_that_was_broken_off_finishes_when_it_is_repeated(
 /// A shop with a limit of two, and an order of two that was erased on its third day.
 async fn erased_within_the_window() -> (Shop, String) {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::CHANGES, None);
+    shop.node.raise(Level::L11_CHANGES, None);
     shop.admin(patch("tee", &value!({ "per_buyer_limit": 2 }))).await;
     let id = paid(&shop).await;
     shop.node.pass(2 * DAY);

@@ -133,7 +133,7 @@ impl Fake {
     /// Raises the level as a leader does.
     pub(crate) fn raise(&self, to: Level, by: Option<Who>) {
         let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
-        let is_first = to >= Level::MEMBERS && self.inventory.read().unwrap().level() < Level::MEMBERS;
+        let is_first = to >= Level::L2_MEMBERS && self.inventory.read().unwrap().level() < Level::L2_MEMBERS;
         self.command(if is_first { Command::RaiseWithMembers { to, records } } else { Command::RaiseLevel { to }.by(by) });
     }
 

@@ -77,7 +77,7 @@ async fn only_what_no_member_has_is_accepted_and_only_if_all_answer() {
         assert!(!alarms(&shop).await.contains("no node has"));
     }
     other(lacks(&[]));
-    assert_eq!((accept(&shop).await.body, shop.node.inventory().level()), (value!({ "gaps": [] }), Level::RELEASED));
+    assert_eq!((accept(&shop).await.body, shop.node.inventory().level()), (value!({ "gaps": [] }), Level::L0_FIRST_RELEASE));
     assert!(alarms(&shop).await.contains("node 1 lacks the history of orders of index 6 to 7"));
 
     other(lacks(&[Missing { from: (gap.through, 0), through: LogIndex(gap.through.0 + 1) }]));

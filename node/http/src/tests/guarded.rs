@@ -38,7 +38,7 @@ impl Guarded {
         let [operator, seller, viewer] = keys.try_into().unwrap();
         let policy = policy.patch(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, Some(&root)).unwrap();
         let shop = Shop::with_secret(9, HttpLimits::default(), Some(root.clone()));
-        shop.node.raise(Level::ACCESS, None);
+        shop.node.raise(Level::L3_ACCESS, None);
         let guarded = Self { shop, root, policy, operator, seller, viewer };
         guarded.set(0, &guarded.policy);
         guarded

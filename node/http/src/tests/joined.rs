@@ -106,7 +106,7 @@ async fn states(shop: &Shop) -> Vec<((String, &'static str), &'static str)> {
     let late = SettingsPatch { hold_ttl: Some(Millis(60_000)), late_confirm: Some(LateConfirm::Reacquire), ..SettingsPatch::default() };
     shop.node.create("late", 9, late.clone());
     shop.node.create("last", 1, late);
-    shop.node.raise(Level::CHAINS, None);
+    shop.node.raise(Level::L12_CHAINS, None);
     let (erased, expired) = (paid(shop, "erased", None).await, hold(shop, "expired", "tee").await);
     let (late, too_late) = (hold(shop, "late", "late").await, hold(shop, "too-late", "last").await);
     shop.node.pass(2 * DAY);

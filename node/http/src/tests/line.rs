@@ -112,7 +112,7 @@ async fn bad_requests_name_their_field_and_leave_the_level() {
     assert_eq!(shop.get("/v1/places/x").await.problem(), "malformed");
     shop.node.has_older_member.store(true, Ordering::Relaxed);
     assert_eq!(shop.admin(json("PUT", LINE, &[], r#"{"order":"arrival"}"#)).await.problem(), "older-member");
-    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::RELEASED));
+    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::L0_FIRST_RELEASE));
 }
 
 #[tokio::test(start_paused = true)]

@@ -21,13 +21,16 @@ async fn the_first_merchant_raises_the_level_and_released_clients_read_its_key()
     let create =
         |role: &str| guarded.admin(ops, json("POST", "/v1/access/keys", &[], &value!({ "name": "anna", "role": role }).to_string()));
     node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!((create("merchant").await.problem(), node.inventory().level(), node.policy_version()), ("older-member", Level::ACCESS, 1));
+    assert_eq!(
+        (create("merchant").await.problem(), node.inventory().level(), node.policy_version()),
+        ("older-member", Level::L3_ACCESS, 1)
+    );
     node.has_older_member.store(false, Ordering::Relaxed);
     // A request of the same instant would share the failure.
     tokio::time::advance(Duration::from_millis(1)).await;
     assert_eq!(create("Merchant").await.body["pointer"], "/role");
     let given = create("merchant").await.body;
-    assert_eq!((&given["exact_role"], node.inventory().level()), (&value!("merchant"), Level::MERCHANTS));
+    assert_eq!((&given["exact_role"], node.inventory().level()), (&value!("merchant"), Level::L8_MERCHANTS));
     assert_eq!(serde_json::from_value::<GivenKey>(given).unwrap().role, KeyRole::Operator);
     assert_eq!(create("operator").await.problem(), "key-exists", "a program that copies `role` makes no operator of her");
     let rotated = guarded.admin(ops, json("POST", "/v1/access/keys/anna/rotate", &[], "")).await.body;

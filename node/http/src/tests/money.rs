@@ -205,7 +205,7 @@ fn op() -> impl Strategy<Value = Op> {
 #[tokio::test]
 pub(super) async fn every_buyer_has_paid_for_exactly_what_she_gets() {
     let (shop, mut runner) = (Shop::selling(0), TestRunner::deterministic());
-    shop.node.raise(Level::CHAINS, None);
+    shop.node.raise(Level::L12_CHAINS, None);
     for (sku, _) in PRICES {
         shop.node.create(sku, 10_000, SettingsPatch::default());
     }

@@ -156,7 +156,7 @@ async fn the_feed_waits_for_the_page_with_the_reference_of_an_order() {
 #[tokio::test]
 async fn the_audit_log_has_the_returns_of_operators_and_a_token_has_a_share_of_partial_returns() {
     let node = Guarded::new(Mode::Keys);
-    node.shop.node.raise(Level::SAFEGUARDS, None);
+    node.shop.node.raise(Level::L6_SAFEGUARDS, None);
     node.shop.node.create("mug", 99, SettingsPatch::default());
     let placed = node.api(&node.seller, order("k", r#"{"buyer":"ann","lines":[{"sku":"mug","quantity":50}]}"#)).await;
     let id = placed.body["id"].as_str().unwrap();

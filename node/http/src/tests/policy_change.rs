@@ -23,7 +23,7 @@ fn applied(guarded: &Guarded) -> (Level, PolicyDoc) {
 
 #[tokio::test(start_paused = true)]
 async fn a_replaced_secret_is_remembered_from_level_6_on() {
-    for (level, remembered) in [(Level::REPAIRS, 0), (Level::SAFEGUARDS, 1)] {
+    for (level, remembered) in [(Level::L5_REPAIRS, 0), (Level::L6_SAFEGUARDS, 1)] {
         let (guarded, earlier) = (Guarded::new(Mode::Keys), Guarded::new(Mode::Keys));
         guarded.shop.node.raise(level, None);
         guarded.set(1, &earlier.policy);
@@ -37,7 +37,7 @@ async fn a_replaced_secret_is_remembered_from_level_6_on() {
 #[tokio::test(start_paused = true)]
 async fn refusing_a_buyer_with_a_long_id_raises_the_level() {
     let guarded = Guarded::new(Mode::Keys);
-    for (bytes, level) in [(64, Level::ACCESS), (65, Level::SAFEGUARDS)] {
+    for (bytes, level) in [(64, Level::L3_ACCESS), (65, Level::L6_SAFEGUARDS)] {
         let refuse = format!(r#"{{"refuse_buyers":["{}"]}}"#, "a".repeat(bytes));
         assert_eq!(guarded.admin(&guarded.operator, json("PATCH", "/v1/access", &[], &refuse)).await.status, 200);
         assert_eq!(applied(&guarded).0, level);

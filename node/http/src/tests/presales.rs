@@ -159,12 +159,12 @@ async fn a_presale_and_a_later_draw_are_set_in_either_order_and_need_the_level_o
         shop.admin(create(&value!({ "sku": "seat", "stock": 2, "opens_at": PUBLIC }))).await;
         let set =
             |step| shop.admin(if step == first { json("PUT", "/v1/skus/seat/line", &[], &draw) } else { patch("seat", &presales(30_000)) });
-        assert_eq!((set(0).await.status.as_u16(), shop.node.inventory().level() < Level::CHAINS), (200, true));
+        assert_eq!((set(0).await.status.as_u16(), shop.node.inventory().level() < Level::L12_CHAINS), (200, true));
         shop.node.has_older_member.store(true, Ordering::Relaxed);
         assert_eq!(set(1).await.problem(), "older-member");
         shop.node.has_older_member.store(false, Ordering::Relaxed);
         tokio::time::advance(std::time::Duration::from_millis(1)).await;
-        assert_eq!((set(1).await.status.as_u16(), shop.node.inventory().level()), (200, Level::CHAINS));
+        assert_eq!((set(1).await.status.as_u16(), shop.node.inventory().level()), (200, Level::L12_CHAINS));
 
         assert!(shop.api(json("POST", "/v1/skus/seat/line", &[], r#"{"buyer":"bob"}"#)).await.status.is_success());
         assert_eq!(shop.buy("k", &seats("ann", 1, Some("fans"))).await.status, 201);
@@ -184,7 +184,7 @@ async fn a_presale_breaks_no_order_and_raises_no_level_where_there_are_no_sales(
     assert_eq!(door.api(&door.seller, order("k", &in_body)).await.status, 201);
     let batch = format!(r#"{{"orders":[{}]}}"#, in_body.replacen('{', r#"{"idempotency_key":"b","#, 1));
     assert_eq!(door.api(&door.seller, json("POST", "/v1/orders/batch", &[], &batch)).await.body["results"][0]["order"]["status"], "held");
-    assert_eq!(door.shop.node.inventory().level(), Level::ACCESS);
+    assert_eq!(door.shop.node.inventory().level(), Level::L3_ACCESS);
 }
 
 #[tokio::test]

@@ -134,7 +134,7 @@ async fn a_payment_and_a_change_of_the_cart_exclude_each_other() {
 #[tokio::test]
 async fn an_old_order_needs_any_age_and_is_replaced_once() {
     let shop = shop();
-    shop.node.raise(Level::CHANGES, None);
+    shop.node.raise(Level::L11_CHANGES, None);
     let old = bought(&shop, "ann", "tee", 2).await;
     let expired = id(&shop.buy("cart", &one("bob")).await);
     age(&shop);

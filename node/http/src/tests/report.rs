@@ -137,7 +137,7 @@ async fn a_payment_is_late_also_if_its_own_entry_expires_the_hold() {
 #[tokio::test]
 async fn an_order_keeps_its_presale_when_that_is_removed() {
     let shop = shoes().await;
-    shop.node.raise(Level::CHAINS, None);
+    shop.node.raise(Level::L12_CHAINS, None);
     let fan = place(&shop, "ann", &[("small", 1)], value!({ "presale": "fans" })).await;
     place(&shop, "bob", &[("large", 1)], value!({ "presale": "fans", "confirm": true })).await;
     shop.node.pass(OPENING);

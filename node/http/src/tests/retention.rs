@@ -19,7 +19,7 @@ struct Past {
 
 async fn past() -> Past {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::CHAINS, None);
+    shop.node.raise(Level::L12_CHAINS, None);
     let old = bought(&shop, "ann", "tee", 1).await;
     shop.node.pass(2 * DAY);
     let cut = Time(shop.node.time().now.0 - 1);

@@ -39,7 +39,7 @@ async fn only_a_closed_sku_without_holds_is_retired_and_a_dry_run_changes_nothin
     let numbers = "sku applied stock available confirmed";
     assert_eq!(fields(&retire(&shop, "tee", DRY_RUN).await.body, numbers), value!(["tee", false, 9, 7, 2]));
     assert_eq!(retire(&shop, "tee", r#"{"dryrun":true}"#).await.problem(), "malformed");
-    assert_eq!(shop.node.inventory().level(), Level::RELEASED);
+    assert_eq!(shop.node.inventory().level(), Level::L0_FIRST_RELEASE);
     assert_eq!(fields(&retire(&shop, "tee", "").await.body, numbers), value!(["tee", true, 9, 7, 2]));
     for gone in [retire(&shop, "tee", "").await, shop.get("/v1/skus/tee").await, shop.buy("k2", &one("cat")).await] {
         assert_eq!(gone.problem(), "unknown-sku");

@@ -100,9 +100,9 @@ async fn only_a_request_that_uses_sales_raises_the_level() {
     shop.node.has_older_member.store(true, Ordering::Relaxed);
     assert_eq!(shop.admin(sale()).await.problem(), "older-member");
     shop.node.has_older_member.store(false, Ordering::Relaxed);
-    assert_eq!((shop.admin(sale()).await.status.as_u16(), shop.node.inventory().level()), (201, Level::SALES));
+    assert_eq!((shop.admin(sale()).await.status.as_u16(), shop.node.inventory().level()), (201, Level::L7_SALES));
     let beside_line = patch("tee", &value!({ "presales": fans, "opens_at": Time(START + 9), "any_name": true }));
-    assert_eq!((shop.admin(beside_line).await.status.as_u16(), shop.node.inventory().level()), (200, Level::CHAINS));
+    assert_eq!((shop.admin(beside_line).await.status.as_u16(), shop.node.inventory().level()), (200, Level::L12_CHAINS));
 }
 
 #[tokio::test]

@@ -65,7 +65,7 @@ async fn a_bad_patch_is_pointed_at_and_changes_nothing_not_even_the_level() {
         assert_eq!((refused.problem(), &refused.body["pointer"]), ("malformed", &value!(pointer)), "{patch}");
     }
     assert_eq!(set(&shop, &value!({})).await.body["max_skus"], 1_000_000);
-    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::RELEASED));
+    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::L0_FIRST_RELEASE));
 }
 
 #[tokio::test]

@@ -34,7 +34,7 @@ impl Runtime {
         if node == self.config.node {
             return Heard::Said(self.condition(raft).await);
         }
-        let knows_question = || raft.known_level(node) >= Some(Level::REPAIRS);
+        let knows_question = || raft.known_level(node) >= Some(Level::L5_REPAIRS);
         // Every build knows this message, and the handshake of its connection reveals which build the member runs now.
         if !knows_question() && self.ask_node(raft, node, &Message::Standing, HEALTH_TIMEOUT).await.is_err() {
             return Heard::Nothing;

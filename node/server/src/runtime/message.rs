@@ -29,15 +29,15 @@ pub(crate) enum Message {
     Standing,
     /// Requests a higher level of the cluster.
     RaiseLevel(Level),
-    /// Like `RaiseLevel`, but records the operator in the audit log. Sent only at [`Level::ACCESS`] or above.
+    /// Like `RaiseLevel`, but records the operator in the audit log. Sent only at [`Level::L3_ACCESS`] or above.
     RaiseLevelBy(Level, Who),
     /// Requests the receiver's counters, for `GET /v1/overview`.
     Counters,
-    /// What the sender has charged to rate limits. Sent to every member, and only at [`Level::ACCESS`] or above.
+    /// What the sender has charged to rate limits. Sent to every member, and only at [`Level::L3_ACCESS`] or above.
     Charges(Vec<Charge>),
     /// Whether the sender's disk is nearly full. An older build answers [`Reply::Refused`].
     Space { is_short: bool },
-    /// Requests the receiver's condition. Sent only to builds that know [`Level::REPAIRS`].
+    /// Requests the receiver's condition. Sent only to builds that know [`Level::L5_REPAIRS`].
     Health,
     /// Requests the receiver's set-up. An older build answers [`Reply::Refused`].
     Facts,

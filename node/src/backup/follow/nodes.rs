@@ -56,7 +56,7 @@ impl Nodes {
     pub(super) async fn source(&mut self, positions: &[LogIndex]) -> Result<Option<Source>, Failure> {
         for position in positions.iter().copied().map(Some).chain([None]) {
             let answers = self.hold(position).await?;
-            if answers.iter().all(|(_, source)| source.level < Level::CHAINS.0) {
+            if answers.iter().all(|(_, source)| source.level < Level::L12_CHAINS.0) {
                 break;
             }
             let newest = answers.iter().map(|(_, source)| LogIndex(source.applied)).max().unwrap_or_default();

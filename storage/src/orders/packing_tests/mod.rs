@@ -215,9 +215,9 @@ fn packs_are_written_only_once_the_identity_has_their_level() {
     let data = open();
     data.start(NodeId(1)).unwrap();
     let log = data.orders().unwrap();
-    data.raise_level(Level::SEATS).unwrap();
+    data.raise_level(Level::L10_SEATS).unwrap();
     assert!(!has_packed(&log, 1), "an older build would overlook a pack");
-    data.clone().raise_level(Level::CHANGES).unwrap();
+    data.clone().raise_level(Level::L11_CHANGES).unwrap();
     assert!(has_packed(&log, 2));
     drop((log, data));
     assert!(has_packed(&open().orders().unwrap(), 3));
@@ -225,7 +225,7 @@ fn packs_are_written_only_once_the_identity_has_their_level() {
     // A node that joins opens its order log before it learns the level.
     let joiner = DataDir::open(&root.path().join("joiner"), OpenMode::Create).unwrap();
     let (mut identity, log) = (joiner.start(NodeId(2)).unwrap(), joiner.orders().unwrap());
-    identity.level = Level::CHANGES;
+    identity.level = Level::L11_CHANGES;
     let roster = Roster { cluster: ClusterId(4), members: [(NodeId(2), identity.disk)].into() };
     joiner.set_roster(&mut identity, roster).unwrap();
     assert!(has_packed(&log, 1));

@@ -118,7 +118,7 @@ fn history_moves_only_once_the_identity_has_level_12_and_never_in_a_copy() {
     let (story, root) = (Story::new(5), tempfile::tempdir().unwrap());
     let data = DataDir::open(&root.path().join("data"), OpenMode::Create).unwrap();
     data.start(NodeId(1)).unwrap();
-    data.raise_level(Level::CHANGES).unwrap();
+    data.raise_level(Level::L11_CHANGES).unwrap();
     let scrub = |data: &DataDir, buyer: usize, last: u64| {
         let log = data.orders().unwrap();
         (1..=last).for_each(|index| story.append(&log, index));
@@ -131,7 +131,7 @@ fn history_moves_only_once_the_identity_has_level_12_and_never_in_a_copy() {
     (1..=20).for_each(|index| story.append(&log, index));
     drop(log);
     assert!(!scrub(&data, 0, 20), "an older build would overlook a volume");
-    data.raise_level(Level::CHAINS).unwrap();
+    data.raise_level(Level::L12_CHAINS).unwrap();
     assert!(scrub(&data, 1, ENTRIES) && !data.path().join("orders/db").exists());
     drop(data);
     let copy = DataDir::copy(&root.path().join("data"), &root.path().join("copy")).unwrap().orders().unwrap();

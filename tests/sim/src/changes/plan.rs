@@ -39,7 +39,7 @@ impl RunPlan {
             (self.params.max_batch_requests, self.desk.max_batch_requests, self.desk.max_waiting) = (8_192, 8_192, 1_000);
         }
         if random.chance(400) {
-            self.rules = Level::RELEASED;
+            self.rules = Level::L0_FIRST_RELEASE;
         }
     }
 

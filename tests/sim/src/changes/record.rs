@@ -25,18 +25,18 @@ pub(crate) struct Changes {
     pub(super) plans: BTreeSet<PlanId>,
     /// The plan of all maps.
     pub(super) used_plan: Option<PlanId>,
-    /// The entry from which on the level is [`Level::CHAINS`].
+    /// The entry from which on the level is [`Level::L12_CHAINS`].
     raised_at: Option<LogIndex>,
 }
 
 impl Changes {
     pub(crate) fn new(head: &Inventory) -> Self {
         let used_plan = head.plans().next().map(|plan| plan.id());
-        let raised_at = (head.level() >= Level::CHAINS).then_some(LogIndex(0));
+        let raised_at = (head.level() >= Level::L12_CHAINS).then_some(LogIndex(0));
         Self { plans: used_plan.into_iter().collect(), used_plan, raised_at, ..Self::default() }
     }
 
-    /// Whether the rules of [`Level::CHAINS`] hold at an entry.
+    /// Whether the rules of [`Level::L12_CHAINS`] hold at an entry.
     pub(crate) fn has_chains(&self, index: LogIndex) -> bool {
         self.raised_at.is_some_and(|raised_at| raised_at <= index)
     }
@@ -94,7 +94,7 @@ impl Ledger {
         (head, history): (&Inventory, &History),
         tally: &mut Tally,
     ) -> Checked {
-        if head.level() >= Level::CHAINS {
+        if head.level() >= Level::L12_CHAINS {
             self.changes.raised_at.get_or_insert(applied.index);
         }
         match (command, &applied.outcome) {

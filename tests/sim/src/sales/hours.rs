@@ -49,11 +49,11 @@ impl Ledger {
 
     /// Checks a late confirm, whose units are counted. It needs no open hours, but it passes neither a presale's bounds nor a line.
     pub(crate) fn could_return(&self, order: OrderRef, sold: &Sold, own: Option<&str>, head: &Inventory, tally: &mut Tally) -> Checked {
-        let (shop, now, needs_own) = (self.offers.at(head.last_index()), head.clock(), head.level() >= Level::CHANGES);
+        let (shop, now, needs_own) = (self.offers.at(head.last_index()), head.clock(), head.level() >= Level::L11_CHANGES);
         for line in shop.implied(sold.lines_now()) {
             let Some(offer) = shop.get(line.sku) else { continue };
             hold!(ExactStock, !offer.is_short, "{order} is confirmed late, with units of {} that are missing", line.sku);
-            let may_wait_in_vain = head.level() >= Level::CHAINS && shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
+            let may_wait_in_vain = head.level() >= Level::L12_CHAINS && shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
             let may_pass = offer.is_closed(now) || may_wait_in_vain || shop.is_in_presales(line.sku, now);
             let is_passed = !may_pass && self.turns.has_waited_throughout(line.sku, head.last_index());
             hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);

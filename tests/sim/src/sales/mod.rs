@@ -1,4 +1,5 @@
-//! What [`Level::SALES`](holdfast_inventory::Level::SALES) lets buyers and operators do, rightly and wrongly. The checks are beside it:
+//! What [`Level::L7_SALES`](holdfast_inventory::Level::L7_SALES) lets buyers and operators do, rightly and wrongly. The checks are beside
+//! it:
 //!
 //! | file | holds |
 //! |---|---|

@@ -137,7 +137,7 @@ impl Change<'_> {
             tally.saw(if was.sale().is_some() { Seen::GoodsLeft } else { Seen::GoodsEntered });
         }
         if self.sets_line && !done.replayed {
-            let has_chains = self.head.level() >= Level::CHAINS;
+            let has_chains = self.head.level() >= Level::L12_CHAINS;
             hold!(SaleShape, was.sale().is_none(), "{sku} gets a line, and lies in a sale");
             let has_ended = presales_end(was).is_none_or(|until| until <= self.head.clock());
             hold!(SaleShape, has_ended || self.line_runs(sku) || has_chains, "{sku} gets a line during a presale: {was:?}");
@@ -148,7 +148,7 @@ impl Change<'_> {
     }
 
     fn fixes_presales(&self, sku: SkuId) -> bool {
-        self.line_runs(sku) && (self.head.level() < Level::CHAINS || self.head.board(sku).is_some_and(|board| board.joined > 0))
+        self.line_runs(sku) && (self.head.level() < Level::L12_CHAINS || self.head.board(sku).is_some_and(|board| board.joined > 0))
     }
 
     fn is_true(&self, refusal: SaleRefusal) -> bool {

@@ -1,5 +1,5 @@
-//! What [`Level::SEATS`](holdfast_inventory::Level::SEATS) lets buyers and operators do, rightly and wrongly. All other operations meet
-//! seats by themselves, because the SKUs of such a run have maps.
+//! What [`Level::L10_SEATS`](holdfast_inventory::Level::L10_SEATS) lets buyers and operators do, rightly and wrongly. All other operations
+//! meet seats by themselves, because the SKUs of such a run have maps.
 //!
 //! | file | holds |
 //! |---|---|

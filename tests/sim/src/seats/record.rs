@@ -23,7 +23,7 @@ pub(crate) struct Maps {
     /// Every state that each map had, by the SKU that has the plan. That of a retired SKU goes on.
     grids: BTreeMap<SkuId, Vec<(LogIndex, Grid)>>,
     orders: BTreeMap<OrderRef, Life>,
-    /// Whether the level is [`Level::CHANGES`].
+    /// Whether the level is [`Level::L11_CHANGES`].
     pub(super) sits_close: bool,
 }
 
@@ -227,7 +227,7 @@ impl Ledger {
             return Ok(());
         }
         let (shop, index) = (self.offers.at(applied.index), applied.index);
-        self.maps.sits_close = head.level() >= Level::CHANGES;
+        self.maps.sits_close = head.level() >= Level::L11_CHANGES;
         let told = seats_behind(&applied.events, at).map_or(&[][..], |seats| &seats[..]);
         match &applied.events[at].kind {
             EventKind::Accepted { order, status } => {

@@ -1,5 +1,5 @@
-//! What [`Level::CHAINS`](holdfast_inventory::Level::CHAINS) adds to the lines: a place follows its winner's exchange, and buyers who wait only
-//! for goods that are over hold nobody back.
+//! What [`Level::L12_CHAINS`](holdfast_inventory::Level::L12_CHAINS) adds to the lines: a place follows its winner's exchange, and buyers
+//! who wait only for goods that are over hold nobody back.
 
 use holdfast_inventory::{
     Applied, Fate, Inventory, Line, OrderRef, Outcome, PlaceRef, Request, SkuId, Stamp, Status, Ticket, Transitioned,

@@ -31,9 +31,9 @@ pub(super) struct Turns {
     lines: BTreeMap<SkuId, Queue>,
     /// Whether the line of a SKU had a draw to come, from each entry on that changed this.
     pending: BTreeMap<SkuId, Vec<(LogIndex, bool)>>,
-    /// Whether the level is [`Level::SAFEGUARDS`].
+    /// Whether the level is [`Level::L6_SAFEGUARDS`].
     is_guarded: bool,
-    /// Whether it is [`Level::CHAINS`].
+    /// Whether it is [`Level::L12_CHAINS`].
     has_chains: bool,
     /// What the changes of this entry have found.
     claims: Vec<Claim>,
@@ -123,7 +123,7 @@ impl Turns {
         history: &History,
         tally: &mut Tally,
     ) -> Checked {
-        (self.is_guarded, self.has_chains) = (head.level() >= Level::SAFEGUARDS, head.level() >= Level::CHAINS);
+        (self.is_guarded, self.has_chains) = (head.level() >= Level::L6_SAFEGUARDS, head.level() >= Level::L12_CHAINS);
         self.note_fates(applied, tally);
         match (command, &applied.outcome) {
             (Command::Line(command), CommandOutcome::Sku(Ok(_))) => self.note_command(command, applied.stamp)?,

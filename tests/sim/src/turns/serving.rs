@@ -118,7 +118,7 @@ impl Queue {
             let best = spot.best(&rooms).map(|sku| Line { sku, units: spot.wants.0 });
             hold!(BestChoice, lines == best.as_slice(), "{spot:?} gets {lines:?}, and the rooms are {rooms:?}");
             (spot.waits, spot.served, spot.got) = (false, true, best.map(|line| line.sku));
-            if head.level() >= Level::SAFEGUARDS {
+            if head.level() >= Level::L6_SAFEGUARDS {
                 spot.offer = Some(order);
                 spot.mark.fate = head.order(order).map(|order| fate_of(order.status.status));
             }

@@ -69,7 +69,7 @@ impl World {
 
     pub(crate) fn begin_cancel(&mut self, at: usize, wish: Wish) {
         // The level may rise between the read and the proposal.
-        self.reaches(at, Level::YEARS);
+        self.reaches(at, Level::L9_YEARS);
         let node = &self.nodes[at];
         let cancel = Cancel { at, life: node.life, wish, read_at: node.inventory.last_index(), read: None };
         if cancel.wish.order().is_some_and(|order| order.index <= cancel.read_at) {
@@ -104,7 +104,7 @@ impl World {
             }
             return self.later(cancel);
         };
-        if !self.reaches(at, cancel.wish.level().max(Level::YEARS)) {
+        if !self.reaches(at, cancel.wish.level().max(Level::L9_YEARS)) {
             return self.asks_later(&cancel.wish);
         }
         self.admit(at, cancel.wish, Some(content), &read);
@@ -169,7 +169,7 @@ impl World {
     }
 
     fn cancel_at_once(&mut self, order: OrderRef) -> Option<Answer> {
-        let at = self.random.pick(&self.present()).filter(|at| self.reaches(*at, Level::YEARS))?;
+        let at = self.random.pick(&self.present()).filter(|at| self.reaches(*at, Level::L9_YEARS))?;
         let read_at = self.nodes[at].inventory.last_index();
         let (content, read) = self.read(at, order, read_at).ok()?;
         let wish = Wish::Step { step: Operation::Cancel, order };

@@ -1,5 +1,5 @@
-//! What [`Level::YEARS`](holdfast_inventory::Level::YEARS) lets shops and operators do. Minutes pass several times in such a run, so most
-//! of its orders are forgotten.
+//! What [`Level::L9_YEARS`](holdfast_inventory::Level::L9_YEARS) lets shops and operators do. Minutes pass several times in such a run, so
+//! most of its orders are forgotten.
 //!
 //! | file | holds |
 //! |---|---|
@@ -53,7 +53,7 @@ impl World {
                 _ => patch.max_hold_ttl = Some(Millis(self.random.one([1, 1, LONGEST_HOLD, 2 * LONGEST_HOLD, 4 * LONGEST_HOLD]))),
             }
         }
-        let command = if self.plan.rules >= Level::CHANGES && self.random.chance(400) {
+        let command = if self.plan.rules >= Level::L11_CHANGES && self.random.chance(400) {
             OperatorCommand::SetParamsWith { patch, more: room::draw(&mut self.random) }
         } else {
             OperatorCommand::SetParams(patch)

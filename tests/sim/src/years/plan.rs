@@ -70,7 +70,7 @@ impl RunPlan {
         self.operations.retain(|operation| !matches!(operation, Operation::StopSale | Operation::Settings));
     }
 
-    /// Whether it uses what [`Level::YEARS`] added.
+    /// Whether it uses what [`Level::L9_YEARS`] added.
     pub(crate) fn has_years(&self) -> bool {
         self.operations.contains(&Operation::CancelOld)
     }

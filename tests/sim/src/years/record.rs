@@ -21,7 +21,7 @@ pub(crate) struct Years {
     pub(super) more: MoreParams,
     /// Every cancel that returned units.
     pub(super) cancels: Vec<(LogIndex, OrderRef)>,
-    /// The entry that raised the cluster to [`Level::YEARS`].
+    /// The entry that raised the cluster to [`Level::L9_YEARS`].
     pub(super) raised_at: Option<LogIndex>,
 }
 
@@ -88,7 +88,7 @@ impl Years {
 impl Ledger {
     /// Takes an entry whose events the ledger has.
     pub(crate) fn note_years(&mut self, command: Option<&Command<'_>>, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
-        if head.level() >= Level::YEARS {
+        if head.level() >= Level::L9_YEARS {
             self.years.raised_at.get_or_insert(applied.index);
         }
         for (request, outcome) in judged(command, applied) {

@@ -19,7 +19,7 @@ const SKIPPED: u64 = 1_000_000;
 
 impl World {
     pub(crate) fn restore(&mut self) {
-        if self.head.level() >= Level::YEARS && self.random.chance(300) {
+        if self.head.level() >= Level::L9_YEARS && self.random.chance(300) {
             self.tally.did(Operation::Restore);
             let checked = self.cancel_after_restore();
             self.check(checked);

@@ -46,7 +46,7 @@ impl Follower {
         let began_us = recorder.now_us();
         let newest = acknowledged_before(&recorder.book().history, began_us).iter().map(|(_, index)| *index).max().unwrap_or(0);
         let check = async || routines.command.run(&[], &["restore", "--check", "--json", FOLDER]).await?.json();
-        if check().await.is_ok_and(|found| found["level"].as_u64() < Some(Level::CHAINS.0.into())) {
+        if check().await.is_ok_and(|found| found["level"].as_u64() < Some(Level::L12_CHAINS.0.into())) {
             // It may take only bases.
             follower.0.kill().await?;
             follower = Self::with(routines, SECOND)?;

@@ -22,12 +22,12 @@ impl Model {
             }
             OperatorCommand::SetStock(_) => unreachable!("changes have a model of their own"),
             OperatorCommand::PatchSkuWith { patch, options } => return CommandOutcome::Sku(self.arrange(index, &patch, &options)),
-            OperatorCommand::Member(command) if self.level >= Level::ACCESS => Command::Member(command),
+            OperatorCommand::Member(command) if self.level >= Level::L3_ACCESS => Command::Member(command),
             OperatorCommand::Member(_) => return CommandOutcome::Member(Err(MemberRefusal::Level)),
             OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) | OperatorCommand::CreateSkuWith { .. } => {
                 return CommandOutcome::Done;
             }
-            _ if self.level < Level::ACCESS => return CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)),
+            _ if self.level < Level::L3_ACCESS => return CommandOutcome::Sku(Err(SkuRefusal::OutOfBounds)),
             OperatorCommand::CreateSku { create, more } => Command::CreateSkuWith { create, more },
             OperatorCommand::PatchSku { patch, more } => Command::PatchSkuWith { patch, more },
             OperatorCommand::AdjustStock(adjust) => Command::AdjustStock(adjust),
@@ -39,7 +39,7 @@ impl Model {
 
     fn set_policy(&mut self, set: &SetPolicy) -> Result<PolicySet, PolicyRefusal> {
         let version = self.policy.version;
-        if self.level < Level::ACCESS {
+        if self.level < Level::L3_ACCESS {
             return Err(PolicyRefusal::Level);
         }
         if set.bytes.is_empty() {

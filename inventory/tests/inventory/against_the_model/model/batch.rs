@@ -70,9 +70,11 @@ impl Model {
                 known.slices.retain(|_, units| *units > 0);
                 Outcome::Returned { sku: *sku, units: given }
             }
-            _ if self.level < Level::SHOPS => Outcome::Refused(Refusal::UnknownOrder),
-            Request::With(_) if self.level < Level::SAFEGUARDS => Outcome::Refused(Refusal::UnknownOrder),
-            Request::With(with) if self.level < Level::SALES && with.options.presale().is_some() => Outcome::Refused(Refusal::UnknownOrder),
+            _ if self.level < Level::L1_SHOPS => Outcome::Refused(Refusal::UnknownOrder),
+            Request::With(_) if self.level < Level::L6_SAFEGUARDS => Outcome::Refused(Refusal::UnknownOrder),
+            Request::With(with) if self.level < Level::L7_SALES && with.options.presale().is_some() => {
+                Outcome::Refused(Refusal::UnknownOrder)
+            }
             Request::OrderWith(with) | Request::With(with) => match (&with.request, with.options.payment()) {
                 (Request::Order(ask), None) => self.order(index, node, ask, &with.options),
                 (Request::Confirm(step), Some(payment)) => {
@@ -116,7 +118,7 @@ impl Model {
             self.expired_by_step = true;
             self.positions += 1;
         }
-        let is_outdated = self.level >= Level::SHOPS && step.content.is_some() && !self.is_content(at, step);
+        let is_outdated = self.level >= Level::L1_SHOPS && step.content.is_some() && !self.is_content(at, step);
         if is_outdated { Err(Refusal::OrderChanged) } else { Ok(at) }
     }
 
@@ -262,7 +264,7 @@ impl Model {
             }
         }
         let at = OrderRef { index, position: self.positions };
-        self.positions += 1 + u16::from(is_noted || self.level >= Level::CHAINS && self.is_before_opening(&ask.lines));
+        self.positions += 1 + u16::from(is_noted || self.level >= Level::L12_CHAINS && self.is_before_opening(&ask.lines));
         let hold = if ask.confirm { None } else { hold_ttl.or_else(|| self.hold(&ask.lines)).filter(|ttl| ttl.0 > 0) };
         let status = hold.map_or(Status::Confirmed, |ttl| Status::Held { until: self.clock + ttl, extended: false });
         self.draw(session, &ask.lines);
@@ -277,7 +279,7 @@ impl Model {
         };
         let known = ModelOrder { order, status, since: self.clock, key: key.clone(), key_queued: None, gone_after: None, gone: false };
         self.orders.insert(at, known);
-        self.presales.extend(options.presale().filter(|_| self.level >= Level::CHANGES).map(|name| (at, name.to_owned())));
+        self.presales.extend(options.presale().filter(|_| self.level >= Level::L11_CHANGES).map(|name| (at, name.to_owned())));
         self.keys.insert(key, (at, body));
         if status == Status::Confirmed {
             self.orders.get_mut(&at).expect("known").key_queued = Some(self.key_until(at));

@@ -252,17 +252,17 @@ impl Model {
             Command::PatchSkuWith { patch, more } => CommandOutcome::Sku(self.longest_hold(index, patch, *more)),
             Command::RemoveSku { sku, .. } => CommandOutcome::Sku(self.remove(index, *sku)),
             Command::RaiseLevel { to } => {
-                self.level = self.level.max((*to).min(Level::SHOPS));
+                self.level = self.level.max((*to).min(Level::L1_SHOPS));
                 CommandOutcome::Done
             }
             Command::RaiseWithMembers { to, .. } => {
-                if self.level < Level::YEARS {
+                if self.level < Level::L9_YEARS {
                     self.years.before = LogIndex(index.0 - 1);
                 }
                 self.level = self.level.max(*to);
                 CommandOutcome::Done
             }
-            Command::Member(MemberCommand::Set { node, change: RecordChange::Drained(drained) }) if self.level >= Level::MEMBERS => {
+            Command::Member(MemberCommand::Set { node, change: RecordChange::Drained(drained) }) if self.level >= Level::L2_MEMBERS => {
                 let changed = if *drained { self.drained.insert(*node) } else { self.drained.remove(node) };
                 CommandOutcome::Member(Ok(MemberDone { node: *node, changed, index }))
             }
@@ -278,7 +278,7 @@ impl Model {
     }
 
     fn longest_hold(&mut self, index: LogIndex, patch: &PatchSku, more: MoreSettings) -> Result<SkuDone, SkuRefusal> {
-        if self.level < Level::SHOPS {
+        if self.level < Level::L1_SHOPS {
             return Err(SkuRefusal::OutOfBounds);
         }
         let sku = self.live(patch.sku)?;
@@ -294,7 +294,7 @@ impl Model {
     }
 
     fn remove(&mut self, index: LogIndex, id: SkuId) -> Result<SkuDone, SkuRefusal> {
-        if self.level < Level::SHOPS {
+        if self.level < Level::L1_SHOPS {
             return Err(SkuRefusal::OutOfBounds);
         }
         let (held, confirmed) = (self.held(id), self.confirmed(id));

@@ -43,7 +43,7 @@ impl Model {
 
     /// Moves a SKU, or replaces its presales.
     pub(super) fn arrange(&mut self, index: LogIndex, patch: &PatchSku, options: &SkuOptions) -> Result<SkuDone, SkuRefusal> {
-        if self.level < Level::SALES {
+        if self.level < Level::L7_SALES {
             return Err(SkuRefusal::OutOfBounds);
         }
         let id = patch.sku;
@@ -141,7 +141,7 @@ impl Model {
                 },
                 (None, own) => {
                     let mut fitting = begun.filter(|it| !is_full(it) && over(it.per_buyer_limit).is_none());
-                    let passes = if self.level < Level::CHANGES {
+                    let passes = if self.level < Level::L11_CHANGES {
                         sku.presales.is_empty() || fitting.next().is_some()
                     } else {
                         fitting.any(|it| Some(&*it.name) == own)

@@ -53,7 +53,7 @@ impl Model {
     }
 
     pub(super) fn retire(&mut self, index: LogIndex, id: SkuId) -> Result<SkuDone, SkuRefusal> {
-        if self.level < Level::YEARS {
+        if self.level < Level::L9_YEARS {
             return Err(SkuRefusal::OutOfBounds);
         }
         let is_closed = (0..).map(SkuId).take(self.skus.len()).any(|above| self.lies_in(id, above) && self.is_closed(above));
@@ -76,7 +76,7 @@ impl Model {
     }
 
     pub(super) fn at_years(&mut self, command: impl FnOnce(&mut Self) -> Result<UpkeepDone, UpkeepRefusal>) -> CommandOutcome {
-        CommandOutcome::Upkeep(if self.level < Level::YEARS { Err(UpkeepRefusal::Level) } else { command(self) })
+        CommandOutcome::Upkeep(if self.level < Level::L9_YEARS { Err(UpkeepRefusal::Level) } else { command(self) })
     }
 
     pub(super) fn set_params(&mut self, patch: &ParamsPatch) -> Result<UpkeepDone, UpkeepRefusal> {
@@ -138,7 +138,7 @@ impl Model {
     }
 
     pub(super) fn drop_history(&mut self, begin: LogIndex) -> Result<UpkeepDone, UpkeepRefusal> {
-        if self.level < Level::CHAINS {
+        if self.level < Level::L12_CHAINS {
             return Err(UpkeepRefusal::Level);
         }
         if self.orders.iter().any(|(at, order)| at.index < begin && !order.gone) {

@@ -54,5 +54,5 @@ async fn a_request_that_is_wrong_or_removes_no_picture_raises_no_level() {
     assert_eq!(named(&hang(&shop, "floor", &value!("hall")).await), "malformed /picture");
     assert_eq!(hang(&shop, "floor", &value!("0".repeat(32))).await.problem(), "unknown-plan");
     assert_eq!(hang(&shop, "floor", &Value::Null).await.status, 200);
-    assert_eq!(shop.node.inventory().level(), Level::SEATS);
+    assert_eq!(shop.node.inventory().level(), Level::L10_SEATS);
 }

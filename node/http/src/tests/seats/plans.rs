@@ -19,7 +19,7 @@ async fn a_plan_is_added_once_and_read_for_ever() {
     assert_eq!(add_plan(&shop, &plan()).await.problem(), "older-member");
     shop.node.has_older_member.store(false, Ordering::Relaxed);
     let (added, reached) = (add_plan(&shop, &plan()).await.body, shop.reached());
-    assert_eq!((fields(&added, "rows seats"), shop.node.inventory().level()), (value!([2, 7]), Level::SEATS));
+    assert_eq!((fields(&added, "rows seats"), shop.node.inventory().level()), (value!([2, 7]), Level::L10_SEATS));
     assert_eq!((add_plan(&shop, &plan()).await.body, shop.reached()), (added.clone(), reached));
     for _ in 0..2 {
         let read = shop.api(get(&format!("/v1/plans/{}", added["id"].as_str().unwrap()))).await;
@@ -57,7 +57,7 @@ async fn a_wrong_plan_is_refused_with_its_place_and_raises_no_level() {
     let many = format!(r#"{{"rows":[{{"name":"A","seats":[{}""]}}]}}"#, r#""","#.repeat(7 * MAX_PLAN_SEATS));
     assert!(shop.admin(json("POST", "/v1/plans", &[], &many)).await.body["detail"].as_str().unwrap().contains("too many entries"));
     assert_eq!(shop.admin(json("POST", "/v1/plans", &[], &" ".repeat(MAX_PLAN_BYTES + 1))).await.problem(), "too-large");
-    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::RELEASED));
+    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::L0_FIRST_RELEASE));
 }
 
 #[tokio::test]
