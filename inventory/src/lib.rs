@@ -30,7 +30,7 @@
 //! | `view` | small copies of the state for the Desk |
 //! | `desk` | the node-local protocol: admits orders, sends them in batches, asks for refills |
 //! | `reconcile` | the leader's policy: grants, returns, reclaim, modes |
-//! | `steward` | the leader's steward: makes the membership follow the member records |
+//! | `membership_reconciler` | the leader's membership reconciler: makes the membership follow the member records |
 //! | `codec` | encoding of everything that is written or sent |
 //! | `plain`, `plain_batch`, `plain_event` | hand-written codecs for the most frequent commands, events and records |
 //! | `cautious` | reads lists without trusting their announced length |
@@ -51,6 +51,7 @@ mod ids;
 mod level;
 mod line;
 mod members;
+pub mod membership_reconciler;
 mod name;
 mod options;
 mod order;
@@ -66,7 +67,6 @@ mod request;
 mod sale;
 mod seat;
 mod state;
-pub mod steward;
 mod time;
 mod token;
 mod upkeep;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use holdfast_inventory::steward::{Objection, Pending};
+use holdfast_inventory::membership_reconciler::{Objection, Pending};
 use holdfast_inventory::{LogIndex, MemberRefusal, NodeId};
 use holdfast_storage::OpenError;
 use serde::{Deserialize, Serialize};

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use bytes::Bytes;
-use holdfast_inventory::steward::{Change, Pending, Wait};
+use holdfast_inventory::membership_reconciler::{Change, Pending, Wait};
 use holdfast_inventory::{
     Addresses, DiskId, FirstMember, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, MemberRefusal, Millis, NodeId, Standing,
     Who, codec,

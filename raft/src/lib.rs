@@ -38,7 +38,7 @@
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
 //! | `tenure` | how long this node has led |
 //! | `node`, `weak_node`, `watcher` | the [`RaftNode`] handle; the weak handle for its tasks; the leader and the first command |
-//! | `changes` | changes of members and of the leader: the operators' calls, the steward that carries them out, and a leader that is stuck |
+//! | `changes` | changes of members and of the leader: the operators' calls, the membership reconciler that carries them out, and a leader that is stuck |
 //! | `start` | the order of a start |
 //! | `fuzz`, `simulated` | promises about arbitrary bytes; the network of a simulation; in no build of the product |
 //!

@@ -293,7 +293,7 @@ pub const FIRST_COMMAND_RETRY_MS: u64 = 100;
 pub const SNAPSHOTS_IN_LOG: u64 = 3;
 
 /// Interval at which the leader checks whether the membership follows the member records. A changed record wakes it at once.
-pub const STEWARD_EVERY_MS: u64 = 200;
+pub const RECONCILE_MEMBERSHIP_EVERY_MS: u64 = 200;
 
 /// A member that is behind by more entries gets no vote, and does not count towards the majorities that a change of votes needs.
 pub const NEAR_ENTRIES: u64 = 1_000;
@@ -310,7 +310,8 @@ pub const REST_MS: u64 = 3_000;
 /// A change or a transfer is refused for a silent member only if it stays silent for this long: on a busy machine an answer may be late.
 pub const SILENCE_MS: u64 = 1_000;
 
-/// Longest wait for one step of a membership change. After a timeout, the steward's next round finds out whether the step took effect.
+/// Longest wait for one step of a membership change. After a timeout, the membership reconciler's next round finds out whether the step
+/// took effect.
 pub const STEP_MS: u64 = 10_000;
 
 /// Longest wait for the next leader after the leadership was handed over.

@@ -22,7 +22,7 @@ use crate::alarm::Alarm;
 use crate::backup::LogSource;
 use crate::blocking::blocking;
 use crate::changes::keep::{self, Keeper};
-use crate::changes::{NodeMembers, steward, stuck};
+use crate::changes::{NodeMembers, membership_reconciler, stuck};
 use crate::clean::Cleaner;
 use crate::elections::Starvation;
 use crate::machine::{Consensus, Machine};
@@ -159,7 +159,7 @@ async fn start(
         node.add_task(tokio::spawn(keep::tell_first_addresses(node.downgrade(), configured.clone())));
     }
     node.add_task(tokio::spawn(keep::tell_addresses(node.downgrade(), configured, own)));
-    node.add_task(tokio::spawn(steward::run(node.downgrade(), node.leader(), node.0.roll.watch())));
+    node.add_task(tokio::spawn(membership_reconciler::run(node.downgrade(), node.leader(), node.0.roll.watch())));
     node.add_task(tokio::spawn(stuck::hand_over_when_stuck(node.downgrade(), config.timing)));
     node.add_task(tokio::spawn(founding::run(node.downgrade(), node.leader(), config.params, config.founding_level)));
     Ok(node)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use holdfast_inventory::steward::Pending;
+use holdfast_inventory::membership_reconciler::Pending;
 use holdfast_inventory::{Addresses, LogIndex, MemberRecord, Millis, NodeId, Standing};
 use serde::{Deserialize, Serialize};
 

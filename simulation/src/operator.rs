@@ -22,7 +22,7 @@ use crate::cluster::Cluster;
 use crate::directory::Directory;
 use crate::limits::{ATTEMPT_WITHIN, CHANGE_ASKED_WITHIN, HASTY_MS, LOOK_EVERY, PROBE_WITHIN, WATCHED_FOR};
 use crate::plan::{RunPlan, Target};
-use crate::progress::{Errand, Progress};
+use crate::progress::{MachineTask, Progress};
 use crate::trace;
 use crate::wishes::Part;
 
@@ -149,7 +149,7 @@ impl Operator {
             wishes.doubt(node, Part::Weight);
             join.replaces.into_iter().for_each(|old| wishes.let_go(old.0));
         }
-        self.progress.errands.borrow_mut().push(Errand::Start(node));
+        self.progress.machine_tasks.borrow_mut().push(MachineTask::Start(node));
         Outcome::Accepted
     }
 
@@ -160,11 +160,11 @@ impl Operator {
         }
         match fate {
             Fate::Well => {}
-            Fate::Dead => self.progress.errands.borrow_mut().push(Errand::Kill(old)),
+            Fate::Dead => self.progress.machine_tasks.borrow_mut().push(MachineTask::Kill(old)),
             Fate::Wiped if self.may_lose_votes => {}
             Fate::Wiped => {
                 let away = Duration::from_millis(self.random.random_range(20..1_000));
-                self.progress.errands.borrow_mut().push(Errand::Wipe(old, away));
+                self.progress.machine_tasks.borrow_mut().push(MachineTask::Wipe(old, away));
                 tokio::time::sleep(LOOK_EVERY).await;
                 if self.cluster.members[&old].is_wiped.get() {
                     self.progress.wishes.borrow_mut().lost.insert(old);

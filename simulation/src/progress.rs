@@ -33,7 +33,7 @@ pub(crate) struct Progress {
     /// Places that the line served.
     pub(crate) served: Cell<usize>,
     /// What the operator or a scenario wants of machines, which only the world can do.
-    pub(crate) errands: RefCell<Vec<Errand>>,
+    pub(crate) machine_tasks: RefCell<Vec<MachineTask>>,
     /// What the operator asked of the members.
     pub(crate) wishes: RefCell<Wishes>,
     /// Accepted changes of members, by kind.
@@ -42,7 +42,7 @@ pub(crate) struct Progress {
 
 /// An act on a machine.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Errand {
+pub(crate) enum MachineTask {
     /// Starts a new node, or one that was killed.
     Start(u64),
     /// Kills a node. It starts again when all faults are healed.

@@ -22,7 +22,7 @@ use tokio::time::{sleep, timeout};
 use crate::cluster::{Cluster, host};
 use crate::limits::{AWAY_MS, LOOK_EVERY, SCENARIO_STEP_WITHIN, TICK};
 use crate::plan::{Fault, Target};
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 use crate::shopkeeper::Shopkeeper;
 use crate::trace;
 
@@ -105,9 +105,9 @@ impl Script<'_> {
     }
 
     /// Returns when the world has run these errands, all in one step.
-    async fn run(&self, errands: impl IntoIterator<Item = Errand>) {
-        self.shop.progress.errands.borrow_mut().extend(errands);
-        while !self.shop.progress.errands.borrow().is_empty() {
+    async fn run(&self, machine_tasks: impl IntoIterator<Item = MachineTask>) {
+        self.shop.progress.machine_tasks.borrow_mut().extend(machine_tasks);
+        while !self.shop.progress.machine_tasks.borrow().is_empty() {
             sleep(TICK).await;
         }
     }

@@ -7,7 +7,7 @@ use holdfast_workload::{Actor, Request};
 use tokio::time::{Instant, sleep};
 
 use crate::limits::{CHECK_AGAIN_AFTER, CLEAN_WITHIN, SCRUB_SYNCS};
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 use crate::shopkeeper::Shopkeeper;
 
 /// The number of syncs after which a scrub loses its power, if it does.
@@ -31,11 +31,11 @@ async fn scrub(shop: &Shopkeeper, members: &[u64], may_cut: &mut bool) -> Result
     for node in members {
         let facts = health.members.iter().find(|member| member.id == *node).and_then(|member| member.facts.as_ref());
         let facts = facts.filter(|facts| !facts.log_unscrubbed).with_context(|| format!("I20: node {node} has not cleaned its log"))?;
-        scrubs.extend(facts.orders_unscrubbed.then(|| Errand::Scrub(*node, cut(&shop.actor).filter(|_| *may_cut))));
+        scrubs.extend(facts.orders_unscrubbed.then(|| MachineTask::Scrub(*node, cut(&shop.actor).filter(|_| *may_cut))));
     }
     if !scrubs.is_empty() {
         *may_cut = false;
-        shop.progress.errands.borrow_mut().extend(&scrubs);
+        shop.progress.machine_tasks.borrow_mut().extend(&scrubs);
         bail!("I20: not clean after {scrubs:?}");
     }
     for node in members {

@@ -23,7 +23,7 @@ use crate::limits::{
 };
 use crate::operator::Operator;
 use crate::plan::RunPlan;
-use crate::progress::{Errand, Progress};
+use crate::progress::{MachineTask, Progress};
 use crate::settle::{Members, settle};
 use crate::{call, failover, network, scenario, scrubs, secrets, trace};
 
@@ -124,7 +124,7 @@ impl Shopkeeper {
         let has_changes = self.plan.changes_orders(self.seed);
         all.extend(open(&[(has_changes, Feature::Changes), (has_changes && self.seed.is_multiple_of(2), Feature::Money)]).await?);
         if has_past {
-            self.progress.errands.borrow_mut().push(Errand::Sleep(Duration::from_mins(actor.number(DOWN_FOR_MINUTES))));
+            self.progress.machine_tasks.borrow_mut().push(MachineTask::Sleep(Duration::from_mins(actor.number(DOWN_FOR_MINUTES))));
         }
         actor.stock(&shop::wares(&actor.scale)).await?;
         if forgets {

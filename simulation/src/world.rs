@@ -229,7 +229,7 @@ impl World {
         self.follow_members();
         self.reap(counts);
         self.kill_twins(|_| false);
-        self.run_errands(counts);
+        self.run_machine_tasks(counts);
         let Some(opened) = self.progress.opened.get() else { return };
         let now = self.sim.elapsed();
         if self.progress.healed.get().is_some() {

@@ -102,7 +102,7 @@ fn every_planted_bug_of_disks_is_found() {
 
 /// Bugs that show in a whole node. The simulation of the protocol finds the first two as well. No run here lasts until a session is
 /// reclaimed while its node is alive, so bugs that need this are left to the other simulation. Other bugs of changing members stay hidden
-/// behind a second guard here: see the tests of members and steward.
+/// behind a second guard here: see the tests of members and membership reconciler.
 const IN_THE_CORE: [Core; 5] =
     [Core::AcknowledgeBeforeCommit, Core::ForgetKeysInSnapshot, Core::StayJoint, Core::ForgetActs, Core::OverwritePolicy];
 

@@ -1,7 +1,7 @@
 //! Admission of a new request: the Desk sheds it, refuses it early, or queues it for a batch.
 //!
 //! An early refusal ("sold out", "closed", "over the limit", "unknown SKU") skips the log, so it needs a recent read index which shows
-//! that the local state is fresh: see `proofs.rs`. Without one, `apply` decides. The Desk renews the read index before it expires, so
+//! that the local state is fresh: see `read_indexes.rs`. Without one, `apply` decides. The Desk renews the read index before it expires, so
 //! the refusals of a sold-out sale never wait.
 
 use crate::desk::changes::Change;
@@ -57,7 +57,7 @@ impl<W> Desk<W> {
 
     /// Responds with a refusal at once, without a log entry, and renews the read index if it will expire soon.
     fn refuse_early(&mut self, now: Moment, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
-        if self.proofs.is_ageing(now, self.config.fresh_for) {
+        if self.read_indexes.is_ageing(now, self.config.fresh_for) {
             self.probe(now);
         }
         self.refuse_by_mirror(pending, refusal, records);

@@ -26,9 +26,9 @@ impl<W> Desk<W> {
         }
         self.propose_again(now);
         // Requests to the old leader for a read index or a session may be lost.
-        self.proofs.forget_asking();
+        self.read_indexes.forget_asking();
         self.standing.forget_asking();
-        if self.proofs.wanted {
+        if self.read_indexes.wanted {
             self.probe(now);
         }
         self.open_session(now);
@@ -49,14 +49,14 @@ impl<W> Desk<W> {
         self.begin(records);
         let sent = if planted::is(Planted::ProofFromItsAnswer) { now } else { sent };
         // Compare with the last entry passed to this Desk, not with the state: the Desk's cached views may be older than the state.
-        if self.proofs.answered(sent, read_index, self.applied.0) {
-            self.proven(now, records);
+        if self.read_indexes.answered(sent, read_index, self.applied.0) {
+            self.on_read_index(now, records);
         }
         self.launch(now);
     }
 
     /// Re-evaluates the waiting requests after a newer read index has confirmed that the state is fresh.
-    pub(super) fn proven(&mut self, now: Moment, records: &impl Records) {
+    pub(super) fn on_read_index(&mut self, now: Moment, records: &impl Records) {
         self.open_session(now);
         self.pump_all(now, records);
         self.empty_lobby(now, records);
@@ -64,7 +64,7 @@ impl<W> Desk<W> {
 
     /// Requests a read index from the leader, unless a request is outstanding.
     pub(super) fn probe(&mut self, now: Moment) {
-        if self.leader.is_some() && self.proofs.ask(now, self.config.probe_again) {
+        if self.leader.is_some() && self.read_indexes.ask(now, self.config.probe_again) {
             self.effects.push(Effect::Probe);
         }
     }

@@ -22,7 +22,7 @@ pub const GATHER_ALL_AT_MOST: Millis = Millis(20);
 /// A batch waits for all clients once their number has stayed the same for a streak of batches. This is the longest streak required.
 pub const GATHER_ALL_STREAK: u32 = 32;
 /// Maximum number of read indexes that a Desk keeps while it has not yet applied the log up to them.
-pub const MAX_UNREACHED_PROOFS: usize = 4;
+pub const MAX_UNREACHED_READ_INDEXES: usize = 4;
 /// Maximum number of journeys for which a Desk caches the result of its search for free seats. A full cache is cleared.
 pub const MAX_KNOWN_ROOMS: usize = 32_768;
 /// A node may sell the pool of a sliced SKU divided by this number without first asking the leader for a refill.

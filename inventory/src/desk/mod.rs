@@ -27,7 +27,7 @@
 //! | `session` | opening and losing the session; snapshots |
 //! | `refill` | asking the leader for units, giving them back, drain |
 //! | `wake` | the timers |
-//! | `shelf`, `rate`, `proofs`, `keys`, `pending`, `flight` | the Desk's data structures |
+//! | `shelf`, `rate`, `read_indexes`, `keys`, `pending`, `flight` | the Desk's data structures |
 
 // Clippy finds `shelf` too similar to `self`, but it is the name of the Desk's data for one SKU.
 #![allow(clippy::similar_names)]
@@ -45,8 +45,8 @@ pub mod limits;
 mod outcomes;
 mod pending;
 mod place;
-mod proofs;
 mod rate;
+mod read_indexes;
 mod records;
 mod refill;
 mod sales;
@@ -69,7 +69,7 @@ use flight::Flight;
 use gather::LaunchRule;
 use keys::KeysInProgress;
 use pending::Pending;
-use proofs::Proofs;
+use read_indexes::ReadIndexes;
 use refill::Drain;
 use seats::KnownRooms;
 use session::Standing;
@@ -105,7 +105,7 @@ pub struct Desk<W> {
     flight: Option<Flight<W>>,
     settling: Option<Settling<W>>,
     launch_rule: LaunchRule,
-    proofs: Proofs,
+    read_indexes: ReadIndexes,
     /// Number of requests that wait for units, a read index or a session.
     waiting: usize,
     /// No request expires before this time.
@@ -140,7 +140,7 @@ impl<W> Desk<W> {
             flight: None,
             settling: None,
             launch_rule: LaunchRule::default(),
-            proofs: Proofs::default(),
+            read_indexes: ReadIndexes::default(),
             waiting: 0,
             next_expiry: Moment(u64::MAX),
             next_pump: Moment(0),
@@ -195,7 +195,7 @@ impl<W> Desk<W> {
 
     /// Whether a read index shows that the local state is at most [`fresh_for`](DeskConfig::fresh_for) old.
     pub fn is_fresh(&self, now: Moment) -> bool {
-        self.proofs.is_fresh(now, self.config.fresh_for) || planted::is(Planted::SoldOutWhileCutOff)
+        self.read_indexes.is_fresh(now, self.config.fresh_for) || planted::is(Planted::SoldOutWhileCutOff)
     }
 
     /// Sales per SKU, for the report to the leader. Leaves out SKUs that were idle at the last call.

@@ -19,8 +19,8 @@ impl<W> Desk<W> {
             CommandOutcome::MembersSet | CommandOutcome::Member(_) => self.follow_member_record(records),
             CommandOutcome::Done | CommandOutcome::Sku(_) | CommandOutcome::Policy(_) | CommandOutcome::Upkeep(_) => {}
         }
-        if self.proofs.reached(applied.index) {
-            self.proven(now, records);
+        if self.read_indexes.reached(applied.index) {
+            self.on_read_index(now, records);
         } else if !self.hungry.is_empty() {
             for &sku in &applied.touched {
                 if self.hungry.contains(&sku) {

@@ -15,7 +15,7 @@ pub(super) struct Pending<W> {
     /// When the request first began to wait for units.
     pub(super) waits_since: Option<Moment>,
     /// Whether the request waits for a read index rather than for units.
-    pub(super) waits_for_proof: bool,
+    pub(super) waits_for_read_index: bool,
     /// Whether the request reserves units. An ordinary order always does. A confirm of an expired hold, a replacement or an order for
     /// house seats does so only after `apply` has refused it for lack of units in the slice.
     pub(super) draws: bool,
@@ -34,7 +34,7 @@ impl<W> Pending<W> {
             waiter: Some(waiter),
             deadline: now.after(left),
             waits_since: None,
-            waits_for_proof: false,
+            waits_for_read_index: false,
             draws,
             in_sale: None,
             change,
@@ -45,7 +45,7 @@ impl<W> Pending<W> {
     pub(super) fn give_back(sku: SkuId, units: u64) -> Self {
         let ask = Ask { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
         let deadline = Moment(u64::MAX);
-        Self { ask, waiter: None, deadline, waits_since: None, waits_for_proof: false, draws: false, in_sale: None, change: None }
+        Self { ask, waiter: None, deadline, waits_since: None, waits_for_read_index: false, draws: false, in_sale: None, change: None }
     }
 
     /// The order lines whose units the request takes from slice or pool. The implied lines, for the sales above its goods, come last.

@@ -15,7 +15,7 @@ pub(super) enum Placement {
     /// The units exist, but other nodes have them, or undecided requests have reserved them.
     WaitForUnits(SkuId),
     /// There is a reason to refuse, but no recent read index shows that the state is fresh.
-    WaitForProof(SkuId),
+    WaitForReadIndex(SkuId),
     /// There is a reason to refuse, and a recent read index shows that the state is fresh.
     Refuse(Refusal),
 }
@@ -58,7 +58,7 @@ impl<W> Desk<W> {
                 Some(refusal) if is_fresh => {
                     refused = refused.filter(|first| first.precedence() <= refusal.precedence()).or(Some(refusal));
                 }
-                Some(_) if placement == Placement::Fits => placement = Placement::WaitForProof(line.sku),
+                Some(_) if placement == Placement::Fits => placement = Placement::WaitForReadIndex(line.sku),
                 None if placement == Placement::Fits => placement = Placement::WaitForUnits(line.sku),
                 _ => {}
             }
@@ -69,7 +69,7 @@ impl<W> Desk<W> {
             (None, Placement::WaitForUnits(sku)) => match self.foreseen(pending, records) {
                 None => placement,
                 Some(refusal) if is_fresh => Placement::Refuse(refusal),
-                Some(_) => Placement::WaitForProof(sku),
+                Some(_) => Placement::WaitForReadIndex(sku),
             },
             (None, placement) => placement,
         }
@@ -78,9 +78,9 @@ impl<W> Desk<W> {
     /// Carries out a [`Placement`]. Without a session, every request that is not refused waits in `lobby` until a session opens.
     pub(super) fn put(&mut self, now: Moment, mut pending: Pending<W>, placement: Placement) {
         self.next_expiry = self.next_expiry.min(pending.deadline);
-        pending.waits_for_proof = matches!(placement, Placement::WaitForProof(_));
-        if pending.waits_for_proof {
-            self.proofs.wanted = true;
+        pending.waits_for_read_index = matches!(placement, Placement::WaitForReadIndex(_));
+        if pending.waits_for_read_index {
+            self.read_indexes.wanted = true;
             self.probe(now);
         }
         match placement {
@@ -88,7 +88,7 @@ impl<W> Desk<W> {
                 pending.waits_since.get_or_insert(now);
                 self.queue(now, sku, pending);
             }
-            Placement::WaitForProof(sku) if self.session().is_some() => self.queue(now, sku, pending),
+            Placement::WaitForReadIndex(sku) if self.session().is_some() => self.queue(now, sku, pending),
             Placement::Fits if self.session().is_some() => self.take(now, pending),
             _ => {
                 self.waiting += 1;
@@ -118,12 +118,12 @@ impl<W> Desk<W> {
             self.waiting += 1;
             return;
         };
-        let is_proof = pending.waits_for_proof;
+        let is_for_read_index = pending.waits_for_read_index;
         shelf.waiting.push_back(pending);
         self.waiting += 1;
         self.hungry.insert(sku);
         self.mark_active(sku);
-        if !is_proof {
+        if !is_for_read_index {
             self.ask_refill(now, sku);
         }
     }
@@ -246,10 +246,10 @@ impl<W> Desk<W> {
     /// Ends a request that was never proposed, because it expired or too many requests are waiting.
     pub(super) fn give_up(&mut self, now: Moment, pending: Pending<W>, records: &impl Records) {
         // A leader that has confirmed no read index for a whole request lifetime is treated as absent.
-        let has_leader = self.leader.is_some() && self.proofs.is_fresh(now, self.config.request_ttl);
+        let has_leader = self.leader.is_some() && self.read_indexes.is_fresh(now, self.config.request_ttl);
         let answer = match recorded(&pending, records) {
             Some(answer) => answer,
-            None if pending.waits_for_proof => Answer::Stale,
+            None if pending.waits_for_read_index => Answer::Stale,
             None if !has_leader && !self.is_full() => Answer::NoLeader,
             None => Answer::Overloaded,
         };

@@ -50,7 +50,7 @@ impl<W> Desk<W> {
                 None => self.judge_ceilings(now, pending, records).unwrap_or(by_mirror),
             },
             // The limit on remembered orders was read from the state, so that refusal needs no second check.
-            Placement::WaitForProof(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
+            Placement::WaitForReadIndex(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
             Placement::WaitForUnits(sku) => self.refusal(now, pending, sku, records).unwrap_or(by_mirror),
             Placement::Refuse(_) => {
                 let is_short = |line: &&Line| self.shelves.get(line.sku).is_some_and(|shelf| shelf.sellable(true) < line.units.into());
@@ -70,7 +70,7 @@ impl<W> Desk<W> {
     /// `sku`.
     fn refusal(&self, now: Moment, pending: &Pending<W>, sku: SkuId, records: &impl Records) -> Option<Placement> {
         let refusal = certain_refusal(pending, records)?;
-        Some(if self.is_fresh(now) { Placement::Refuse(refusal) } else { Placement::WaitForProof(sku) })
+        Some(if self.is_fresh(now) { Placement::Refuse(refusal) } else { Placement::WaitForReadIndex(sku) })
     }
 
     /// Keeps an order out of the log if the provisional units fill its presale.

@@ -51,9 +51,9 @@ impl<W> Desk<W> {
             Err(wrong) => vec![wrong],
         };
         match (by_lines, by_seats.first().copied()) {
-            (Placement::WaitForProof(_), _) | (_, None) => by_lines,
+            (Placement::WaitForReadIndex(_), _) | (_, None) => by_lines,
             (Placement::Refuse(refusal), Some(_)) => Placement::Refuse(state.stricter(refusal, by_seats)),
-            (_, Some(_)) if !self.is_fresh(now) => Placement::WaitForProof(first.sku),
+            (_, Some(_)) if !self.is_fresh(now) => Placement::WaitForReadIndex(first.sku),
             (_, Some(of_map)) => {
                 Placement::Refuse(certain_refusal(pending, records).map_or(of_map, |of_line| state.stricter(of_line, by_seats)))
             }

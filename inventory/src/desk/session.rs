@@ -74,8 +74,8 @@ impl<W> Desk<W> {
             (None, Some(latest)) => self.adopt_after_jump(now, &latest, records),
             (None, None) => {}
         }
-        if self.proofs.reached(self.applied.0) {
-            self.proven(now, records);
+        if self.read_indexes.reached(self.applied.0) {
+            self.on_read_index(now, records);
         } else {
             self.pump_all(now, records);
         }
@@ -192,7 +192,7 @@ impl<W> Desk<W> {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return;
         }
-        if !self.proofs.is_proven_since(self.standing.lost_at) {
+        if !self.read_indexes.has_read_index_since(self.standing.lost_at) {
             return self.probe(now);
         }
         if self.standing.asked.is_none_or(|asked| now >= asked.after(self.config.resend_after)) {
@@ -207,9 +207,9 @@ impl<W> Desk<W> {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return None;
         }
-        if self.proofs.is_proven_since(self.standing.lost_at) {
+        if self.read_indexes.has_read_index_since(self.standing.lost_at) {
             return Some(self.standing.asked.map_or(Moment(0), |asked| asked.after(self.config.resend_after)));
         }
-        Some(self.proofs.ask_at(self.config.probe_again))
+        Some(self.read_indexes.ask_at(self.config.probe_again))
     }
 }

@@ -100,7 +100,7 @@ impl<W> Shelf<W> {
     }
 
     pub(super) fn waiting_units(&self, sku: SkuId) -> u64 {
-        self.waiting.iter().filter(|pending| !pending.waits_for_proof).map(|pending| pending.units_of(sku)).sum()
+        self.waiting.iter().filter(|pending| !pending.waits_for_read_index).map(|pending| pending.units_of(sku)).sum()
     }
 }
 

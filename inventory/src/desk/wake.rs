@@ -17,7 +17,7 @@ impl<W> Desk<W> {
             self.propose_again(now);
         }
         self.open_session(now);
-        if self.proofs.wanted {
+        if self.read_indexes.wanted {
             self.probe(now);
         }
         if !self.hungry.is_empty() && now >= self.next_pump {
@@ -37,7 +37,7 @@ impl<W> Desk<W> {
     pub fn wake_at(&self) -> Option<Moment> {
         let expiry = (self.next_expiry < Moment(u64::MAX)).then_some(self.next_expiry);
         let pump = (!self.hungry.is_empty()).then_some(self.next_pump);
-        let probe = (self.proofs.wanted && self.leader.is_some()).then(|| self.proofs.ask_at(self.config.probe_again));
+        let probe = (self.read_indexes.wanted && self.leader.is_some()).then(|| self.read_indexes.ask_at(self.config.probe_again));
         let settle = self.settling.as_ref().map(|batch| batch.due);
         [expiry, settle, pump, probe, self.launch_at(), self.resend_at(), self.open_at()].into_iter().flatten().min()
     }

@@ -35,7 +35,7 @@ pub enum MemberCommand {
         /// The member to remove.
         node: NodeId,
     },
-    /// Proposed by the steward when a new learner has caught up with the log. The member that it replaces then leaves.
+    /// Proposed by the membership reconciler when a new learner has caught up with the log. The member that it replaces then leaves.
     Arrived {
         /// The new member.
         node: NodeId,

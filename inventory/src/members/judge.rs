@@ -39,8 +39,8 @@ impl MemberRecords {
     }
 
     /// Reverts an unfinished change. The voters stay as they are, so the rules that protect them do not apply. This is needed because a
-    /// command may change the records after the steward has chosen a step but before that step is logged. Two members' votes then
-    /// differ from their records, and without this exception each change would wait for the other.
+    /// command may change the records after the membership reconciler has chosen a step but before that step is logged. Two members' votes
+    /// then differ from their records, and without this exception each change would wait for the other.
     fn take_back(&mut self, command: &MemberCommand) -> Result<(), MemberRefusal> {
         let node = command.node();
         let replaces = self.present(node)?.replaces;

@@ -1,8 +1,8 @@
 //! Member records: what the cluster knows of each member id, and the state that operators want for that member.
 //!
-//! The Raft membership says who receives the log and who votes. The records say who should. The leader's [`steward`](crate::steward)
-//! makes the membership follow the records, one step at a time. So each command of an operator is one log entry, and the next leader
-//! can complete the change.
+//! The Raft membership says who receives the log and who votes. The records say who should. The leader's
+//! [`membership_reconciler`](crate::membership_reconciler) makes the membership follow the records, one step at a time. So each command of
+//! an operator is one log entry, and the next leader can complete the change.
 //!
 //! Guarantees:
 //!
@@ -228,7 +228,7 @@ impl MemberRecords {
     }
 
     /// Whether a new member has become a voter, which implies that it has caught up with the log. For a learner the membership does not
-    /// show that, so the steward reports it: see [`MemberCommand::Arrived`].
+    /// show that, so the membership reconciler reports it: see [`MemberCommand::Arrived`].
     fn has_arrived(&self, record: &MemberRecord) -> bool {
         record.vote && record.stay == Stay::Here && !self.membership.is_joint() && self.has_its_vote(record.node)
     }

@@ -63,7 +63,7 @@ pub enum Planted {
     KeepSessionOfRemoved,
     /// A second member's vote changes before the first change is complete.
     ChangeTwoVotes,
-    /// The steward never ends joint consensus.
+    /// The membership reconciler never ends joint consensus.
     StayJoint,
     /// A direct order is accepted while buyers wait in line.
     SellPastTheLine,

@@ -171,7 +171,7 @@ fn a_member_leaves_when_its_place_is_taken() {
 }
 
 #[test]
-fn a_learner_leaves_when_the_steward_says_that_its_place_is_taken() {
+fn a_learner_leaves_when_the_membership_reconciler_says_that_its_place_is_taken() {
     let mut world = raised();
     operate(&mut world, MemberCommand::Admit(admission(NEW))).unwrap();
     membership(&mut world, &[1, 2, 3, 4], &[&[1, 2, 3]]);

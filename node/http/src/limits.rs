@@ -11,7 +11,7 @@ const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_OR
 pub(crate) const FLAT_METADATA_FIELDS: usize = 8;
 
 /// A node whose last freshness proof is older does not reach a quorum: it is not ready, and reports no leader.
-pub const READY_PROOF_AGE: Millis = Millis(2_000);
+pub const READY_READ_INDEX_AGE: Millis = Millis(2_000);
 /// Longest body of every call except a batch and a plan, in bytes, unless configured.
 pub const MAX_BODY_BYTES: usize = 64 << 10;
 /// Longest body of a batch of orders, in bytes, unless configured. The largest batch that the contract allows fits.
@@ -129,9 +129,9 @@ pub const MEMBERS_HEALTH_WITHIN: Duration = Duration::from_millis(400);
 pub const MAX_POLICY_TRIES: u32 = 5;
 /// Time from a change of the access policy until no node acts by the earlier one: the age at which a node without a majority no longer
 /// trusts its own, and a little for clocks that run at different speeds.
-pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_PROOF_AGE.0 + 50);
+pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_READ_INDEX_AGE.0 + 50);
 /// A node that has just started looks at this interval whether a majority has confirmed its access policy, to say so in its log.
-pub const PROOF_LOOK: Duration = Duration::from_secs(1);
+pub const READ_INDEX_CHECK_EVERY: Duration = Duration::from_secs(1);
 /// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;
 /// Time for which a browser may keep the answer to a preflight. A page of an origin that is no longer listed can read nothing meanwhile.

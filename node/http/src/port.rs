@@ -72,8 +72,8 @@ pub trait Port: Send + Sync + 'static {
     /// The node's state includes everything acknowledged up to this cluster time. `None` before the first freshness proof.
     fn fresh_as_of(&self) -> Option<Stamp>;
 
-    /// Whether a majority has confirmed this node's state within [`READY_PROOF_AGE`](crate::limits::READY_PROOF_AGE).
-    fn is_proven(&self) -> bool;
+    /// Whether a majority has confirmed this node's state within [`READY_READ_INDEX_AGE`](crate::limits::READY_READ_INDEX_AGE).
+    fn has_recent_read_index(&self) -> bool;
 
     /// Version of the access policy that this node has applied. Never behind the state of a freshness proof.
     fn policy_version(&self) -> u64;

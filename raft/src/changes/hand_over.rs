@@ -86,7 +86,7 @@ impl RaftNode {
     /// The best successor in `among` at this moment. With `takes_any`, falls back to a voter with bad links or a slow disk.
     pub(super) async fn best_next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId], takes_any: bool) -> Option<NodeId> {
         let look = self.look(records).await;
-        let best = |among: &[NodeId]| self.steward().next_leader(&look.view(), among);
+        let best = |among: &[NodeId]| self.membership_reconciler().next_leader(&look.view(), among);
         let able = among.iter().copied().filter(|node| best(&[*node]).is_some());
         let well = self.that_lead_well(able.collect()).await;
         best(&well).or_else(|| best(among).filter(|_| takes_any))

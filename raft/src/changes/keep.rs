@@ -97,7 +97,7 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
             Err(_) => {}
         }
         drop(node);
-        sleep(Duration::from_millis(limits::STEWARD_EVERY_MS)).await;
+        sleep(Duration::from_millis(limits::RECONCILE_MEMBERSHIP_EVERY_MS)).await;
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use holdfast_inventory::steward::{Objection, Steward};
+use holdfast_inventory::membership_reconciler::{MembershipReconciler, Objection};
 use holdfast_inventory::{Command, CommandOutcome, Level, MemberCommand, MemberDone, Who, codec};
 
 use tokio::time::{Instant, sleep};
@@ -33,7 +33,7 @@ impl RaftNode {
                 (status.behind, status.silent) = (Some(peer.behind), peer.silent);
             }
         }
-        RecordList { leader: Some(self.0.own), pending: self.steward().plan(self.moment(), &look.view()).pending, ..list }
+        RecordList { leader: Some(self.0.own), pending: self.membership_reconciler().plan(self.moment(), &look.view()).pending, ..list }
     }
 
     async fn change_member(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
@@ -50,22 +50,22 @@ impl RaftNode {
             Ok((_, _, CommandOutcome::Member(Ok(done)))) => Ok(done),
             Ok((_, _, CommandOutcome::Member(Err(refusal)))) => {
                 let look = self.look(self.current_records()).await;
-                Err(self.steward().explain(&look.view(), refusal).into())
+                Err(self.membership_reconciler().explain(&look.view(), refusal).into())
             }
             Ok(_) => Err(MemberError::Unknown),
             Err(error) => Err(unproposed(&error)),
         }
     }
 
-    /// Validates a command with the steward, and returns the level that the command needs. If a member blocks the change, retries briefly,
-    /// because that member may only be slow to respond.
+    /// Validates a command with the membership reconciler, and returns the level that the command needs. If a member blocks the change,
+    /// retries briefly, because that member may only be slow to respond.
     async fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let until = Instant::now() + Duration::from_millis(limits::SILENCE_MS);
         loop {
             let (records, level) = (self.current_records(), self.level());
-            let with_history = Steward::needs_history(&records, Some(command));
+            let with_history = MembershipReconciler::needs_history(&records, Some(command));
             let look = self.look_with(records, with_history).await;
-            match self.steward().vet(&look.view(), level, command, no_spare) {
+            match self.membership_reconciler().vet(&look.view(), level, command, no_spare) {
                 Err(Objection::Blocked(_)) if Instant::now() < until => sleep(Duration::from_millis(limits::MEMBER_RETRY_MS)).await,
                 vetted => return vetted,
             }

@@ -1,11 +1,11 @@
-//! What the leader knows of the members, for the steward.
+//! What the leader knows of the members, for the membership reconciler.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_inventory::steward::{Peer, Steward, StewardConfig, View};
+use holdfast_inventory::membership_reconciler::{MembershipReconciler, MembershipReconcilerConfig, Peer, View};
 use holdfast_inventory::{Inventory, MemberRecords, Millis, Moment, NodeId, codec};
 
 use super::history::percents;
@@ -35,8 +35,8 @@ impl RaftNode {
         Moment(u64::try_from(self.0.began.elapsed().as_micros()).unwrap_or(u64::MAX))
     }
 
-    pub(super) fn steward(&self) -> Steward {
-        Steward::new(StewardConfig {
+    pub(super) fn membership_reconciler(&self) -> MembershipReconciler {
+        MembershipReconciler::new(MembershipReconcilerConfig {
             lease: Millis(self.0.timing.silence_ms()),
             near: limits::NEAR_ENTRIES,
             level: limits::LEVEL_ENTRIES,
@@ -47,7 +47,7 @@ impl RaftNode {
 
     /// Collects the status of each member, assuming these `records`. Asks the members for their history only if the set of voters changes.
     pub(super) async fn look(&self, records: Arc<MemberRecords>) -> Look {
-        let with_history = Steward::needs_history(&records, None);
+        let with_history = MembershipReconciler::needs_history(&records, None);
         self.look_with(records, with_history).await
     }
 

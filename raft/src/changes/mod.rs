@@ -1,8 +1,8 @@
 //! Changes of members while the cluster works.
 //!
-//! An operator's command is one log entry that changes a member record. The leader's steward then changes the membership of Raft step by
-//! step, and the next leader completes it. So each call returns when the command is logged; [`RaftNode::member_records`] says how far it
-//! is.
+//! An operator's command is one log entry that changes a member record. The leader's membership reconciler then changes the membership of
+//! Raft step by step, and the next leader completes it. So each call returns when the command is logged; [`RaftNode::member_records`] says
+//! how far it is.
 //!
 //! Promises:
 //!
@@ -21,7 +21,7 @@
 //! | `level` | how the level rises |
 //! | `history` | which members have how much of the history of orders |
 //! | `look` | what the leader knows of the members |
-//! | `steward` | the task that carries out the steps |
+//! | `membership_reconciler` | the task that carries out the steps |
 //! | `hand_over` | passing the leadership on |
 //! | `stuck` | when a leader hands over because it commits nothing |
 //! | `keep` | what a node does when the members have changed; how it notices that it was removed, or that it has moved |
@@ -33,7 +33,7 @@ pub(crate) mod keep;
 mod lead;
 mod level;
 mod look;
-pub(crate) mod steward;
+pub(crate) mod membership_reconciler;
 pub(crate) mod stuck;
 
 pub(crate) use ask::NodeMembers;

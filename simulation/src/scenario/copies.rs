@@ -14,7 +14,7 @@ use super::{Script, until};
 use crate::cluster::{host, twin};
 use crate::limits::{AWAY_MS, PINGS_SPREAD_WITHIN, SCENARIO_BEGINS_MS, TEST_CLUSTER_STRAYS_AFTER};
 use crate::network;
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 
 impl Script<'_> {
     /// Starts copies of one node or of all, while the originals run. One original may restart meanwhile.
@@ -25,7 +25,7 @@ impl Script<'_> {
         let stray = (has_own_addresses && copied.len() > 1 && self.actor.one_in(2)).then(|| *self.actor.any(&copied));
         let starts = async {
             self.pause(AWAY_MS).await;
-            self.run(copied.iter().map(|node| Errand::StartTwin { twin: twin(*node), has_own_addresses })).await;
+            self.run(copied.iter().map(|node| MachineTask::StartTwin { twin: twin(*node), has_own_addresses })).await;
             if let Some(node) = stray {
                 self.lead_copies_to(node).await;
             }
@@ -55,14 +55,14 @@ impl Script<'_> {
         if stray.is_some_and(|node| network::has_had_effect(&host(twin(node)), &host(node))) {
             self.fired("test-cluster-dials-original");
         }
-        self.run(copied.iter().map(|node| Errand::KillTwin(twin(*node)))).await;
+        self.run(copied.iter().map(|node| MachineTask::KillTwin(twin(*node)))).await;
         self.restart(&copied, "after its copy has gone").await
     }
 
     /// Lets a test cluster dial an original, whose copy it has recorded as a later start. So it takes the original for an old image.
     async fn lead_copies_to(&self, node: u64) {
         sleep(TEST_CLUSTER_STRAYS_AFTER).await;
-        self.run([Errand::KillTwin(twin(node))]).await;
+        self.run([MachineTask::KillTwin(twin(node))]).await;
         network::redirect(&host(twin(node)), Some(host(node)));
     }
 
@@ -72,18 +72,18 @@ impl Script<'_> {
         // Each original gets an entry that its image lacks, and all members learn that.
         self.sell_at(&copied, "after its disk was copied").await?;
         sleep(PINGS_SPREAD_WITHIN).await;
-        self.run(copied.iter().map(|node| Errand::Kill(*node))).await;
+        self.run(copied.iter().map(|node| MachineTask::Kill(*node))).await;
         self.pause(AWAY_MS).await;
         for &node in &copied {
             network::redirect(&host(node), Some(host(twin(node))));
         }
-        self.run(copied.iter().map(|node| Errand::StartTwin { twin: twin(*node), has_own_addresses: false })).await;
+        self.run(copied.iter().map(|node| MachineTask::StartTwin { twin: twin(*node), has_own_addresses: false })).await;
         try_join_all(copied.iter().map(|node| self.await_refusal(*node))).await?;
         self.fired(if is_majority { "images-of-a-majority" } else { "image-of-one" });
         for &node in &copied {
             network::redirect(&host(node), None);
         }
-        self.run(copied.iter().map(|node| Errand::Start(*node))).await;
+        self.run(copied.iter().map(|node| MachineTask::Start(*node))).await;
         self.sell_at(&self.nodes().into_iter().chain(copied).collect::<Vec<_>>(), "with the real disks back").await
     }
 

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use super::{Script, until};
 use crate::cluster::{host, twin};
 use crate::limits::{ATTEMPT_WITHIN, PINGS_SPREAD_WITHIN};
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 use crate::{call, network};
 
 const SKU: &str = "of-the-other-cluster";
@@ -23,13 +23,13 @@ impl Script<'_> {
         let other = self.found_other_cluster(&nodes).await?;
         let superseded = *self.actor.any(&[None, Some(ClusterId(!other.0)), Some(other), Some(other)]);
         if let Some(old) = superseded {
-            self.run([Errand::Supersede(*self.actor.any(&nodes), old)]).await;
+            self.run([MachineTask::Supersede(*self.actor.any(&nodes), old)]).await;
             self.sell_at(&nodes, "after a restart").await?;
             sleep(PINGS_SPREAD_WITHIN).await;
         }
         let (own, theirs, is_caller) = (*self.actor.any(&nodes), twin(*self.actor.any(&nodes)), self.actor.one_in(2));
         let (down, called) = if is_caller { (own, theirs) } else { (theirs, own) };
-        self.run([if is_caller { Errand::Kill(down) } else { Errand::KillTwin(down) }]).await;
+        self.run([if is_caller { MachineTask::Kill(down) } else { MachineTask::KillTwin(down) }]).await;
         network::redirect(&host(down), Some(host(called)));
         let met = async || self.cluster.machine(called).running.borrow().as_ref()?.other_cluster();
         until(met).await.with_context(|| format!("{} has not noticed the other cluster", host(called)))?;
@@ -45,13 +45,13 @@ impl Script<'_> {
             }
         }
         network::redirect(&host(down), None);
-        self.run(nodes.iter().map(|node| Errand::KillTwin(twin(*node)))).await;
+        self.run(nodes.iter().map(|node| MachineTask::KillTwin(twin(*node)))).await;
         Ok(())
     }
 
     /// Starts the twins on empty disks. Returns the id of their cluster when all of them sell.
     async fn found_other_cluster(&self, nodes: &[u64]) -> Result<ClusterId> {
-        self.run(nodes.iter().map(|node| Errand::StartTwin { twin: twin(*node), has_own_addresses: true })).await;
+        self.run(nodes.iter().map(|node| MachineTask::StartTwin { twin: twin(*node), has_own_addresses: true })).await;
         let (first, create) = (twin(nodes[0]), Request::post("/v1/skus", &json!({ "sku": SKU, "stock": 10_000 })).admin());
         let created = async || call::ask(first, &create, ATTEMPT_WITHIN).await.ok().filter(|it| it.is_ok() || it.is("sku-exists"));
         until(created).await.context("I20: the other cluster creates no SKU")?;

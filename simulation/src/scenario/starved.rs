@@ -8,7 +8,7 @@ use tokio::time::sleep;
 use super::{Script, until};
 use crate::limits::{PINGS_SPREAD_WITHIN, RATION_MS, RATION_PERIOD_MS, SCENARIO_BEGINS_MS, STARVED_FOR_MS, VOTES_ASKED_WITHIN};
 use crate::process::Ration;
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 use crate::{network, trace};
 
 impl Script<'_> {
@@ -21,7 +21,7 @@ impl Script<'_> {
         self.starve(&followers, ration, self.actor.one_in(2));
         self.pause(STARVED_FOR_MS).await;
         let (has_led, term) = (self.cluster.leader() == Some(leader), self.highest_term());
-        self.run([Errand::Kill(leader)]).await;
+        self.run([MachineTask::Kill(leader)]).await;
         let killed_at = trace::now();
         // A follower that deposes the leader sends no pre-vote, and begins a term at once.
         let has_asked = || network::last_pre_vote() >= Some(killed_at) || self.highest_term() > term;

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 use super::Script;
 use crate::cluster::host;
 use crate::limits::{MAJORITY_SELLS_WITHIN, SCENARIO_BEGINS_MS};
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 use crate::{network, trace};
 
 impl Script<'_> {
@@ -25,8 +25,8 @@ impl Script<'_> {
         if !is_down {
             links.extend(self.draw_links(second, &sound));
         }
-        let handicaps = links.iter().map(|&(node, other, handicap)| Errand::Handicap(node, other, handicap));
-        self.run(handicaps.chain(is_down.then_some(Errand::Kill(second)))).await;
+        let handicaps = links.iter().map(|&(node, other, handicap)| MachineTask::Handicap(node, other, handicap));
+        self.run(handicaps.chain(is_down.then_some(MachineTask::Kill(second)))).await;
 
         // The first order after this time must come within the longest pause.
         sleep(MAJORITY_SELLS_WITHIN.saturating_sub(SOUND_SELL_WITHIN)).await;

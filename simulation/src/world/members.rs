@@ -12,7 +12,7 @@ use super::{End, World};
 use crate::cluster::host;
 use crate::limits::LONGEST;
 use crate::outcome::Counts;
-use crate::progress::Errand;
+use crate::progress::MachineTask;
 use crate::trace;
 
 /// With fewer voters the loss of a disk is the loss of the majority.
@@ -58,35 +58,35 @@ impl World {
     }
 
     /// Does what the operator or a scenario asked for.
-    pub(super) fn run_errands(&mut self, counts: &mut Counts) {
+    pub(super) fn run_machine_tasks(&mut self, counts: &mut Counts) {
         self.lose_a_machine();
         self.planned.append(&mut self.directory.known().strikes);
-        for errand in self.progress.errands.take() {
-            trace::log(format_args!("errand {errand:?}"));
-            match errand {
-                Errand::Start(node) => {
+        for machine_task in self.progress.machine_tasks.take() {
+            trace::log(format_args!("errand {machine_task:?}"));
+            match machine_task {
+                MachineTask::Start(node) => {
                     self.out.remove(&node);
                     self.start(node);
                 }
-                Errand::Kill(node) if self.is_well(node) && self.progress.healed.get().is_none() => {
+                MachineTask::Kill(node) if self.is_well(node) && self.progress.healed.get().is_none() => {
                     self.kill(node, End::Killed);
                     self.undo.push((LONGEST, Undo::Start(node)));
                 }
-                Errand::Wipe(node, away) if self.may_wipe(node) => {
+                MachineTask::Wipe(node, away) if self.may_wipe(node) => {
                     counts.fired("wipe");
                     self.wipe(node, away);
                 }
-                Errand::Sleep(lasts) => self.sleep(lasts),
-                Errand::Scrub(node, cut) => {
+                MachineTask::Sleep(lasts) => self.sleep(lasts),
+                MachineTask::Scrub(node, cut) => {
                     if self.scrub(node, cut, counts) {
                         self.start(node);
                     }
                 }
-                Errand::StartTwin { twin, has_own_addresses } => self.start_twin(twin, has_own_addresses),
-                Errand::KillTwin(twin) => self.kill_twins(|other| other == twin),
-                Errand::Supersede(node, old) => self.supersede(node, old),
-                Errand::Handicap(node, other, handicap) => self.set_handicap(node, other, handicap),
-                Errand::Kill(_) | Errand::Wipe(..) => {}
+                MachineTask::StartTwin { twin, has_own_addresses } => self.start_twin(twin, has_own_addresses),
+                MachineTask::KillTwin(twin) => self.kill_twins(|other| other == twin),
+                MachineTask::Supersede(node, old) => self.supersede(node, old),
+                MachineTask::Handicap(node, other, handicap) => self.set_handicap(node, other, handicap),
+                MachineTask::Kill(_) | MachineTask::Wipe(..) => {}
             }
         }
     }

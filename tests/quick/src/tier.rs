@@ -42,7 +42,7 @@ pub const QUICK: Definition = Definition {
             &[
                 "holdfast_inventory::line::shuffle::tests::each_tenth_of_a_million",
                 "holdfast_inventory::state::tables::gradual_map::tests::clones_and_what",
-                "holdfast_inventory::steward::way_out_tests::",
+                "holdfast_inventory::membership_reconciler::way_out_tests::",
                 "holdfast_node_cli::sku::import::tests::a_wide_row_or_a_long_cell",
                 "holdfast_storage::log::damage_tests::",
                 "holdfast_storage::orders::marked_pages::tests::a_walk_finds_each_page_once",
@@ -60,7 +60,7 @@ pub const QUICK: Definition = Definition {
                 "inventory::seats::plans::plans_count_as_the_memory",
                 "inventory::seats::room::a_railway_of_90_000_trains",
                 "inventory::seats::total::",
-                "inventory::steward::what_is_wanted_is_reached",
+                "inventory::membership_reconciler::what_is_wanted_is_reached",
                 "inventory::total::",
                 "inventory::years::fills::",
             ],

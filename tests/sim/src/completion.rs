@@ -36,7 +36,8 @@ impl World {
         }
     }
 
-    /// Whether members and voters are those that are wanted, the new ones have the log, and the leader's steward has nothing left to do.
+    /// Whether members and voters are those that are wanted, the new ones have the log, and the leader's membership reconciler has nothing
+    /// left to do.
     fn changes_are_complete(&self) -> Checked {
         let leader = self.acting_leader();
         hold!(ChangesEnd, leader.is_some(), "nobody leads");

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::steward::Steward;
+use holdfast_inventory::membership_reconciler::MembershipReconciler;
 use holdfast_inventory::{Command, CommandOutcome, LogIndex, Membership, Millis, Moment, NodeId, codec};
 
 use super::World;
@@ -214,7 +214,7 @@ impl World {
         node.policy_waits_for = LogIndex(0);
         let now = node.moment(self.now);
         node.reconciler.elected(now, &node.inventory);
-        node.steward = Steward::new(self.plan.steward);
+        node.membership_reconciler = MembershipReconciler::new(self.plan.membership_reconciler);
         node.heard.clear();
         for _ in 0..self.log.uncommitted() {
             self.will_commit();

@@ -20,7 +20,7 @@
 //! | `log`, `consensus` | the relevant part of Raft: terms, elections, commits, dropped entries |
 //! | `bus`, `clock`, `faults` | network, clocks and faults |
 //! | `node`, `leader` | a process; the leader's policy |
-//! | `members`, `steward` | nodes that join, change and leave; the leader's steward, and Raft's part in its steps |
+//! | `members`, `membership_reconciler` | nodes that join, change and leave; the leader's membership reconciler, and Raft's part in its steps |
 //! | `losses` | nodes that are lost for good, and the operator who follows the cluster's advice |
 //! | `authors` | commands with an author, keys, and their checks |
 //! | `buyers`, `shops`, `lines`, `history` | requests and answers |
@@ -54,6 +54,7 @@ mod lines;
 mod log;
 mod losses;
 mod members;
+mod membership_reconciler;
 mod node;
 mod offers;
 mod oracle;
@@ -72,7 +73,6 @@ mod seeds;
 mod settle;
 mod shops;
 mod sold;
-mod steward;
 mod tally;
 mod trace;
 mod turns;

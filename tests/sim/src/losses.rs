@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::steward::{Pending, WayOut};
+use holdfast_inventory::membership_reconciler::{Pending, WayOut};
 use holdfast_inventory::{Level, MemberCommand, MemberRecords, NodeId, RecordChange, Stay};
 
 use super::World;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::steward::Objection;
+use holdfast_inventory::membership_reconciler::Objection;
 use holdfast_inventory::{
     Addresses, Admission, Applied, Command, CommandOutcome, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Moment,
     NodeId, RecordChange, Standing, Stay, codec,
@@ -126,7 +126,7 @@ impl World {
         DiskId(1_000 + u128::from(self.random.below(u64::MAX)))
     }
 
-    /// Notes what an entry does to the members. The steward looks at it soon.
+    /// Notes what an entry does to the members. The membership reconciler looks at it soon.
     pub(super) fn note_members(&mut self, slot: &Slot, command: Option<&Command<'_>>, applied: &Applied, before: &MemberRecords) {
         let checked = self.roster.note(slot, command, applied, before, &self.head);
         self.check(checked);

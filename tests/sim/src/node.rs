@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::steward::Steward;
+use holdfast_inventory::membership_reconciler::MembershipReconciler;
 use holdfast_inventory::{
     Applied, Desk, DiskId, Effect, Entry, Incarnation, Inventory, LogIndex, Moment, NodeId, NodeRecords, Reconciler, SkuId, SnapshotReader,
     Stamp, codec,
@@ -70,7 +70,7 @@ pub(super) struct Node {
     pub(super) policy_waits_for: LogIndex,
     pub(super) policy_waits_until: Moment,
     /// The leader's: it makes the membership follow the member records.
-    pub(super) steward: Steward,
+    pub(super) membership_reconciler: MembershipReconciler,
     /// The last report of each member to this leader: when it came, and what was applied there.
     pub(super) heard: BTreeMap<NodeId, (Moment, LogIndex)>,
 }
@@ -106,7 +106,7 @@ impl Node {
             reconciler: Reconciler::new(plan.reconcile.clone()),
             policy_waits_for: LogIndex(0),
             policy_waits_until: Moment(0),
-            steward: Steward::new(plan.steward),
+            membership_reconciler: MembershipReconciler::new(plan.membership_reconciler),
             heard: BTreeMap::new(),
         }
     }

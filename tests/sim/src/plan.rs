@@ -1,7 +1,7 @@
 //! The settings of a run, from its seed. Each run leaves out a random half of all faults and operations, because a bug may only show when
 //! others do not interfere. Worlds are small, because most bugs need one unit and two nodes.
 
-use holdfast_inventory::steward::StewardConfig;
+use holdfast_inventory::membership_reconciler::MembershipReconcilerConfig;
 use holdfast_inventory::{
     CreateSku, DeskConfig, Incarnation, LateConfirm, Level, Millis, NodeId, Params, ReconcileConfig, Secret, SettingsPatch, SkuId, SkuName,
     SkuOptions, Stamp,
@@ -76,11 +76,12 @@ pub(super) struct RunPlan {
     pub(super) loses_nodes: bool,
     /// The level to which the first of these acts raises the cluster.
     pub(super) first_level: Level,
-    pub(super) steward: StewardConfig,
+    pub(super) membership_reconciler: MembershipReconcilerConfig,
 }
 
 /// In proportion to the short times of a run.
-const STEWARD: StewardConfig = StewardConfig { lease: Millis(60), near: 30, level: 8, drain: Millis(60), rest: Millis(15) };
+const MEMBERSHIP_RECONCILER: MembershipReconcilerConfig =
+    MembershipReconcilerConfig { lease: Millis(60), near: 30, level: 8, drain: Millis(60), rest: Millis(15) };
 
 const HAPPENING: [Fault; 14] = [
     Fault::LeaderChange,
@@ -202,7 +203,7 @@ impl RunPlan {
             loses_nodes: false,
             first_level: Level::L2_MEMBERS,
             rules: Level::L0_FIRST_RELEASE,
-            steward: STEWARD,
+            membership_reconciler: MEMBERSHIP_RECONCILER,
         }
     }
 

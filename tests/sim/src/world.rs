@@ -62,7 +62,7 @@ pub(super) enum Event {
     Operate,
     /// An operator changes the members.
     Change,
-    /// The leader's steward looks after them.
+    /// The leader's membership reconciler looks after them.
     Tend,
     /// A node that fell behind gets a snapshot.
     Jump(usize),

@@ -1,5 +1,5 @@
-//! `Member`: changes the member records, which describe the desired membership. The leader's [`steward`](crate::steward) then changes the
-//! Raft membership to match.
+//! `Member`: changes the member records, which describe the desired membership. The leader's
+//! [`membership_reconciler`](crate::membership_reconciler) then changes the Raft membership to match.
 
 use std::sync::Arc;
 

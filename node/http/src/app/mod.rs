@@ -156,12 +156,12 @@ impl Seal {
 
 /// A log position up to which this node's state is proven complete.
 #[derive(Clone, Copy)]
-pub(crate) struct ProvenFresh {
+pub(crate) struct ReachedReadIndex {
     index: LogIndex,
     stamp: Stamp,
 }
 
-impl ProvenFresh {
+impl ReachedReadIndex {
     /// Adds the position to an `unknown-sku` problem that was found after the proof: the SKU did not exist there, or was removed in the
     /// moment since.
     pub(crate) fn confirm(self, reply: Reply) -> Reply {
@@ -224,17 +224,17 @@ impl<P: Port> App<P> {
 
     /// Waits until this node has applied everything that was committed before the call. Required before it answers that something does not
     /// exist.
-    pub(crate) async fn prove_fresh(&self) -> Result<ProvenFresh, Reply> {
+    pub(crate) async fn wait_for_read_index(&self) -> Result<ReachedReadIndex, Reply> {
         if !self.port.ask_freshness().await && !planted::is(Planted::NotFoundWithoutProof) {
             return Err(problem::of_unavailable(Unavailable::Stale));
         }
         let inventory = self.port.inventory();
-        Ok(ProvenFresh { index: inventory.last_index(), stamp: inventory.clock() })
+        Ok(ReachedReadIndex { index: inventory.last_index(), stamp: inventory.clock() })
     }
 
-    /// Like [`prove_fresh`](Self::prove_fresh), but a proof of a moment ago is enough.
+    /// Like [`wait_for_read_index`](Self::wait_for_read_index), but a proof of a moment ago is enough.
     pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
-        if self.port.is_fresh() { Ok(()) } else { self.prove_fresh().await.map(drop) }
+        if self.port.is_fresh() { Ok(()) } else { self.wait_for_read_index().await.map(drop) }
     }
 
     /// Runs a handler. If it panics, logs the panic and answers `internal`.

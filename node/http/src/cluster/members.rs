@@ -8,7 +8,7 @@ use holdfast_api::{
     ChangeKind, Leader, MemberChange, MemberChanged, MemberList, MemberSeat, PatchMember, ProblemType, RemovalQuery, Standing,
     TransferLeader, whole_digits,
 };
-use holdfast_inventory::steward::{Change, Pending};
+use holdfast_inventory::membership_reconciler::{Change, Pending};
 use holdfast_inventory::{self as core, MAX_MEMBER_WEIGHT, MemberDone, MemberRefusal, NodeId, RecordChange};
 use holdfast_raft::{MemberError, RecordStatus};
 use http::StatusCode;
@@ -169,7 +169,7 @@ pub(crate) fn change(pending: &Pending) -> MemberChange {
 #[cfg(test)]
 mod tests {
     use holdfast_inventory::Millis;
-    use holdfast_inventory::steward::Wait;
+    use holdfast_inventory::membership_reconciler::Wait;
 
     use super::*;
 

@@ -32,7 +32,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
 async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value, Reply> {
     let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
     // Events name buyers and orders. A node that is cut off does not know whether the caller's key was revoked.
-    let shows_events = caller.port.is_proven();
+    let shows_events = caller.port.has_recent_read_index();
     let (cluster, health, nodes, changes) =
         tokio::join!(cluster::read(caller), cluster_health::read(caller), caller.port.counters(), changes(caller));
     let app: Arc<App<P>> = Arc::clone(caller);

@@ -20,7 +20,7 @@ use super::known_policy::KnownPolicy;
 use super::refusal::Refusal;
 use super::shares::Shares;
 use crate::app::{App, HttpLimits};
-use crate::limits::PROOF_LOOK;
+use crate::limits::READ_INDEX_CHECK_EVERY;
 use crate::metrics::Metrics;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -112,7 +112,7 @@ impl<P: Port> Gate<P> {
         let keyring = self.policy.keyring(&self.app.port);
         let mode = keyring.mode();
         // In every mode: elsewhere the cluster may ask for keys by now.
-        if call.needs_proof() && !self.app.port.is_proven() {
+        if call.needs_read_index() && !self.app.port.has_recent_read_index() {
             return Err(Refusal::Unproven);
         }
         if self.app.port.policy_version() != version {
@@ -177,8 +177,8 @@ impl<P: Port> Gate<P> {
     /// Says in the log that everybody who reaches `addresses` may make every call, once a majority has confirmed that this is so.
     pub async fn warn_if_open(self: Arc<Self>, addresses: Vec<SocketAddr>, stop: CancellationToken) {
         let proof = async {
-            while !self.app.port.is_proven() {
-                sleep(PROOF_LOOK).await;
+            while !self.app.port.has_recent_read_index() {
+                sleep(READ_INDEX_CHECK_EVERY).await;
             }
         };
         tokio::select! {

@@ -62,7 +62,7 @@ pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId
     if find().is_ok() {
         return Ok(sku);
     }
-    app.prove_fresh().await?;
+    app.wait_for_read_index().await?;
     find()
 }
 

@@ -92,7 +92,7 @@ async fn earlier<P: Port>(app: &App<P>, sku: SkuId, choices: &[SkuId], asked: &N
         return Ok(None);
     }
     // The buyer may just have left at another node.
-    app.prove_fresh().await?;
+    app.wait_for_read_index().await?;
     Ok(find())
 }
 

@@ -32,7 +32,7 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
         let asked: LineSettings = json::parse(&bytes)?;
         let sku = known_sku(&caller, name.text()?, "path").await?;
         if asked.draw_at.is_some() {
-            caller.prove_fresh().await?;
+            caller.wait_for_read_index().await?;
         }
         let terms = terms(&asked, &caller.port.inventory(), sku)?;
         if let Some(at) = asked.draw_at {

@@ -92,7 +92,7 @@ impl Seen {
         let seen = if let Ok(seen) = Self::read(caller, at) {
             seen
         } else {
-            caller.prove_fresh().await?;
+            caller.wait_for_read_index().await?;
             Self::read(caller, at)?
         };
         let is_shown = seal.place_id(at, &seen.place.buyer) == id && caller.may_see(&seen.place.buyer).is_ok();

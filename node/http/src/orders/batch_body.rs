@@ -1,6 +1,6 @@
 //! Parses and checks the body of `POST /v1/orders/batch`.
 //!
-//! Each order is parsed by itself, so that a faulty one gets its own problem. The body is parsed again, after a freshness proof, if this
+//! Each order is parsed by itself, so that a faulty one gets its own problem. The body is parsed again, after a read index, if this
 //! node does not know a SKU.
 
 use std::borrow::Cow;
@@ -36,18 +36,18 @@ impl Draft {
 /// Each order that is not postponed, in the order of the body: a request for the Desk, or a refusal.
 pub(super) type Drafts = Vec<Result<(Draft, Ask), Reply>>;
 
-/// Parses and checks the body. As for a single order, `unknown-sku` requires a freshness proof; one is enough for the whole batch.
+/// Parses and checks the body. As for a single order, `unknown-sku` requires a read index; one is enough for the whole batch.
 pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, apply_before: Stamp) -> Result<(Drafts, Postponed), Reply> {
     let (mut drafts, mut postponed) = parse(caller, bytes.clone(), apply_before).await?;
     if !drafts.iter().any(names_no_sku) && !postponed.has_unknown_sku() {
         return Ok((drafts, postponed));
     }
-    let proof = caller.prove_fresh().await;
-    if proof.is_ok() {
+    let read_index = caller.wait_for_read_index().await;
+    if read_index.is_ok() {
         drop((drafts, postponed));
         (drafts, postponed) = parse(caller, bytes, apply_before).await?;
     }
-    postponed.proof = Some(proof);
+    postponed.read_index = Some(read_index);
     Ok((drafts.into_iter().map(|draft| draft.map_err(|reply| postponed.proven(reply))).collect(), postponed))
 }
 

@@ -64,7 +64,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
     let prepared = match prepare(caller, &bytes, &key, deadline) {
         // Goods may just have entered a sale with a plan.
         Err(reply) if reply.kind == ProblemType::UnknownSku || reply.kind == ProblemKind::NoPlan => {
-            let proven = caller.prove_fresh().await?;
+            let proven = caller.wait_for_read_index().await?;
             prepare(caller, &bytes, &key, deadline).map_err(|reply| proven.confirm(reply))?
         }
         prepared => prepared?,

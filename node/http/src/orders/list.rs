@@ -217,7 +217,7 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str, lis
     let find = || caller.port.inventory().order_of_key(hash);
     let mut owned = find();
     if owned.is_none() {
-        caller.prove_fresh().await?;
+        caller.wait_for_read_index().await?;
         owned = find();
     }
     let mut page = CurrentPage::default();

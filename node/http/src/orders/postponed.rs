@@ -14,7 +14,7 @@ use holdfast_inventory::SkuId;
 
 use super::batch_pieces::{self, Form};
 use super::results::put_problem;
-use crate::app::{App, ProvenFresh};
+use crate::app::{App, ReachedReadIndex};
 use crate::limits::BATCH_CHUNK_BYTES;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -26,8 +26,8 @@ pub(super) struct Postponed {
     pub(super) form: Form,
     bounds: OrderBounds,
     refusals: Vec<Refusal>,
-    /// The freshness proof that `unknown-sku` requires, or why there is none.
-    pub(super) proof: Option<Result<ProvenFresh, Reply>>,
+    /// The read index that `unknown-sku` requires, or why there is none.
+    pub(super) read_index: Option<Result<ReachedReadIndex, Reply>>,
 }
 
 struct Refusal {
@@ -42,7 +42,7 @@ struct Refusal {
 impl Postponed {
     /// No refusal yet.
     pub(super) fn new(body: Bytes, form: Form, bounds: OrderBounds) -> Self {
-        Self { body, form, bounds, refusals: Vec::new(), proof: None }
+        Self { body, form, bounds, refusals: Vec::new(), read_index: None }
     }
 
     /// Adds the order at `place`. `piece` is a slice of the body.
@@ -61,9 +61,9 @@ impl Postponed {
         self.refusals.iter().map(|refusal| (refusal.place, self.proven(Reply::new(refusal.kind, ""))))
     }
 
-    /// A problem as the freshness proof leaves it.
+    /// A problem as the read index leaves it.
     pub(super) fn proven(&self, reply: Reply) -> Reply {
-        match &self.proof {
+        match &self.read_index {
             Some(Ok(proven)) => proven.confirm(reply),
             Some(Err(stale)) if reply.kind == ProblemType::UnknownSku => stale.clone(),
             _ => reply,

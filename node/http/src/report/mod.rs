@@ -46,7 +46,7 @@ async fn read<T: Port>(caller: Caller<T>, name: PathParam) -> Response {
 /// Works on the report of the SKU called `name` for a moment. `pointer` is the name's place in the request.
 pub(crate) async fn advance<T: Port>(caller: &Caller<T>, name: &str, pointer: &str) -> Result<ReportProgress, Reply> {
     caller.admit_list()?;
-    caller.prove_fresh().await?;
+    caller.wait_for_read_index().await?;
     let sku = match known_sku(caller, name, pointer).await {
         Err(reply) if reply.kind == P::UnknownSku => caller.port.inventory().retired_sku_id(&normalized(name)).ok_or(reply)?,
         known => known?,

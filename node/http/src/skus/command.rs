@@ -64,7 +64,7 @@ pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> R
     if let Some(id) = find() {
         return Ok(id);
     }
-    let proven = app.prove_fresh().await?;
+    let proven = app.wait_for_read_index().await?;
     find().ok_or_else(|| proven.confirm(Reply::unknown_sku(&name)))
 }
 

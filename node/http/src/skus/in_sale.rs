@@ -47,7 +47,7 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
     if body.sale.is_none() && presales.is_none() {
         return Ok(Vec::new());
     }
-    caller.prove_fresh().await?;
+    caller.wait_for_read_index().await?;
     let sale = match &body.sale {
         Some(Some(sale)) => Some(Some(known_sale(caller, sale, "/sale").await?)),
         Some(None) => Some(None),

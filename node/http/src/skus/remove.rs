@@ -45,7 +45,7 @@ async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<
     if app.port.inventory().level() >= Level::L6_SAFEGUARDS {
         return Ok(());
     }
-    app.prove_fresh().await?;
+    app.wait_for_read_index().await?;
     let inventory = app.port.inventory();
     match inventory.sku(sku).filter(|sku| sku.held + sku.confirmed == 0).and_then(|sku| sku.waiting) {
         Some(waiting @ 1..) => Err(line_problems::buyers_wait(name, waiting).at(inventory.last_index(), inventory.clock())),

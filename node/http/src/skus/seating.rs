@@ -55,7 +55,7 @@ pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -
     if let Some(plan) = find() {
         return Ok(plan);
     }
-    app.prove_fresh().await?;
+    app.wait_for_read_index().await?;
     find().ok_or_else(seat_problems::unknown_plan)
 }
 

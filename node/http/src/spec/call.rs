@@ -185,7 +185,7 @@ impl Call {
     }
 
     /// Whether the node refuses the call without a proof that its access policy is current.
-    pub(crate) fn needs_proof(&self) -> bool {
+    pub(crate) fn needs_read_index(&self) -> bool {
         self.may != Permission::Anyone && self.guard != Guard::AboutTheNode
     }
 

@@ -82,7 +82,7 @@ async fn an_unknown_sku_in_a_batch_needs_a_freshness_proof() {
     let problem = &reply.body["results"][0]["problem"];
     assert_eq!((&problem["sku"], &problem["stamp_ms"]), (&"hat".into(), &1_000_000_000_000_u64.into()));
     assert!(problem["index"].is_u64(), "{reply:?}");
-    shop.node.proof_comes.store(false, std::sync::atomic::Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, std::sync::atomic::Ordering::Relaxed);
     let reply = send(&shop, &orders).await;
     assert_eq!(reply.body["results"][0]["problem"]["type"], "urn:holdfast:problem:stale");
     assert_eq!(reply.body["results"][1]["order"]["status"], "held");
@@ -143,8 +143,8 @@ async fn postponed_problems_equal_those_that_are_kept() {
         two["lines"] = value!([{"sku": "tee", "quantity": 1}, {"sku": "hat", "quantity": 1}]);
         [value!(0), keyed("k", &format!("buyer-{number}"), "tee", 1), two, keyed("k", "ann", "tee", 0)]
     };
-    for (proof_comes, unknown) in [(true, "unknown-sku"), (false, "stale")] {
-        shop.node.proof_comes.store(proof_comes, std::sync::atomic::Ordering::Relaxed);
+    for (read_index_comes, unknown) in [(true, "unknown-sku"), (false, "stale")] {
+        shop.node.read_index_comes.store(read_index_comes, std::sync::atomic::Ordering::Relaxed);
         let reply = send(&shop, &(0..200).flat_map(round).collect::<Vec<_>>()).await;
         let results = reply.body["results"].as_array().unwrap();
         assert_eq!((results.len(), reply.header("holdfast-stamp")), (800, "1000000000000"));

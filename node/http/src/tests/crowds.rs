@@ -137,9 +137,9 @@ async fn a_large_sale_is_sold_out_only_by_fresh_state() {
     let (shop, _) = large_sales().await;
     assert_eq!(buy(&shop, "ann", &[("fare-0", 2)]).await.status, 201);
     shop.node.is_fresh.store(false, Ordering::Relaxed);
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert_eq!(shop.api(get(DAY)).await.problem(), "stale");
-    shop.node.proof_comes.store(true, Ordering::Relaxed);
+    shop.node.read_index_comes.store(true, Ordering::Relaxed);
     let proven = shop.api(get(DAY)).await;
     assert_eq!((&proven.body["sold_out"], proven.header("cache-control")), (&value!(true), "no-store"));
 }

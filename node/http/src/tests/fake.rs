@@ -53,14 +53,14 @@ pub(crate) struct Fake {
     pub(crate) reached: AtomicUsize,
     /// Whether the node has a freshness proof, and whether it can get one.
     pub(crate) is_fresh: AtomicBool,
-    pub(crate) proof_comes: AtomicBool,
+    pub(crate) read_index_comes: AtomicBool,
     /// Whether a member runs a build that knows no higher level.
     pub(crate) has_older_member: AtomicBool,
     /// What the node says of the disks. It refuses nothing for that.
     pub(crate) is_out_of_space: AtomicBool,
     /// Whether a member never answers.
     pub(crate) has_hanging_member: AtomicBool,
-    /// The member records of three members. No steward carries their changes out.
+    /// The member records of three members. No membership reconciler carries their changes out.
     records: Mutex<MemberRecords>,
     /// Makes changes of members fail.
     pub(crate) member_error: Mutex<Option<MemberError>>,
@@ -105,7 +105,7 @@ impl Fake {
             unavailable: Mutex::default(),
             reached: AtomicUsize::new(0),
             is_fresh: AtomicBool::new(true),
-            proof_comes: AtomicBool::new(true),
+            read_index_comes: AtomicBool::new(true),
             has_older_member: AtomicBool::new(false),
             is_out_of_space: AtomicBool::new(false),
             has_hanging_member: AtomicBool::new(false),

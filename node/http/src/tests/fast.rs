@@ -183,10 +183,10 @@ async fn both_ways_say_the_same_of_what_is_left_and_a_connection_that_looks_stay
         assert_eq!(ask(&mut streams.0, &order).await, ask(&mut streams.1, &order).await);
     }
     assert_eq!(left, [2, 1, 0]);
-    for (proof_comes, status) in [(false, "HTTP/1.1 503 Service Unavailable"), (true, "HTTP/1.1 200 OK")] {
+    for (read_index_comes, status) in [(false, "HTTP/1.1 503 Service Unavailable"), (true, "HTTP/1.1 200 OK")] {
         for listener in [&fast, &slow] {
             listener.gate.app().port.is_fresh.store(false, Ordering::Relaxed);
-            listener.gate.app().port.proof_comes.store(proof_comes, Ordering::Relaxed);
+            listener.gate.app().port.read_index_comes.store(read_index_comes, Ordering::Relaxed);
         }
         let plain = look("tee/availability", "");
         let replies = (ask(&mut streams.0, &plain).await, ask(&mut streams.1, &plain).await);

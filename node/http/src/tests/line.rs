@@ -148,7 +148,7 @@ async fn a_node_that_is_cut_off_tells_nobody_to_keep_waiting() {
     let shop = lined_up(0).await;
     let ann = shop.api(join("ann")).await;
     shop.node.is_fresh.store(false, Ordering::Relaxed);
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert_eq!([shop.api(get(LINE)).await.problem(), shop.api(poll(&ann, 0)).await.problem()], ["stale"; 2]);
 }
 

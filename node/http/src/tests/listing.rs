@@ -97,6 +97,6 @@ pub(super) async fn an_unknown_sku_needs_a_freshness_proof() {
         assert!(reply.body["index"].is_u64(), "{reply:?}");
         assert_eq!(reply.header("holdfast-stamp"), "1000000000000");
     }
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert!(is_stale(&shop.get("/v1/orders?sku=hat").await));
 }

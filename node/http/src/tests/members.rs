@@ -1,6 +1,6 @@
 //! What operators want of the members.
 
-use holdfast_inventory::steward::{Change, Pending, Wait};
+use holdfast_inventory::membership_reconciler::{Change, Pending, Wait};
 use holdfast_inventory::{Millis, NodeId};
 use holdfast_raft::MemberError;
 use serde_json::{Value, json as value};

@@ -94,7 +94,7 @@ async fn only_fresh_state_shows_a_presale_as_full() {
     let door = concert(Mode::Keys).await;
     let set_fresh = |is_fresh: bool| {
         door.shop.node.is_fresh.store(is_fresh, Ordering::Relaxed);
-        door.shop.node.proof_comes.store(is_fresh, Ordering::Relaxed);
+        door.shop.node.read_index_comes.store(is_fresh, Ordering::Relaxed);
     };
     for (buyer, quantity, status) in [("ann", 2, 200_u16), ("bob", 1, 503)] {
         set_fresh(true);

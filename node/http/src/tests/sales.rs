@@ -116,7 +116,7 @@ async fn one_sold_out_sku_under_a_sale_needs_fresh_state_and_the_sale_is_cached_
     assert_eq!((&tour.body["sold_out"], tour.header("cache-control")), (&value!(false), "max-age=1"));
     assert_eq!(availability(&shop, "adult").await.header("cache-control"), "no-store");
     shop.node.is_fresh.store(false, Ordering::Relaxed);
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert_eq!([availability(&shop, "tour").await.problem(), availability(&shop, "adult").await.problem()], ["stale"; 2]);
     assert_eq!(availability(&shop, "seat").await.status, 200);
 }

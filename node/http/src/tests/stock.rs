@@ -125,10 +125,10 @@ async fn sold_out_needs_a_fresh_state() {
     let reply = shop.get(path).await;
     assert_eq!((&reply.body["sold_out"], &reply.body["final"], &reply.body["held"]), (&true.into(), &false.into(), &1.into()));
     shop.node.is_fresh.store(false, Ordering::Relaxed);
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     let reply = shop.get(path).await;
     assert_eq!((reply.status.as_u16(), reply.problem()), (503, "stale"));
-    shop.node.proof_comes.store(true, Ordering::Relaxed);
+    shop.node.read_index_comes.store(true, Ordering::Relaxed);
     assert_eq!(shop.get(path).await.body["sold_out"], true);
     assert_eq!(shop.get("/v1/skus/tee/availability?consistency=linearizable").await.status, 200);
     assert_eq!(shop.get("/v1/skus/tee/availability?consistency=eventual").await.problem(), "malformed");

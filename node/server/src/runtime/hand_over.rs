@@ -16,7 +16,7 @@ impl Runtime {
     pub async fn hand_over(&self) {
         let Some(raft) = self.consensus() else { return };
         // Without a majority, no other node could become the leader.
-        if !raft.leader().borrow().is_self || !self.is_proven() || other_voters(raft).next().is_none() {
+        if !raft.leader().borrow().is_self || !self.has_recent_read_index() || other_voters(raft).next().is_none() {
             return;
         }
         match timeout(limits::HAND_OVER_WITHIN, raft.transfer_leader(None)).await {

@@ -58,7 +58,7 @@ pub const ADJUSTMENT_WAIT: Duration = Duration::from_secs(1);
 /// Interval at which a waiting adjustment checks the pool.
 pub const ADJUSTMENT_LOOK: Duration = Duration::from_millis(10);
 /// A node fetches a new read index when its last one is this old, even without client requests.
-pub const PROOF_KEPT: Millis = Millis(800);
+pub const READ_INDEX_RENEWAL_AGE: Millis = Millis(800);
 
 /// A node whose orders have waited this long for a commit is not ready.
 pub const UNCOMMITTED_READY_FOR: Millis = Millis(5_000);

@@ -9,7 +9,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `desk_side`, `views`, `waiter` | the Desk, its effects, its view of the state, its answers |
-//! | `errands` | background tasks of every node: sessions, read indexes, reports |
+//! | `background_tasks` | background tasks of every node: sessions, read indexes, reports |
 //! | `proposals`, `group` | how batches reach the log: the proposer, and group commit on the leader |
 //! | `leader_side`, `peer_reports`, `hand_over` | the leader's policy, the reports that it receives, and when it lets another node lead |
 //! | `links`, `answers`, `message` | messages to the leader and from other nodes |
@@ -22,12 +22,12 @@
 
 mod alarm;
 mod answers;
+mod background_tasks;
 mod charges;
 pub(crate) mod clock;
 mod counters;
 mod delay;
 mod desk_side;
-mod errands;
 mod facts;
 mod group;
 mod hand_over;
@@ -129,7 +129,7 @@ pub struct Runtime {
     report_wanted: Notify,
     refills: Mutex<BTreeMap<SkuId, (u64, u64)>>,
     applied: watch::Sender<LogIndex>,
-    proof: watch::Sender<Option<Proof>>,
+    last_read_index: watch::Sender<Option<AppliedReadIndex>>,
     /// The version of the access policy that this node has applied. Every request reads the atomic; tasks wait for a change on the channel.
     access: AtomicU64,
     access_changes: watch::Sender<u64>,
@@ -166,7 +166,7 @@ struct Core {
 
 /// Records that this node has caught up with a read index: its state includes everything that was committed before `sent`.
 #[derive(Clone, Copy, Debug)]
-pub struct Proof {
+pub struct AppliedReadIndex {
     /// When the node requested the read index, in monotonic time.
     pub sent: Moment,
     /// The same moment in cluster time, minus the error bound.
@@ -201,7 +201,7 @@ impl Runtime {
             report_wanted: Notify::new(),
             refills: Mutex::new(BTreeMap::new()),
             applied: watch::Sender::new(LogIndex(0)),
-            proof: watch::Sender::new(None),
+            last_read_index: watch::Sender::new(None),
             access: AtomicU64::new(0),
             access_changes: watch::Sender::new(0),
             meter: Meter::default(),

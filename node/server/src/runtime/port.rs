@@ -83,12 +83,12 @@ impl Port for Serving {
 
     async fn ask_freshness(&self) -> bool {
         let asked = self.runtime.clock.moment();
-        let mut proofs = self.runtime.proof.subscribe();
+        let mut read_indexes = self.runtime.last_read_index.subscribe();
         let proved = async {
             loop {
                 self.runtime.probe_wanted.notify_one();
-                drop(timeout(limits::READ_TRY_TIMEOUT, proofs.changed()).await);
-                if proofs.borrow_and_update().is_some_and(|proof| proof.sent >= asked) {
+                drop(timeout(limits::READ_TRY_TIMEOUT, read_indexes.changed()).await);
+                if read_indexes.borrow_and_update().is_some_and(|last_read_index| last_read_index.sent >= asked) {
                     return;
                 }
             }
@@ -122,15 +122,18 @@ impl Port for Serving {
 
     fn is_fresh(&self) -> bool {
         let now = self.runtime.clock.moment();
-        self.runtime.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= self.runtime.config.desk.fresh_for)
+        self.runtime
+            .last_read_index
+            .borrow()
+            .is_some_and(|last_read_index| now.since(last_read_index.sent) <= self.runtime.config.desk.fresh_for)
     }
 
     fn fresh_as_of(&self) -> Option<Stamp> {
-        self.runtime.proof.borrow().map(|proof| proof.as_of)
+        self.runtime.last_read_index.borrow().map(|last_read_index| last_read_index.as_of)
     }
 
-    fn is_proven(&self) -> bool {
-        self.runtime.is_proven()
+    fn has_recent_read_index(&self) -> bool {
+        self.runtime.has_recent_read_index()
     }
 
     fn policy_version(&self) -> u64 {

@@ -41,7 +41,7 @@ impl Runtime {
         if self.clock.is_settling() {
             return Err("this leader has no cluster time yet: it waits for the wall clocks of a majority of the voters".into());
         }
-        if !self.is_proven() {
+        if !self.has_recent_read_index() {
             let is_behind = self.is_behind.load(Ordering::Acquire);
             let cause = if is_behind { "it is still catching up with the log".into() } else { raft.why_no_leader() };
             return Err(format!("no majority has confirmed this node's state lately: {cause}"));

@@ -28,7 +28,10 @@ impl Runtime {
         loop {
             sleep(limits::SETTINGS_LOOK).await;
             // A node that replays its log passes through values that no longer hold.
-            let Some(now) = self.is_proven().then(|| self.state().map(|state| self.differing_settings(&state))).flatten() else { continue };
+            let Some(now) = self.has_recent_read_index().then(|| self.state().map(|state| self.differing_settings(&state))).flatten()
+            else {
+                continue;
+            };
             for Differing { key, file, cluster } in now.iter().filter(|one| !warned.contains(*one)) {
                 tracing::warn!(
                     key,

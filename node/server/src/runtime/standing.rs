@@ -39,7 +39,7 @@ impl Runtime {
         ClusterView {
             cluster_id: cluster_id(raft),
             // An isolated leader still answers its own request. Only a recent read index shows that a majority follows it.
-            leader: status.leader.filter(|_| standings.is_some() && self.is_proven()),
+            leader: status.leader.filter(|_| standings.is_some() && self.has_recent_read_index()),
             term: status.term,
             committed: status.committed,
             applied: status.applied,

@@ -1,4 +1,4 @@
-//! The steps of the steward, as the leader logs them: each line comes just before the entry that it announces.
+//! The steps of the membership reconciler, as the leader logs them: each line comes just before the entry that it announces.
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, RwLockReadGuard};
 
 use holdfast_api::{NodeCounters, NodeFacts};
-use holdfast_inventory::steward::{Change, Pending, Wait};
+use holdfast_inventory::membership_reconciler::{Change, Pending, Wait};
 use holdfast_inventory::{
     Addresses, Ask, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord, Millis,
     NodeId, RecordChange, Stamp, Standing, Who,
@@ -58,7 +58,7 @@ impl Port for Arc<Fake> {
     async fn await_notice(&self) {}
 
     async fn ask_freshness(&self) -> bool {
-        let comes = self.proof_comes.load(Ordering::Relaxed);
+        let comes = self.read_index_comes.load(Ordering::Relaxed);
         self.is_fresh.fetch_or(comes, Ordering::Relaxed);
         comes
     }
@@ -95,7 +95,7 @@ impl Port for Arc<Fake> {
         self.is_fresh().then(|| self.time().earliest())
     }
 
-    fn is_proven(&self) -> bool {
+    fn has_recent_read_index(&self) -> bool {
         self.is_fresh()
     }
 

@@ -30,7 +30,7 @@ async fn a_plan_is_added_once_and_read_for_ever() {
     let refused = shop.api(get(&unknown)).await;
     assert_eq!((refused.problem(), refused.header("cache-control")), ("unknown-plan", "no-store"));
     assert_eq!(named(&shop.api(get("/v1/plans/hall")).await), "malformed path");
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert_eq!(shop.api(get(&unknown)).await.problem(), "stale");
 }
 
@@ -130,7 +130,7 @@ async fn a_map_and_an_availability_are_those_of_the_journey() {
     assert_eq!(named(&shop.api(get("/v1/skus/tee/map")).await), "no-plan path tee");
     assert_eq!(named(&shop.api(get("/v1/skus/tee/availability?to=Bonn")).await), "no-plan query/to tee");
     shop.node.is_fresh.store(false, Ordering::Relaxed);
-    shop.node.proof_comes.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert_eq!(shop.api(get("/v1/skus/train/map")).await.problem(), "stale", "only a fresh node says that all is taken");
     assert_eq!(shop.api(get("/v1/skus/hall/map")).await.status, 200);
 }

@@ -1,11 +1,11 @@
-//! Finds all member records that a few commands can lead to, with the steward's steps interleaved in every way.
+//! Finds all member records that a few commands can lead to, with the membership reconciler's steps interleaved in every way.
 //!
 //! Only the rules of `apply` validate the commands, because a leader may know too little or run an older build. A step may be logged
-//! after commands that the steward had not seen when it chose the step.
+//! after commands that the membership reconciler had not seen when it chose the step.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::steward::{Peer, Step, Steward, StewardConfig, View};
+use crate::membership_reconciler::{MembershipReconciler, MembershipReconcilerConfig, Peer, Step, View};
 use crate::{
     Addresses, Admission, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Membership, Millis, Moment, NodeId,
     RecordChange, Stay, codec,
@@ -14,8 +14,8 @@ use crate::{
 pub(super) const WELL: Peer = Peer { behind: 0, silent: Some(Millis(0)), history: Some(100), session: None, has_units: false };
 pub(super) const LOST: Peer = Peer { silent: Some(Millis(90_000)), history: None, ..WELL };
 
-pub(super) fn steward() -> Steward {
-    Steward::new(StewardConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(0), rest: Millis(0) })
+pub(super) fn membership_reconciler() -> MembershipReconciler {
+    MembershipReconciler::new(MembershipReconcilerConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(0), rest: Millis(0) })
 }
 
 pub(super) fn founded(founders: u64) -> MemberRecords {
@@ -125,7 +125,7 @@ fn steps(records: &MemberRecords) -> Vec<Step> {
     for silent in membership.members.iter().map(Some).chain([None]) {
         let peers = membership.members.iter().map(|node| (*node, if Some(node) == silent { LOST } else { WELL })).collect();
         for leader in membership.voters.concat().into_iter().filter(|leader| Some(leader) != silent) {
-            let step = steward().plan(Moment(0), &View { leader, records, peers: &peers }).step;
+            let step = membership_reconciler().plan(Moment(0), &View { leader, records, peers: &peers }).step;
             steps.extend(step.filter(|step| !matches!(step, Step::HandOver(_)) && !steps.contains(step)));
         }
     }

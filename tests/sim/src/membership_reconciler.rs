@@ -1,4 +1,4 @@
-//! The leader's steward, and what Raft does with its steps.
+//! The leader's membership reconciler, and what Raft does with its steps.
 //!
 //! As in the product, a step is decided on the applied state, and only if the log has no later membership. A leader that dies after a step
 //! leaves the rest to the next one.
@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use holdfast_inventory::steward::{MembershipPlan, Objection, Peer, Step, Steward, View};
+use holdfast_inventory::membership_reconciler::{MembershipPlan, MembershipReconciler, Objection, Peer, Step, View};
 use holdfast_inventory::{Command, Level, MemberCommand, MemberRecords, Membership, Millis, NodeId, Stay, codec};
 
 use super::World;
@@ -16,13 +16,13 @@ use super::plan::Policy;
 use super::tally::{Fault, Seen};
 
 impl World {
-    /// The leader's steward takes its next step, if there is one. Now and then the leader dies right after it.
+    /// The leader's membership reconciler takes its next step, if there is one. Now and then the leader dies right after it.
     pub(super) fn tend(&mut self) {
         let Some(leader) = self.acting_leader().filter(|&leader| self.may_tend(leader)) else { return };
         let (records, peers) = (Arc::clone(self.nodes[leader].inventory.member_records()), self.peers(leader, None));
         let node = &mut self.nodes[leader];
         let now = node.moment(self.now);
-        let wise = node.steward.look(now, &View { leader: node.id, records: &records, peers: &peers }).step;
+        let wise = node.membership_reconciler.look(now, &View { leader: node.id, records: &records, peers: &peers }).step;
         let Some(step) = self.hasty_step(&records).or(wise) else { return };
         self.trace.note(self.now, || format!("the steward of node {}: {step}", leader + 1));
         self.take(leader, step);
@@ -40,23 +40,23 @@ impl World {
             && self.log.membership() == state.member_records().membership()
     }
 
-    /// What a leader's steward would do if these were the member records.
+    /// What a leader's membership reconciler would do if these were the member records.
     pub(super) fn plan_of(&self, leader: usize, records: &MemberRecords) -> MembershipPlan {
         let node = &self.nodes[leader];
-        node.steward.plan(node.moment(self.now), &View { leader: node.id, records, peers: &self.peers(leader, None) })
+        node.membership_reconciler.plan(node.moment(self.now), &View { leader: node.id, records, peers: &self.peers(leader, None) })
     }
 
     /// What a leader says to a command before it logs it.
     pub(super) fn vet(&self, leader: usize, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let node = &self.nodes[leader];
         let view = View { leader: node.id, records: node.inventory.member_records(), peers: &self.peers(leader, Some(command)) };
-        node.steward.vet(&view, node.inventory.level(), command, no_spare)
+        node.membership_reconciler.vet(&view, node.inventory.level(), command, no_spare)
     }
 
     /// The members as a leader knows them from their reports. The history of orders is left out: each member that is asked has it.
     fn peers(&self, leader: usize, command: Option<&MemberCommand>) -> BTreeMap<NodeId, Peer> {
         let own = &self.nodes[leader];
-        let history = Steward::needs_history(own.inventory.member_records(), command).then_some(100);
+        let history = MembershipReconciler::needs_history(own.inventory.member_records(), command).then_some(100);
         let peer = |node: &NodeId| {
             let heard = own.heard.get(node).map(|(at, applied)| (self.log.appended().0 - applied.0, self.now.since(*at)));
             let heard = if *node == own.id { Some((0, Millis(0))) } else { heard };
@@ -122,7 +122,7 @@ impl World {
     pub(super) fn transfer(&mut self, leader: usize) {
         let (node, peers) = (&self.nodes[leader], self.peers(leader, None));
         let records = node.inventory.member_records();
-        let next = node.steward.next_leader(&View { leader: node.id, records, peers: &peers }, records.membership().voters());
+        let next = node.membership_reconciler.next_leader(&View { leader: node.id, records, peers: &peers }, records.membership().voters());
         if let Some(next) = next {
             self.hand_over(leader, next);
         }

@@ -6,12 +6,12 @@
 
 use std::collections::VecDeque;
 
-use crate::desk::limits::MAX_UNREACHED_PROOFS;
+use crate::desk::limits::MAX_UNREACHED_READ_INDEXES;
 use crate::{LogIndex, Millis, Moment};
 
 /// The newest read index that this node has applied, and the read index requests in progress.
 #[derive(Debug, Default)]
-pub(super) struct Proofs {
+pub(super) struct ReadIndexes {
     /// When the request was sent for the newest read index that this node has applied.
     best: Option<Moment>,
     /// Read indexes that this node has not applied yet, each with the time of its request, oldest first.
@@ -22,14 +22,14 @@ pub(super) struct Proofs {
     pub(super) wanted: bool,
 }
 
-impl Proofs {
+impl ReadIndexes {
     /// Whether a read index shows that the state is at most `fresh_for` old at `now`.
     pub(super) fn is_fresh(&self, now: Moment, fresh_for: Millis) -> bool {
         self.best.is_some_and(|sent| now <= sent.after(fresh_for))
     }
 
     /// Whether this node has applied a read index that it requested at `since` or later.
-    pub(super) fn is_proven_since(&self, since: Moment) -> bool {
+    pub(super) fn has_read_index_since(&self, since: Moment) -> bool {
         self.best.is_some_and(|sent| sent >= since)
     }
 
@@ -46,7 +46,7 @@ impl Proofs {
         if read_index <= applied {
             return self.improve(sent);
         }
-        if self.unreached.len() < MAX_UNREACHED_PROOFS {
+        if self.unreached.len() < MAX_UNREACHED_READ_INDEXES {
             self.unreached.push_back((sent, read_index));
         }
         false
@@ -96,27 +96,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_counts_only_once_its_index_is_applied() {
-        let mut proofs = Proofs::default();
-        assert!(!proofs.answered(Moment(1_000), LogIndex(7), LogIndex(6)));
-        assert!(!proofs.is_fresh(Moment(1_001), Millis(1_000)));
-        assert!(proofs.reached(LogIndex(7)));
-        assert!(proofs.is_fresh(Moment(1_001), Millis(1_000)));
+    fn a_read_index_counts_only_once_its_index_is_applied() {
+        let mut read_indexes = ReadIndexes::default();
+        assert!(!read_indexes.answered(Moment(1_000), LogIndex(7), LogIndex(6)));
+        assert!(!read_indexes.is_fresh(Moment(1_001), Millis(1_000)));
+        assert!(read_indexes.reached(LogIndex(7)));
+        assert!(read_indexes.is_fresh(Moment(1_001), Millis(1_000)));
     }
 
     #[test]
-    fn a_proof_ends_counted_from_when_its_probe_was_sent() {
-        let mut proofs = Proofs::default();
-        assert!(proofs.answered(Moment(0), LogIndex(1), LogIndex(1)));
-        assert!(proofs.is_fresh(Moment(1_000_000), Millis(1_000)));
-        assert!(!proofs.is_fresh(Moment(1_000_001), Millis(1_000)));
+    fn a_read_index_ends_counted_from_when_its_probe_was_sent() {
+        let mut read_indexes = ReadIndexes::default();
+        assert!(read_indexes.answered(Moment(0), LogIndex(1), LogIndex(1)));
+        assert!(read_indexes.is_fresh(Moment(1_000_000), Millis(1_000)));
+        assert!(!read_indexes.is_fresh(Moment(1_000_001), Millis(1_000)));
     }
 
     #[test]
     fn one_probe_is_in_flight_at_a_time() {
-        let mut proofs = Proofs::default();
-        assert!(proofs.ask(Moment(0), Millis(100)));
-        assert!(!proofs.ask(Moment(99_999), Millis(100)));
-        assert!(proofs.ask(Moment(100_000), Millis(100)));
+        let mut read_indexes = ReadIndexes::default();
+        assert!(read_indexes.ask(Moment(0), Millis(100)));
+        assert!(!read_indexes.ask(Moment(99_999), Millis(100)));
+        assert!(read_indexes.ask(Moment(100_000), Millis(100)));
     }
 }

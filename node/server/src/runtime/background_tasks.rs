@@ -5,13 +5,16 @@ use std::sync::atomic::Ordering;
 
 use holdfast_inventory::reconcile::Report;
 use holdfast_inventory::{Command, OpenSession, SessionId, SkuId, Stay};
-use holdfast_node_http::limits::READY_PROOF_AGE;
+use holdfast_node_http::limits::READY_READ_INDEX_AGE;
 use holdfast_node_process::locks::locked;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::message::{Message, NodeReport, Refill, Reply};
 use super::readiness::lossy_link_to_leader;
-use super::{Proof, Runtime, limits};
+use super::{AppliedReadIndex, Runtime, limits};
+
+/// The module's former path. Log lines show it, and operators' log filters may name it.
+const LOG_TARGET: &str = "holdfast_node_server::runtime::errands";
 
 /// When this node last checked why it has no majority (or when it started), and the cause that it found.
 struct Warned {
@@ -115,7 +118,7 @@ impl Runtime {
         let is_applied = raft.await_applied(index, limits::AWAIT_APPLIED).await;
         self.is_behind.store(!is_applied, Ordering::Release);
         if is_applied {
-            self.proof.send_replace(Some(Proof { sent, as_of }));
+            self.last_read_index.send_replace(Some(AppliedReadIndex { sent, as_of }));
         }
     }
 
@@ -131,42 +134,42 @@ impl Runtime {
     }
 
     /// Requests a new read index if the last one is old, even without client requests, because readiness depends on it.
-    fn keep_proof(&self) {
+    fn renew_read_index(&self) {
         let now = self.clock.moment();
-        if self.proof.borrow().is_none_or(|proof| now.since(proof.sent) >= limits::PROOF_KEPT) {
+        if self.last_read_index.borrow().is_none_or(|last_read_index| now.since(last_read_index.sent) >= limits::READ_INDEX_RENEWAL_AGE) {
             self.probe_wanted.notify_one();
         }
     }
 
     /// Whether this node has recently caught up with a read index, which a quorum confirmed.
-    pub(crate) fn is_proven(&self) -> bool {
+    pub(crate) fn has_recent_read_index(&self) -> bool {
         let now = self.clock.moment();
-        self.proof.borrow().is_some_and(|proof| now.since(proof.sent) <= READY_PROOF_AGE)
+        self.last_read_index.borrow().is_some_and(|last_read_index| now.since(last_read_index.sent) <= READY_READ_INDEX_AGE)
     }
 
     /// Logs when the node loses its majority or falls behind it, and when that is over. Without a majority it logs each new cause, also if
     /// it never had one.
     fn log_majority(&self, warned: &mut Warned) {
-        let (is_proven, is_behind) = (self.is_proven(), self.is_behind.load(Ordering::Acquire));
-        let had_majority = self.had_majority.swap(is_proven, Ordering::AcqRel);
+        let (has_recent_read_index, is_behind) = (self.has_recent_read_index(), self.is_behind.load(Ordering::Acquire));
+        let had_majority = self.had_majority.swap(has_recent_read_index, Ordering::AcqRel);
         let Some(raft) = self.consensus() else { return };
         let is_due = warned.at.elapsed() >= limits::NO_MAJORITY_WARNING_EVERY;
-        match (had_majority, is_proven) {
-            (false, true) => tracing::info!("a majority of the members answers"),
+        match (had_majority, has_recent_read_index) {
+            (false, true) => tracing::info!(target: LOG_TARGET, "a majority of the members answers"),
             (true, false) if is_behind => {
-                tracing::warn!("this node is behind what a majority has committed: it sells nothing until it has caught up");
+                tracing::warn!(target: LOG_TARGET, "this node is behind what a majority has committed: it sells nothing until it has caught up");
             }
             (_, false) if had_majority || is_due && !is_behind => {
                 let cause = raft.why_no_leader();
                 if had_majority || cause != warned.cause {
-                    tracing::warn!(cause, "no majority of the members answers: this node sells nothing until one does");
+                    tracing::warn!(target: LOG_TARGET, cause, "no majority of the members answers: this node sells nothing until one does");
                 }
                 *warned = Warned { at: Instant::now(), cause };
             }
             (true, true) if is_due => {
                 warned.at = Instant::now();
                 for advice in raft.alarms().into_iter().chain(self.link_alarms(raft)) {
-                    tracing::warn!("alarm: {advice}");
+                    tracing::warn!(target: LOG_TARGET, "alarm: {advice}");
                 }
             }
             _ => {}
@@ -174,7 +177,7 @@ impl Runtime {
     }
 
     async fn report(&self) {
-        self.keep_proof();
+        self.renew_read_index();
         let refills = std::mem::take(&mut *locked(&self.refills));
         let Some(report) = self.my_report(refills.into_iter().map(|(sku, (units, needed))| Refill { sku, units, needed }).collect()) else {
             return;

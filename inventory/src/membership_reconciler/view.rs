@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::{MemberRecords, Millis, NodeId, SessionId};
 
-/// Times and bounds of the steward. These settings are local to a node and never affect `apply`.
+/// Times and bounds of the membership reconciler. These settings are local to a node and never affect `apply`.
 #[derive(Clone, Copy, Debug)]
-pub struct StewardConfig {
+pub struct MembershipReconcilerConfig {
     /// The leader's lease: a member that has not answered for longer counts as silent.
     pub lease: Millis,
     /// A member that lags by more entries than this does not count towards a majority.

@@ -7,7 +7,7 @@
 use std::fmt;
 
 use super::pending::State;
-use super::{Change, Pending, Steward, View, Wait, WayOut};
+use super::{Change, MembershipReconciler, Pending, View, Wait, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, Moment, NodeId, RecordChange};
 
 /// The smallest number of voters that tolerates the failure of one.
@@ -55,9 +55,9 @@ impl fmt::Display for Objection {
     }
 }
 
-impl Steward {
-    /// Whether the view must include how much history each member has, for the steward's next step or to [validate](Self::vet) a
-    /// command. Callers avoid fetching that needlessly, because it takes long if a member is down.
+impl MembershipReconciler {
+    /// Whether the view must include how much history each member has, for the membership reconciler's next step or to
+    /// [validate](Self::vet) a command. Callers avoid fetching that needlessly, because it takes long if a member is down.
     pub fn needs_history(records: &MemberRecords, command: Option<&MemberCommand>) -> bool {
         match command {
             None

@@ -74,7 +74,7 @@ fn a_replacement_that_is_lost_before_it_votes_is_removed_at_once_at_any_level() 
     assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(Level::L2_MEMBERS));
 }
 
-/// The steward's step for node 4 is logged after the operator has taken that replacement back and begun the next one.
+/// The membership reconciler's step for node 4 is logged after the operator has taken that replacement back and begun the next one.
 #[test]
 fn the_older_rules_stay_and_the_level_rises_where_they_leave_no_way_out() {
     let records = replacing().after(&MemberCommand::Remove { node: NEW }).unwrap();

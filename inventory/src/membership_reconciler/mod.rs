@@ -1,10 +1,12 @@
-//! The leader's steward: makes the Raft membership follow the [`MemberRecords`](crate::MemberRecords), one step at a time. Sans-IO.
+//! The leader's membership reconciler: makes the Raft membership follow the [`MemberRecords`](crate::MemberRecords), one step at a time.
+//! Sans-IO.
 //!
-//! [`Steward::look`] compares the desired membership with the actual one, and returns the next step and what the other changes wait
-//! for. The steward keeps no state that a new leader would need, so the next leader completes a change whose leader died.
+//! [`MembershipReconciler::look`] compares the desired membership with the actual one, and returns the next step and what the other changes
+//! wait for. The membership reconciler keeps no state that a new leader would need, so the next leader completes a change whose leader
+//! died.
 //!
 //! Safety: `apply` admits one change of votes at a time, plus removals. Raft uses a new set of voters from the moment it is logged, and
-//! does not check whether that is safe. So the steward checks three things before it changes votes:
+//! does not check whether that is safe. So the membership reconciler checks three things before it changes votes:
 //!
 //! * A majority of the old voters and a majority of the new voters have responded within the leader's lease, and have nearly caught up
 //!   with its log. Otherwise nothing might ever commit again.
@@ -88,7 +90,7 @@ impl fmt::Display for Step {
     }
 }
 
-/// The steward's decision: the next step, and the changes that have to wait.
+/// The membership reconciler's decision: the next step, and the changes that have to wait.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MembershipPlan {
     /// The next step; none if there is nothing to do now.
@@ -109,17 +111,17 @@ impl MembershipPlan {
     }
 }
 
-/// Drives membership changes. Every node has a steward, but only that of the leader does anything.
+/// Drives membership changes. Every node has a membership reconciler, but only that of the leader does anything.
 #[derive(Debug)]
-pub struct Steward {
-    config: StewardConfig,
+pub struct MembershipReconciler {
+    config: MembershipReconcilerConfig,
     /// For each drained or leaving member, when this leader first saw that it should stop selling.
     unwanted: BTreeMap<NodeId, Moment>,
 }
 
-impl Steward {
-    /// A steward that has seen nothing yet.
-    pub fn new(config: StewardConfig) -> Self {
+impl MembershipReconciler {
+    /// A membership reconciler that has seen nothing yet.
+    pub fn new(config: MembershipReconcilerConfig) -> Self {
         Self { config, unwanted: BTreeMap::new() }
     }
 
@@ -137,7 +139,7 @@ impl Steward {
         self.plan(now, view)
     }
 
-    /// Like [`Steward::look`] for member records that are not applied yet, to find out whether a change could be completed.
+    /// Like [`MembershipReconciler::look`] for member records that are not applied yet, to find out whether a change could be completed.
     pub fn plan(&self, now: Moment, view: &View<'_>) -> MembershipPlan {
         let mut plan = MembershipPlan::default();
         if view.records.membership().is_joint() && !planted::is(Planted::StayJoint) {

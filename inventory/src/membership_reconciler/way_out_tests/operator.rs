@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::states::{LOST, WELL, join, short, steward, taken};
-use crate::steward::{MembershipPlan, Objection, Peer, Pending, Step, Steward, View, WayOut};
+use super::states::{LOST, WELL, join, membership_reconciler, short, taken};
+use crate::membership_reconciler::{MembershipPlan, MembershipReconciler, Objection, Peer, Pending, Step, View, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, Moment, NodeId, RecordChange, Stay};
 
 /// After more refusals than this, the advice is assumed to go in circles.
 const MOST_REFUSALS: usize = 24;
-/// More steward steps than any combination of changes needs.
+/// More membership reconciler steps than any combination of changes needs.
 const MOST_STEPS: usize = 100;
 
 /// The failure that the operator must recover from.
@@ -123,20 +123,20 @@ impl Operator {
     fn peers(&self, command: Option<&MemberCommand>) -> BTreeMap<NodeId, Peer> {
         let (members, lost) = (&self.records.membership().members, &self.trouble.lost);
         let is_awaited = self.trouble.has_gap && members.iter().any(|node| lost.contains(node) && !self.records.shall_go(*node));
-        let history = Steward::needs_history(&self.records, command).then_some(if is_awaited { 90 } else { 100 });
+        let history = MembershipReconciler::needs_history(&self.records, command).then_some(if is_awaited { 90 } else { 100 });
         members.iter().map(|node| (*node, if lost.contains(node) { LOST } else { Peer { history, ..WELL } })).collect()
     }
 
     pub(super) fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let view = View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(Some(command)) };
-        steward().vet(&view, self.level, command, no_spare)
+        membership_reconciler().vet(&view, self.level, command, no_spare)
     }
 
     fn plan(&self) -> MembershipPlan {
-        steward().plan(Moment(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
+        membership_reconciler().plan(Moment(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
     }
 
-    /// Lets the steward work until it has no further step. Returns whether it took any.
+    /// Lets the membership reconciler work until it has no further step. Returns whether it took any.
     fn wait(&mut self) -> Result<bool, &'static str> {
         for count in 0..MOST_STEPS {
             match self.plan().step {

@@ -1,12 +1,13 @@
-//! The steward reaches what the operators want from any state, and never changes two votes at once.
+//! The membership reconciler reaches what the operators want from any state, and never changes two votes at once.
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::steward::{MembershipPlan, Peer, Step, Steward, StewardConfig, View, Wait};
+use holdfast_inventory::membership_reconciler::{MembershipPlan, MembershipReconciler, MembershipReconcilerConfig, Peer, Step, View, Wait};
 use holdfast_inventory::*;
 use proptest::prelude::*;
 
-const CONFIG: StewardConfig = StewardConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(5_000), rest: Millis(2_000) };
+const CONFIG: MembershipReconcilerConfig =
+    MembershipReconcilerConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(5_000), rest: Millis(2_000) };
 /// More than any sequence of changes needs.
 const MOST_STEPS: usize = 200;
 
@@ -15,7 +16,7 @@ const HEALTHY: Peer = Peer { behind: 0, silent: Some(Millis(0)), history: Some(1
 /// A cluster whose leader dies at any step.
 struct Cluster {
     state: Inventory,
-    steward: Steward,
+    membership_reconciler: MembershipReconciler,
     leader: NodeId,
     now: Moment,
     /// Members that are not as they should be.
@@ -24,8 +25,13 @@ struct Cluster {
 
 impl Cluster {
     fn new(voters: u64) -> Self {
-        let mut cluster =
-            Self { state: Inventory::new(), steward: Steward::new(CONFIG), leader: NodeId(1), now: Moment(0), troubled: BTreeMap::new() };
+        let mut cluster = Self {
+            state: Inventory::new(),
+            membership_reconciler: MembershipReconciler::new(CONFIG),
+            leader: NodeId(1),
+            now: Moment(0),
+            troubled: BTreeMap::new(),
+        };
         let members: Vec<NodeId> = (1..=voters).map(NodeId).collect();
         cluster.entry(&Entry::Members(members.clone().into()));
         cluster.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([1; 16]) }));
@@ -67,7 +73,7 @@ impl Cluster {
 
     fn look(&mut self) -> MembershipPlan {
         let peers = self.peers();
-        self.steward.look(self.now, &View { leader: self.leader, records: self.state.member_records(), peers: &peers })
+        self.membership_reconciler.look(self.now, &View { leader: self.leader, records: self.state.member_records(), peers: &peers })
     }
 
     fn take(&mut self, step: Step) {
@@ -114,10 +120,10 @@ impl Cluster {
     /// A new leader has seen nothing yet.
     fn lead(&mut self, node: NodeId) {
         self.leader = node;
-        self.steward = Steward::new(CONFIG);
+        self.membership_reconciler = MembershipReconciler::new(CONFIG);
     }
 
-    /// Lets the steward work until it has nothing to do.
+    /// Lets the membership reconciler work until it has nothing to do.
     fn settle(&mut self) {
         for _ in 0..MOST_STEPS {
             match self.look().step {
@@ -251,9 +257,9 @@ fn nobody_is_advised_to_remove_a_dead_voter_while_its_replacement_catches_up() {
     cluster.troubled.insert(NodeId(4), Peer { behind: 1_000_000, ..HEALTHY });
     cluster.join(4, false, Some(3));
     let advice = |cluster: &mut Cluster| cluster.look().pending.iter().find(|pending| pending.node == NodeId(2)).unwrap().way_out();
-    assert_eq!(advice(&mut cluster), steward::WayOut::Remove(NodeId(4)), "only if the new node is lost");
+    assert_eq!(advice(&mut cluster), membership_reconciler::WayOut::Remove(NodeId(4)), "only if the new node is lost");
     cluster.take(Step::AddLearner(NodeId(4)));
-    assert_eq!(advice(&mut cluster), steward::WayOut::Wait);
+    assert_eq!(advice(&mut cluster), membership_reconciler::WayOut::Wait);
 }
 
 #[test]
@@ -341,7 +347,7 @@ fn a_member_that_has_returned_its_units_needs_less_time() {
 #[cfg(feature = "planted-bugs")]
 #[test]
 #[ignore = "plants bugs"]
-fn every_planted_bug_of_the_steward_is_caught() {
+fn every_planted_bug_of_the_membership_reconciler_is_caught() {
     use planted::{Planted, not_caught, plant};
     assert_eq!(not_caught(plant, &[(Planted::StayJoint, what_is_wanted_is_reached_from_any_state as fn(), "still joint")]), []);
 }

@@ -1,12 +1,12 @@
-//! The steward's changes of the set of voters, and the conditions under which they are safe.
+//! The membership reconciler's changes of the set of voters, and the conditions under which they are safe.
 
-use super::{Change, MembershipPlan, Step, Steward, View, Wait};
+use super::{Change, MembershipPlan, MembershipReconciler, Step, View, Wait};
 use crate::{NodeId, Stay};
 
 /// The percentage that means that a member has all history.
 const WHOLE: u8 = 100;
 
-impl Steward {
+impl MembershipReconciler {
     /// Changes the vote of the first member for which that is possible. There may be several candidates: after a replacement was
     /// reverted halfway, two votes differ from their records, and one of those members may be dead.
     pub(super) fn change_votes(&self, view: &View<'_>, plan: &mut MembershipPlan) {

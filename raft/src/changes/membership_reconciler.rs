@@ -1,4 +1,4 @@
-//! The task that carries out the steward's steps while this node leads.
+//! The task that carries out the membership reconciler's steps while this node leads.
 //!
 //! Each step writes one membership entry, and names the membership on which it was decided: openraft refuses it if that is not the last one
 //! any more, or if no majority is common to both. openraft's own change of voters is not used. It writes two entries, the second one by the
@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use holdfast_inventory::steward::{Step, Steward};
+use holdfast_inventory::membership_reconciler::{MembershipReconciler, Step};
 use holdfast_inventory::{Command, Level, MemberCommand, NodeId, codec};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{EntryPayload, Precondition};
@@ -18,24 +18,27 @@ use crate::types::{Membership, StoredMembership, to_state_membership};
 use crate::weak_node::WeakNode;
 use crate::{LeaderView, MemberError, PeerNode, RaftNode, limits};
 
+/// The module's former path. Log lines show it, and operators' log filters may name it.
+const LOG_TARGET: &str = "holdfast_raft::changes::steward";
+
 /// Runs until the node stops.
 pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, mut records: watch::Receiver<Known>) {
     loop {
         let led = *leader.borrow_and_update();
         if led.is_self {
-            let Some(mut steward) = node.upgrade().map(|node| node.steward()) else { return };
+            let Some(mut membership_reconciler) = node.upgrade().map(|node| node.membership_reconciler()) else { return };
             let (mut has_caught_up, mut last) = (false, None);
             while *leader.borrow() == led {
                 let Some(node) = node.upgrade() else { return };
                 has_caught_up = has_caught_up || node.has_caught_up().await;
                 if has_caught_up {
-                    node.tend(&mut steward, &mut last).await;
+                    node.tend(&mut membership_reconciler, &mut last).await;
                 }
                 // Release the handle before waiting. Otherwise this task would keep a dropped node alive.
                 drop(node);
                 tokio::select! {
                     Ok(()) = records.changed() => {}
-                    () = tokio::time::sleep(Duration::from_millis(limits::STEWARD_EVERY_MS)) => {}
+                    () = tokio::time::sleep(Duration::from_millis(limits::RECONCILE_MEMBERSHIP_EVERY_MS)) => {}
                 }
             }
         } else if leader.changed().await.is_err() {
@@ -53,8 +56,9 @@ impl RaftNode {
         }
     }
 
-    /// Carries out the steward's next step, if there is one. `last` is the previous step, so that a retry is not logged again.
-    async fn tend(&self, steward: &mut Steward, last: &mut Option<Step>) {
+    /// Carries out the membership reconciler's next step, if there is one. `last` is the previous step, so that a retry is not logged
+    /// again.
+    async fn tend(&self, membership_reconciler: &mut MembershipReconciler, last: &mut Option<Step>) {
         if self.level() < Level::L2_MEMBERS {
             return;
         }
@@ -65,15 +69,15 @@ impl RaftNode {
             return;
         }
         let look = self.look(records).await;
-        let plan = steward.look(self.moment(), &look.view());
+        let plan = membership_reconciler.look(self.moment(), &look.view());
         if let Some(step) = plan.step.as_ref().filter(|step| Some(*step) != last.as_ref()) {
-            tracing::info!("changing the members: {step}");
+            tracing::info!(target: LOG_TARGET, "changing the members: {step}");
         }
         last.clone_from(&plan.step);
         if let Some(step) = plan.step {
-            // After a timeout, the next round of the steward finds out whether the step took effect.
+            // After a timeout, the next round of the membership reconciler finds out whether the step took effect.
             let taken = tokio::time::timeout(Duration::from_millis(limits::STEP_MS), self.take(&step, &membership)).await;
-            tracing::debug!(%step, done = matches!(taken, Ok(true)), "changing the members");
+            tracing::debug!(target: LOG_TARGET, %step, done = matches!(taken, Ok(true)), "changing the members");
         }
     }
 
@@ -93,18 +97,18 @@ impl RaftNode {
                 return self.propose(codec::encode(&arrived).into()).await.is_ok();
             }
             Step::HandOver(node) => {
-                // The steward knows nothing about links and disks, so fall back to the best voter if its choice is unfit.
+                // The membership reconciler knows nothing about links and disks, so fall back to the best voter if its choice is unfit.
                 return match self.hand_over(Some(*node)).await {
                     Err(MemberError::NoNextLeader { .. }) => self.hand_over(None).await.is_ok(),
                     handed => handed.is_ok(),
                 };
             }
         }
-        // Fails only if a voter is not a member, which the steward never proposes.
+        // Fails only if a voter is not a member, which the membership reconciler never proposes.
         let Ok(next) = Membership::new(voters, members) else { return false };
         let decided_on = Precondition::LastMembershipLogId { last_membership_log_id: *now.log_id() };
         let written = self.0.consensus.append_membership(next, EntryPayload::Blank, [decided_on]).await;
-        written.inspect_err(|error| tracing::debug!(%error, "the membership was not changed")).is_ok()
+        written.inspect_err(|error| tracing::debug!(target: LOG_TARGET, %error, "the membership was not changed")).is_ok()
     }
 
     /// A new member as Raft knows it.
