@@ -8,7 +8,7 @@
 //! * Conservation (`stock = pool + Σ slice + held + confirmed` for each SKU) is asserted after every command, also in release builds.
 //!
 //! *Architecture invariant:* nothing here does IO, reads a clock, draws a random number or spawns a task. Time comes in as a [`Stamp`] on
-//! the log entry (state) or as a [`Moment`] argument (Desk). No iteration order of a hash map reaches state, snapshots or digest.
+//! the log entry (state) or as a [`MonotonicTime`] argument (Desk). No iteration order of a hash map reaches state, snapshots or digest.
 //!
 //! | module | holds |
 //! |---|---|
@@ -76,7 +76,7 @@ mod with;
 pub use access::*;
 pub use buyer_name::BuyerName;
 pub use command::*;
-pub use desk::{Answer, Ask, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, Records, SessionNow, SkuDemand};
+pub use desk::{Answer, BuyerRequest, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, Records, SessionNow, SkuDemand};
 pub use event::*;
 pub use gaps::*;
 pub use ids::*;

@@ -15,7 +15,7 @@ pub struct Millis(pub u64);
 
 /// A node's monotonic time: microseconds since its process started. Meaningless on other nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Moment(pub u64);
+pub struct MonotonicTime(pub u64);
 
 impl Add<Millis> for Stamp {
     type Output = Stamp;
@@ -43,15 +43,15 @@ impl Stamp {
     }
 }
 
-impl Moment {
+impl MonotonicTime {
     /// This moment plus `millis`.
     #[must_use]
-    pub fn after(self, millis: Millis) -> Moment {
-        Moment(self.0.saturating_add(millis.0.saturating_mul(1000)))
+    pub fn after(self, millis: Millis) -> MonotonicTime {
+        MonotonicTime(self.0.saturating_add(millis.0.saturating_mul(1000)))
     }
 
     /// Milliseconds from `earlier` to this moment, rounded down; zero if `earlier` is later.
-    pub fn since(self, earlier: Moment) -> Millis {
+    pub fn since(self, earlier: MonotonicTime) -> Millis {
         Millis(self.0.saturating_sub(earlier.0) / 1000)
     }
 }

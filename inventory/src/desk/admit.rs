@@ -8,13 +8,13 @@ use crate::desk::changes::Change;
 use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
 use crate::desk::sales::certain_refusal;
-use crate::desk::{Answer, Ask, ClusterTime, Desk, Effect, Records};
+use crate::desk::{Answer, BuyerRequest, ClusterTime, Desk, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{BuyerHash, Line, Moment, Refusal, Request, SaleState, SkuView, Stamp};
+use crate::{BuyerHash, Line, MonotonicTime, Refusal, Request, SaleState, SkuView, Stamp};
 
 impl<W> Desk<W> {
     /// Admits a buyer's request. `waiter` gets exactly one response, now or later.
-    pub fn admit(&mut self, now: Moment, time: ClusterTime, ask: Ask, waiter: W, records: &impl Records) {
+    pub fn admit(&mut self, now: MonotonicTime, time: ClusterTime, ask: BuyerRequest, waiter: W, records: &impl Records) {
         self.begin(records);
         if self.is_draining() {
             self.effects.push(Effect::Answer(waiter, Answer::Draining));
@@ -56,7 +56,7 @@ impl<W> Desk<W> {
     }
 
     /// Responds with a refusal at once, without a log entry, and renews the read index if it will expire soon.
-    fn refuse_early(&mut self, now: Moment, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
+    fn refuse_early(&mut self, now: MonotonicTime, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
         if self.read_indexes.is_ageing(now, self.config.fresh_for) {
             self.probe(now);
         }
@@ -65,7 +65,7 @@ impl<W> Desk<W> {
 
     /// Looks for a refusal that does not depend on the remaining units. Returns `None` without a recent read index, because the
     /// settings and the buyer's units may have changed.
-    fn screen(&mut self, now: Moment, time: ClusterTime, pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
+    fn screen(&mut self, now: MonotonicTime, time: ClusterTime, pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         if !self.is_fresh(now) {
             return None;
         }
@@ -86,10 +86,10 @@ impl<W> Desk<W> {
     /// Returns the refusal that `apply` would give for an order's lines, ignoring a shortage of units.
     fn line_refusal(&mut self, between: (Stamp, Stamp), pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         let written = pending.order()?.lines.len();
-        let refusals = pending.lines().enumerate().filter_map(|(at, line)| match self.shelves.load(line.sku, self.generation, records) {
+        let refusals = pending.lines().enumerate().filter_map(|(at, line)| match self.sku_cache.load(line.sku, self.generation, records) {
             None => Some(Refusal::UnknownSku { sku: line.sku }),
-            Some(shelf) if shelf.view.is_sale && at < written => Some(Refusal::NotGoods { sku: line.sku }),
-            Some(shelf) => sale_refusal(&shelf.view, between).or_else(|| limit_refusal(&shelf.view, *line, pending.ask.buyer, records)),
+            Some(cached) if cached.view.is_sale && at < written => Some(Refusal::NotGoods { sku: line.sku }),
+            Some(cached) => sale_refusal(&cached.view, between).or_else(|| limit_refusal(&cached.view, *line, pending.ask.buyer, records)),
         });
         // Among refusals of equal precedence, that of the first order line wins.
         refusals.min_by_key(Refusal::precedence)

@@ -12,11 +12,11 @@ use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, DeskConfig, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{LogIndex, MAX_CHANGES, MAX_SCAN_WORDS, Moment, NodeId, OrderRef, Seq, Status};
+use crate::{LogIndex, MAX_CHANGES, MAX_SCAN_WORDS, MonotonicTime, NodeId, OrderRef, Seq, Status};
 
 impl<W> Desk<W> {
     /// Handles a change of leader. The batch in flight is proposed to the new leader at once, because the old one may have lost it.
-    pub fn leader_changed(&mut self, now: Moment, leader: Option<NodeId>) {
+    pub fn leader_changed(&mut self, now: MonotonicTime, leader: Option<NodeId>) {
         self.leader = leader;
         if leader.is_none() {
             return;
@@ -37,7 +37,7 @@ impl<W> Desk<W> {
 
     /// Handles a proposal that was refused or whose connection was lost. The batch may be in the log anyway, so the Desk only schedules
     /// an early resend.
-    pub fn proposal_refused(&mut self, now: Moment) {
+    pub fn proposal_refused(&mut self, now: MonotonicTime) {
         let soon = now.after(self.config.resend_after_refusal);
         if let Some(flight) = &mut self.flight {
             flight.resend_at = flight.resend_at.min(soon);
@@ -45,7 +45,7 @@ impl<W> Desk<W> {
     }
 
     /// Handles the response to the read index request that was sent at `sent`. A quorum must have confirmed the leader.
-    pub fn fresh(&mut self, now: Moment, sent: Moment, read_index: LogIndex, records: &impl Records) {
+    pub fn fresh(&mut self, now: MonotonicTime, sent: MonotonicTime, read_index: LogIndex, records: &impl Records) {
         self.begin(records);
         let sent = if planted::is(Planted::ProofFromItsAnswer) { now } else { sent };
         // Compare with the last entry passed to this Desk, not with the state: the Desk's cached views may be older than the state.
@@ -56,21 +56,21 @@ impl<W> Desk<W> {
     }
 
     /// Re-evaluates the waiting requests after a newer read index has confirmed that the state is fresh.
-    pub(super) fn on_read_index(&mut self, now: Moment, records: &impl Records) {
+    pub(super) fn on_read_index(&mut self, now: MonotonicTime, records: &impl Records) {
         self.open_session(now);
         self.pump_all(now, records);
         self.empty_lobby(now, records);
     }
 
     /// Requests a read index from the leader, unless a request is outstanding.
-    pub(super) fn probe(&mut self, now: Moment) {
+    pub(super) fn probe(&mut self, now: MonotonicTime) {
         if self.leader.is_some() && self.read_indexes.ask(now, self.config.probe_again) {
             self.effects.push(Effect::Probe);
         }
     }
 
     /// Sends the next batch if none is in flight and the batch has enough requests or has waited long enough.
-    pub(super) fn launch(&mut self, now: Moment) {
+    pub(super) fn launch(&mut self, now: MonotonicTime) {
         let Some((session, seq)) = self.standing.next_batch() else { return };
         if self.in_flight() > 0 || self.leader.is_none() || self.forming.is_empty() {
             return;
@@ -122,7 +122,7 @@ impl<W> Desk<W> {
     }
 
     /// Proposes the batch in flight once more, byte for byte.
-    pub(super) fn propose_again(&mut self, now: Moment) {
+    pub(super) fn propose_again(&mut self, now: MonotonicTime) {
         let Some(flight) = &mut self.flight else { return };
         flight.resend_at = now.after(flight.backoff);
         flight.backoff.0 = (flight.backoff.0 * 2).min(self.config.resend_at_most.0);
@@ -148,13 +148,13 @@ impl<W> Desk<W> {
     }
 
     /// The time at which the next batch is sent even if fewer requests than expected have arrived.
-    pub(super) fn launch_at(&self) -> Option<Moment> {
+    pub(super) fn launch_at(&self) -> Option<MonotonicTime> {
         let waits = self.in_flight() == 0 && !self.forming.is_empty() && self.leader.is_some() && self.session().is_some();
         waits.then_some(self.launch_rule.gather_until)
     }
 
     /// The time at which the batch in flight is proposed again.
-    pub(super) fn resend_at(&self) -> Option<Moment> {
+    pub(super) fn resend_at(&self) -> Option<MonotonicTime> {
         self.leader?;
         self.flight.as_ref().map(|flight| flight.resend_at)
     }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
-use crate::{Batch, Command, Line, Millis, Moment, OrderRequest, Request, Seq, SessionId, Transition, codec, plain_batch};
+use crate::{Batch, Command, Line, Millis, MonotonicTime, OrderRequest, Request, Seq, SessionId, Transition, codec, plain_batch};
 
 /// A batch that was proposed and that this node has not applied yet.
 pub(super) struct Flight<W> {
@@ -14,7 +14,7 @@ pub(super) struct Flight<W> {
     pub(super) items: Vec<Pending<W>>,
     /// Whether the batch was full, so that some queued requests had to wait for the next one.
     pub(super) is_cut: bool,
-    pub(super) resend_at: Moment,
+    pub(super) resend_at: MonotonicTime,
     pub(super) backoff: Millis,
 }
 
@@ -69,7 +69,7 @@ mod tests {
     use std::borrow::Cow;
 
     use super::*;
-    use crate::desk::{Ask, ClusterTime, Desk, DeskConfig};
+    use crate::desk::{BuyerRequest, ClusterTime, Desk, DeskConfig};
     use crate::{
         ChangePlace, Content, Incarnation, Join, Lines, LogIndex, MAX_BUYER_BYTES, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES,
         MAX_REFERENCE_CHARS, NodeId, OrderOptions, OrderRef, Part, PlaceChange, PlaceRef, SkuId, Stamp, Ticket,
@@ -78,8 +78,8 @@ mod tests {
     const HUGE: Stamp = Stamp(u64::MAX);
 
     fn pending(request: Request<'static>) -> Pending<()> {
-        let ask = Ask { request, key: None, fingerprint: None, buyer: None };
-        Pending::new(Moment(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), ask, None, ())
+        let ask = BuyerRequest { request, key: None, fingerprint: None, buyer: None };
+        Pending::new(MonotonicTime(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), ask, None, ())
     }
 
     fn lines(count: u32) -> Lines {

@@ -16,15 +16,15 @@
 
 use crate::desk::DeskConfig;
 use crate::desk::limits::{GATHER_ALL_AT_MOST, GATHER_ALL_STREAK};
-use crate::{Millis, Moment};
+use crate::{Millis, MonotonicTime};
 
 /// How many requests a batch waits for, and how long.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LaunchRule {
     expected: usize,
-    pub(super) gather_until: Moment,
+    pub(super) gather_until: MonotonicTime,
     /// When the last batch was sent, and whether it had the expected number of requests.
-    launched: (Moment, bool),
+    launched: (MonotonicTime, bool),
     /// Number of requests that the last batch answered, plus those that were queued at that time.
     buyers: usize,
     /// For how many consecutive batches `buyers` has stayed the same.
@@ -37,8 +37,8 @@ impl Default for LaunchRule {
     fn default() -> Self {
         Self {
             expected: 1,
-            gather_until: Moment(0),
-            launched: (Moment(0), false),
+            gather_until: MonotonicTime(0),
+            launched: (MonotonicTime(0), false),
             buyers: 0,
             streak: 0,
             streak_needed: 2,
@@ -48,17 +48,17 @@ impl Default for LaunchRule {
 }
 
 impl LaunchRule {
-    pub(super) fn allows(&self, now: Moment, forming: usize) -> bool {
+    pub(super) fn allows(&self, now: MonotonicTime, forming: usize) -> bool {
         forming >= self.expected || now >= self.gather_until
     }
 
     /// Records that a batch of `requests` requests was sent.
-    pub(super) fn batch_left(&mut self, now: Moment, requests: usize) {
+    pub(super) fn batch_left(&mut self, now: MonotonicTime, requests: usize) {
         self.launched = (now, requests >= self.expected);
     }
 
     /// Computes how many requests the next batch waits for, and until when.
-    pub(super) fn batch_completed(&mut self, now: Moment, buyers: usize, config: &DeskConfig) {
+    pub(super) fn batch_completed(&mut self, now: MonotonicTime, buyers: usize, config: &DeskConfig) {
         let (launched_at, had_all) = self.launched;
         let repeats = buyers == self.buyers;
         self.buyers = buyers;
@@ -90,13 +90,13 @@ mod tests {
     /// A test fixture that simulates batches whose commits take `commit`.
     struct Rig {
         rule: LaunchRule,
-        now: Moment,
+        now: MonotonicTime,
         commit: Millis,
     }
 
     impl Rig {
         fn new(commit: u64) -> Self {
-            Self { rule: LaunchRule::default(), now: Moment(0), commit: Millis(commit) }
+            Self { rule: LaunchRule::default(), now: MonotonicTime(0), commit: Millis(commit) }
         }
 
         /// Commits a batch of `sent` requests while `late` more arrive. Returns how many requests the next batch waits for, and how
@@ -113,9 +113,9 @@ mod tests {
     fn a_part_of_those_answered_and_waiting_is_waited_for() {
         let mut rig = Rig::new(8);
         rig.cycle(60, 40);
-        assert!(!rig.rule.allows(Moment(9_999), 89));
-        assert!(rig.rule.allows(Moment(8_000), 90));
-        assert!(rig.rule.allows(Moment(10_000), 1), "it gathers no longer than allowed");
+        assert!(!rig.rule.allows(MonotonicTime(9_999), 89));
+        assert!(rig.rule.allows(MonotonicTime(8_000), 90));
+        assert!(rig.rule.allows(MonotonicTime(10_000), 1), "it gathers no longer than allowed");
     }
 
     #[test]

@@ -16,7 +16,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `ask`, `records`, `config` | requests, responses and effects; what a Desk reads of the state; its configuration |
+//! | `messages`, `records`, `config` | requests, responses and effects; what a Desk reads of the state; its configuration |
 //! | `admit` | a new request: early refusals, bounds |
 //! | `place` | where a request goes: the next batch, the queue of a SKU, the wait for a session, or a refusal |
 //! | `sales` | orders in a sale or a presale |
@@ -27,13 +27,9 @@
 //! | `session` | opening and losing the session; snapshots |
 //! | `refill` | asking the leader for units, giving them back, drain |
 //! | `wake` | the timers |
-//! | `shelf`, `rate`, `read_indexes`, `keys`, `pending`, `flight` | the Desk's data structures |
-
-// Clippy finds `shelf` too similar to `self`, but it is the name of the Desk's data for one SKU.
-#![allow(clippy::similar_names)]
+//! | `sku_cache`, `rate`, `read_indexes`, `keys`, `pending`, `flight` | the Desk's data structures |
 
 mod admit;
-mod ask;
 mod batch;
 mod changes;
 mod config;
@@ -42,6 +38,7 @@ mod flight;
 mod gather;
 mod keys;
 pub mod limits;
+mod messages;
 mod outcomes;
 mod pending;
 mod place;
@@ -53,18 +50,18 @@ mod sales;
 mod seats;
 mod session;
 mod settle;
-mod shelf;
+mod sku_cache;
 mod wake;
 
-pub use ask::*;
 pub use config::*;
 pub use demand::*;
+pub use messages::*;
 pub use records::*;
 
 use std::collections::{BTreeSet, VecDeque};
 
 use crate::planted::{self, Planted};
-use crate::{Attempt, LogIndex, Moment, NodeId, SessionId, SkuId, Stamp};
+use crate::{Attempt, LogIndex, MonotonicTime, NodeId, SessionId, SkuId, Stamp};
 use flight::Flight;
 use gather::LaunchRule;
 use keys::KeysInProgress;
@@ -74,7 +71,7 @@ use refill::Drain;
 use seats::KnownRooms;
 use session::Standing;
 use settle::Settling;
-use shelf::Shelves;
+use sku_cache::SkuCache;
 
 /// One node's Desk: it admits requests and sends them in batches. `W` identifies a caller that waits for a response.
 ///
@@ -90,7 +87,7 @@ pub struct Desk<W> {
     applied: (LogIndex, Stamp),
     standing: Standing,
     keys: KeysInProgress,
-    shelves: Shelves<W>,
+    sku_cache: SkuCache<W>,
     rooms: KnownRooms,
     /// Incremented at each change of session and each installed snapshot, which invalidates all cached SKU views.
     generation: u64,
@@ -109,9 +106,9 @@ pub struct Desk<W> {
     /// Number of requests that wait for units, a read index or a session.
     waiting: usize,
     /// No request expires before this time.
-    next_expiry: Moment,
+    next_expiry: MonotonicTime,
     /// When waiting requests are next re-evaluated, even if no entry is applied.
-    next_pump: Moment,
+    next_pump: MonotonicTime,
     drain: Drain,
     /// Whether the node shuts down.
     is_stopping: bool,
@@ -130,7 +127,7 @@ impl<W> Desk<W> {
             applied: (LogIndex(0), Stamp(0)),
             standing: Standing::new(),
             keys: KeysInProgress::default(),
-            shelves: Shelves::new(),
+            sku_cache: SkuCache::new(),
             rooms: KnownRooms::default(),
             generation: 0,
             hungry: BTreeSet::new(),
@@ -142,8 +139,8 @@ impl<W> Desk<W> {
             launch_rule: LaunchRule::default(),
             read_indexes: ReadIndexes::default(),
             waiting: 0,
-            next_expiry: Moment(u64::MAX),
-            next_pump: Moment(0),
+            next_expiry: MonotonicTime(u64::MAX),
+            next_pump: MonotonicTime(0),
             drain: Drain::No,
             is_stopping: false,
             is_out_of_space: false,
@@ -185,7 +182,7 @@ impl<W> Desk<W> {
 
     /// Units of a SKU that are admitted or being returned, still without an outcome.
     pub fn provisional(&self, sku: SkuId) -> u64 {
-        self.shelves.get(sku).map_or(0, |shelf| shelf.provisional)
+        self.sku_cache.get(sku).map_or(0, |cached| cached.provisional)
     }
 
     /// Number of idempotency keys whose requests have no response yet.
@@ -194,23 +191,23 @@ impl<W> Desk<W> {
     }
 
     /// Whether a read index shows that the local state is at most [`fresh_for`](DeskConfig::fresh_for) old.
-    pub fn is_fresh(&self, now: Moment) -> bool {
+    pub fn is_fresh(&self, now: MonotonicTime) -> bool {
         self.read_indexes.is_fresh(now, self.config.fresh_for) || planted::is(Planted::SoldOutWhileCutOff)
     }
 
     /// Sales per SKU, for the report to the leader. Leaves out SKUs that were idle at the last call.
-    pub fn demand(&mut self, now: Moment) -> Vec<SkuDemand> {
+    pub fn demand(&mut self, now: MonotonicTime) -> Vec<SkuDemand> {
         let mut demands = Vec::new();
         let mut idle = Vec::new();
         for &sku in &self.active {
-            let Some(shelf) = self.shelves.get_mut(sku) else { continue };
-            let per_second = shelf.rate.per_second(now);
-            let wanted = shelf.waiting_units(sku);
-            if per_second == 0 && wanted == 0 && shelf.provisional == 0 {
-                shelf.active = false;
+            let Some(cached) = self.sku_cache.get_mut(sku) else { continue };
+            let per_second = cached.rate.per_second(now);
+            let wanted = cached.waiting_units(sku);
+            if per_second == 0 && wanted == 0 && cached.provisional == 0 {
+                cached.active = false;
                 idle.push(sku);
             }
-            demands.push(SkuDemand { sku, per_second, provisional: shelf.provisional, wanted });
+            demands.push(SkuDemand { sku, per_second, provisional: cached.provisional, wanted });
         }
         for sku in idle {
             self.active.remove(&sku);

@@ -1,11 +1,11 @@
 //! Processes applied entries for this node's requests. Only an applied entry or a snapshot decides a request in flight.
 
 use crate::desk::{Desk, Records};
-use crate::{Applied, BatchApplied, BatchResult, CommandOutcome, Moment, SkuId};
+use crate::{Applied, BatchApplied, BatchResult, CommandOutcome, MonotonicTime, SkuId};
 
 impl<W> Desk<W> {
     /// Tells the Desk that this node has applied an entry. Call it for every entry, in order.
-    pub fn applied(&mut self, now: Moment, applied: &Applied, records: &impl Records) {
+    pub fn applied(&mut self, now: MonotonicTime, applied: &Applied, records: &impl Records) {
         self.settle_rest(now, records);
         if applied.index > self.applied.0 {
             self.applied = (applied.index, applied.stamp);
@@ -36,15 +36,15 @@ impl<W> Desk<W> {
     fn refresh(&mut self, touched: &[SkuId], records: &impl Records) {
         let read_at = records.applied();
         for &sku in touched {
-            let Some(shelf) = self.shelves.get_mut(sku) else { continue };
+            let Some(cached) = self.sku_cache.get_mut(sku) else { continue };
             match records.view(sku) {
-                Some(view) => shelf.refresh(view, read_at, self.generation),
-                None => shelf.sku_is_gone(),
+                Some(view) => cached.refresh(view, read_at, self.generation),
+                None => cached.sku_is_gone(),
             }
         }
     }
 
-    fn batch_applied(&mut self, now: Moment, batch: &BatchApplied, records: &impl Records) {
+    fn batch_applied(&mut self, now: MonotonicTime, batch: &BatchApplied, records: &impl Records) {
         if self.session() != Some(batch.session) {
             return;
         }

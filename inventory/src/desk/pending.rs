@@ -2,18 +2,18 @@
 
 use crate::desk::changes::Change;
 use crate::desk::sales::InSale;
-use crate::desk::{Ask, ClusterTime};
-use crate::{Line, Millis, Moment, OrderRequest, Request, SkuId};
+use crate::desk::{BuyerRequest, ClusterTime};
+use crate::{Line, Millis, MonotonicTime, OrderRequest, Request, SkuId};
 
 /// A request that has no final outcome yet, or a return of units that the Desk itself has created.
 pub(super) struct Pending<W> {
-    pub(super) ask: Ask,
+    pub(super) ask: BuyerRequest,
     /// The caller that waits for the response. `None` for the Desk's own returns, and after the response "outcome unknown" was sent.
     pub(super) waiter: Option<W>,
     /// The time by which the caller must get a response, unless the request was proposed by then.
-    pub(super) deadline: Moment,
+    pub(super) deadline: MonotonicTime,
     /// When the request first began to wait for units.
-    pub(super) waits_since: Option<Moment>,
+    pub(super) waits_since: Option<MonotonicTime>,
     /// Whether the request waits for a read index rather than for units.
     pub(super) waits_for_read_index: bool,
     /// Whether the request reserves units. An ordinary order always does. A confirm of an expired hold, a replacement or an order for
@@ -26,7 +26,14 @@ pub(super) struct Pending<W> {
 }
 
 impl<W> Pending<W> {
-    pub(super) fn new(now: Moment, time: ClusterTime, ttl: Millis, ask: Ask, change: Option<Box<Change>>, waiter: W) -> Self {
+    pub(super) fn new(
+        now: MonotonicTime,
+        time: ClusterTime,
+        ttl: Millis,
+        ask: BuyerRequest,
+        change: Option<Box<Change>>,
+        waiter: W,
+    ) -> Self {
         let left = ask.request.apply_before().map_or(ttl, |stamp| (stamp - time.now).min(ttl));
         let draws = order_of(&ask.request).is_some() && change.is_none();
         Self {
@@ -43,8 +50,8 @@ impl<W> Pending<W> {
 
     /// Creates the Desk's own request to return `units` of its slice to the pool.
     pub(super) fn give_back(sku: SkuId, units: u64) -> Self {
-        let ask = Ask { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
-        let deadline = Moment(u64::MAX);
+        let ask = BuyerRequest { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
+        let deadline = MonotonicTime(u64::MAX);
         Self { ask, waiter: None, deadline, waits_since: None, waits_for_read_index: false, draws: false, in_sale: None, change: None }
     }
 

@@ -5,7 +5,7 @@
 
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records};
-use crate::{LogIndex, Moment, Refusal, SkuId, SkuView, Stamp};
+use crate::{LogIndex, MonotonicTime, Refusal, SkuId, SkuView, Stamp};
 
 /// The Desk's decision on a request, based on its cached views of the SKUs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub(super) enum Placement {
 
 impl<W> Desk<W> {
     /// Decides whether `pending` joins the next batch, waits, or is refused.
-    pub(super) fn judge(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
+    pub(super) fn judge(&mut self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Placement {
         let placement = self.judge_by_mirror(now, pending, records);
         if pending.in_sale.is_none() {
             return placement;
@@ -33,13 +33,13 @@ impl<W> Desk<W> {
 
     /// Decides from the cached SKU views. A refusal for any order line wins over a wait for an earlier line. Among several refusals,
     /// this picks the one that `apply` would give.
-    fn judge_by_mirror(&mut self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Placement {
+    fn judge_by_mirror(&mut self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Placement {
         let is_fresh = self.is_fresh(now);
         let patient = pending.waits_since.is_some_and(|since| now.since(since).0 * 2 >= self.config.refill_wait.0);
         let (mut placement, mut refused): (_, Option<Refusal>) = (Placement::Fits, None);
         for line in pending.lines() {
             let units = u64::from(line.units);
-            let Some(shelf) = self.shelves.load(line.sku, self.generation, records) else {
+            let Some(cached) = self.sku_cache.load(line.sku, self.generation, records) else {
                 if !pending.is_order() {
                     // Only `apply` may refuse a confirm of an expired hold, because that refusal may require a refund.
                     return Placement::Fits;
@@ -50,10 +50,10 @@ impl<W> Desk<W> {
                 // A lagging state may not know a new SKU yet. If the other order lines fit, `apply` decides.
                 continue;
             };
-            if shelf.sellable(patient) >= units && shelf.view.waiting == 0 {
+            if cached.sellable(patient) >= units && cached.view.waiting == 0 {
                 continue;
             }
-            match shortage(&shelf.view, units) {
+            match shortage(&cached.view, units) {
                 Some(_) if !pending.is_order() => return Placement::Fits,
                 Some(refusal) if is_fresh => {
                     refused = refused.filter(|first| first.precedence() <= refusal.precedence()).or(Some(refusal));
@@ -76,7 +76,7 @@ impl<W> Desk<W> {
     }
 
     /// Carries out a [`Placement`]. Without a session, every request that is not refused waits in `lobby` until a session opens.
-    pub(super) fn put(&mut self, now: Moment, mut pending: Pending<W>, placement: Placement) {
+    pub(super) fn put(&mut self, now: MonotonicTime, mut pending: Pending<W>, placement: Placement) {
         self.next_expiry = self.next_expiry.min(pending.deadline);
         pending.waits_for_read_index = matches!(placement, Placement::WaitForReadIndex(_));
         if pending.waits_for_read_index {
@@ -103,7 +103,7 @@ impl<W> Desk<W> {
     }
 
     /// Re-evaluates and routes a request that was admitted earlier.
-    pub(super) fn place_again(&mut self, now: Moment, mut pending: Pending<W>, records: &impl Records) {
+    pub(super) fn place_again(&mut self, now: MonotonicTime, mut pending: Pending<W>, records: &impl Records) {
         pending.follow_moves(records);
         match self.judge(now, &pending, records) {
             Placement::Refuse(refusal) => self.refuse_by_mirror(pending, refusal, records),
@@ -111,15 +111,15 @@ impl<W> Desk<W> {
         }
     }
 
-    fn queue(&mut self, now: Moment, sku: SkuId, pending: Pending<W>) {
-        let Some(shelf) = self.shelves.get_mut(sku) else {
+    fn queue(&mut self, now: MonotonicTime, sku: SkuId, pending: Pending<W>) {
+        let Some(cached) = self.sku_cache.get_mut(sku) else {
             // Unreachable, because `judge` has just cached this SKU. Keep the request in `lobby` anyway, so that it is not lost.
             self.lobby.push_back(pending);
             self.waiting += 1;
             return;
         };
         let is_for_read_index = pending.waits_for_read_index;
-        shelf.waiting.push_back(pending);
+        cached.waiting.push_back(pending);
         self.waiting += 1;
         self.hungry.insert(sku);
         self.mark_active(sku);
@@ -129,13 +129,13 @@ impl<W> Desk<W> {
     }
 
     /// Adds a request to the next batch. Its units are provisional until its outcome is known.
-    fn take(&mut self, now: Moment, pending: Pending<W>) {
+    fn take(&mut self, now: MonotonicTime, pending: Pending<W>) {
         for line in pending.lines() {
-            let Some(shelf) = self.shelves.get_mut(line.sku) else { continue };
+            let Some(cached) = self.sku_cache.get_mut(line.sku) else { continue };
             let units = u64::from(line.units);
-            shelf.provisional = shelf.provisional.saturating_add(units);
-            shelf.rate.add(now, units);
-            let (is_low, is_active) = (shelf.is_low(), shelf.active);
+            cached.provisional = cached.provisional.saturating_add(units);
+            cached.rate.add(now, units);
+            let (is_low, is_active) = (cached.is_low(), cached.active);
             if !is_active {
                 self.mark_active(line.sku);
             }
@@ -147,32 +147,32 @@ impl<W> Desk<W> {
     }
 
     fn mark_active(&mut self, sku: SkuId) {
-        if let Some(shelf) = self.shelves.get_mut(sku) {
-            shelf.active = true;
+        if let Some(cached) = self.sku_cache.get_mut(sku) {
+            cached.active = true;
             self.active.insert(sku);
         }
     }
 
     /// Re-evaluates the requests that wait for `sku`, in order. If `changed` is set, this is skipped unless the SKU's new numbers allow
     /// a request to be served or refused.
-    pub(super) fn pump(&mut self, now: Moment, sku: SkuId, changed: bool, records: &impl Records) {
+    pub(super) fn pump(&mut self, now: MonotonicTime, sku: SkuId, changed: bool, records: &impl Records) {
         let is_fresh = self.is_fresh(now);
         // A removed SKU has no view any more, but its waiting requests still need a response.
         let can_tell = self
-            .shelves
+            .sku_cache
             .load(sku, self.generation, records)
-            .is_none_or(|shelf| shelf.sellable(false) > 0 || (shelf.view.available() == 0 || shelf.view.waiting > 0) && is_fresh);
+            .is_none_or(|cached| cached.sellable(false) > 0 || (cached.view.available() == 0 || cached.view.waiting > 0) && is_fresh);
         if changed && !can_tell {
             return;
         }
-        let Some(shelf) = self.shelves.get(sku) else { return };
-        let were_units_needed = shelf.waiting_units(sku) > 0;
-        let waiting = shelf.waiting.len();
+        let Some(cached) = self.sku_cache.get(sku) else { return };
+        let were_units_needed = cached.waiting_units(sku) > 0;
+        let waiting = cached.waiting.len();
         self.hungry.remove(&sku);
         let can_refill = self.can_refill();
         // Dequeue one request at a time, so that a refill requested meanwhile counts the requests that are still in the queue.
         for _ in 0..waiting {
-            let Some(mut pending) = self.shelves.get_mut(sku).and_then(|shelf| shelf.waiting.pop_front()) else { break };
+            let Some(mut pending) = self.sku_cache.get_mut(sku).and_then(|cached| cached.waiting.pop_front()) else { break };
             self.waiting -= 1;
             if pending.deadline <= now {
                 self.give_up(now, pending, records);
@@ -197,14 +197,14 @@ impl<W> Desk<W> {
     }
 
     /// Calls [`pump`](Self::pump) for every SKU with waiting requests.
-    pub(super) fn pump_all(&mut self, now: Moment, records: &impl Records) {
+    pub(super) fn pump_all(&mut self, now: MonotonicTime, records: &impl Records) {
         for sku in self.hungry.iter().copied().collect::<Vec<_>>() {
             self.pump(now, sku, false, records);
         }
     }
 
     /// Routes the requests that waited for a session, in order. Called after a session has opened or a read index has arrived.
-    pub(super) fn empty_lobby(&mut self, now: Moment, records: &impl Records) {
+    pub(super) fn empty_lobby(&mut self, now: MonotonicTime, records: &impl Records) {
         let lobby = std::mem::take(&mut self.lobby);
         self.waiting -= lobby.len();
         for pending in lobby {
@@ -212,7 +212,7 @@ impl<W> Desk<W> {
         }
     }
 
-    fn has_waited_enough(&self, now: Moment, pending: &Pending<W>) -> bool {
+    fn has_waited_enough(&self, now: MonotonicTime, pending: &Pending<W>) -> bool {
         pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait))
     }
 
@@ -226,7 +226,7 @@ impl<W> Desk<W> {
             | Refusal::InsufficientStock { sku, .. }
             | Refusal::SoldOut { sku, .. }
             | Refusal::InLine { sku, .. }
-            | Refusal::Refilling { sku } => self.shelves.get(sku).map(|shelf| shelf.read_at),
+            | Refusal::Refilling { sku } => self.sku_cache.get(sku).map(|cached| cached.read_at),
             // These refusals were just read from the state itself, not from a cached view.
             Refusal::BuyerLimit { .. } | Refusal::Capacity { .. } | Refusal::UnknownSku { .. } | Refusal::NotGoods { .. } => {
                 Some(records.applied())
@@ -244,7 +244,7 @@ impl<W> Desk<W> {
     }
 
     /// Ends a request that was never proposed, because it expired or too many requests are waiting.
-    pub(super) fn give_up(&mut self, now: Moment, pending: Pending<W>, records: &impl Records) {
+    pub(super) fn give_up(&mut self, now: MonotonicTime, pending: Pending<W>, records: &impl Records) {
         // A leader that has confirmed no read index for a whole request lifetime is treated as absent.
         let has_leader = self.leader.is_some() && self.read_indexes.is_fresh(now, self.config.request_ttl);
         let answer = match recorded(&pending, records) {
@@ -269,8 +269,8 @@ impl<W> Desk<W> {
     /// Frees the provisional units of a request.
     pub(super) fn release_claims(&mut self, pending: &Pending<W>) {
         pending.for_each_claim(|sku, units| {
-            if let Some(shelf) = self.shelves.get_mut(sku) {
-                shelf.provisional = shelf.provisional.saturating_sub(units);
+            if let Some(cached) = self.sku_cache.get_mut(sku) {
+                cached.provisional = cached.provisional.saturating_sub(units);
             }
         });
     }

@@ -1,25 +1,25 @@
 //! A sale rate, smoothed over windows.
 
-use crate::Moment;
+use crate::MonotonicTime;
 use crate::desk::limits::RATE_WINDOW;
 
 /// Units a second over windows of [`RATE_WINDOW`]. The last closed window weighs one half, the one before a quarter, and so on.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Rate {
-    since: Moment,
+    since: MonotonicTime,
     units: u64,
     per_second: u64,
 }
 
 impl Rate {
     /// Counts `units` sold at `now`.
-    pub(super) fn add(&mut self, now: Moment, units: u64) {
+    pub(super) fn add(&mut self, now: MonotonicTime, units: u64) {
         self.close_windows(now);
         self.units = self.units.saturating_add(units);
     }
 
     /// Units a second at `now`.
-    pub(super) fn per_second(&mut self, now: Moment) -> u64 {
+    pub(super) fn per_second(&mut self, now: MonotonicTime) -> u64 {
         self.close_windows(now);
         self.per_second
     }
@@ -29,7 +29,7 @@ impl Rate {
         self.per_second
     }
 
-    fn close_windows(&mut self, now: Moment) {
+    fn close_windows(&mut self, now: MonotonicTime) {
         let windows = now.since(self.since).0 / RATE_WINDOW.0;
         if windows == 0 {
             return;
@@ -52,10 +52,10 @@ mod tests {
     fn a_steady_sale_is_measured_and_a_stopped_one_is_forgotten() {
         let mut rate = Rate::default();
         for ms in 0..2_000 {
-            rate.add(Moment(0).after(Millis(ms)), 5);
+            rate.add(MonotonicTime(0).after(Millis(ms)), 5);
         }
-        let measured = rate.per_second(Moment(0).after(Millis(2_000)));
+        let measured = rate.per_second(MonotonicTime(0).after(Millis(2_000)));
         assert!((4_500..=5_000).contains(&measured), "{measured}");
-        assert_eq!(rate.per_second(Moment(0).after(Millis(10_000))), 0);
+        assert_eq!(rate.per_second(MonotonicTime(0).after(Millis(10_000))), 0);
     }
 }

@@ -7,39 +7,39 @@
 use std::collections::VecDeque;
 
 use crate::desk::limits::MAX_UNREACHED_READ_INDEXES;
-use crate::{LogIndex, Millis, Moment};
+use crate::{LogIndex, Millis, MonotonicTime};
 
 /// The newest read index that this node has applied, and the read index requests in progress.
 #[derive(Debug, Default)]
 pub(super) struct ReadIndexes {
     /// When the request was sent for the newest read index that this node has applied.
-    best: Option<Moment>,
+    best: Option<MonotonicTime>,
     /// Read indexes that this node has not applied yet, each with the time of its request, oldest first.
-    unreached: VecDeque<(Moment, LogIndex)>,
+    unreached: VecDeque<(MonotonicTime, LogIndex)>,
     /// When the last unanswered read index request was sent.
-    asked: Option<Moment>,
+    asked: Option<MonotonicTime>,
     /// Whether a buyer's request waits for a read index.
     pub(super) wanted: bool,
 }
 
 impl ReadIndexes {
     /// Whether a read index shows that the state is at most `fresh_for` old at `now`.
-    pub(super) fn is_fresh(&self, now: Moment, fresh_for: Millis) -> bool {
+    pub(super) fn is_fresh(&self, now: MonotonicTime, fresh_for: Millis) -> bool {
         self.best.is_some_and(|sent| now <= sent.after(fresh_for))
     }
 
     /// Whether this node has applied a read index that it requested at `since` or later.
-    pub(super) fn has_read_index_since(&self, since: Moment) -> bool {
+    pub(super) fn has_read_index_since(&self, since: MonotonicTime) -> bool {
         self.best.is_some_and(|sent| sent >= since)
     }
 
     /// Whether the read index has used up half of its lifetime, and should be renewed.
-    pub(super) fn is_ageing(&self, now: Moment, fresh_for: Millis) -> bool {
+    pub(super) fn is_ageing(&self, now: MonotonicTime, fresh_for: Millis) -> bool {
         !self.is_fresh(now, Millis(fresh_for.0 / 2))
     }
 
     /// Records the response to the request sent at `sent`. Returns true if the state is now known to be fresher than before.
-    pub(super) fn answered(&mut self, sent: Moment, read_index: LogIndex, applied: LogIndex) -> bool {
+    pub(super) fn answered(&mut self, sent: MonotonicTime, read_index: LogIndex, applied: LogIndex) -> bool {
         if self.asked.is_some_and(|asked| asked <= sent) {
             self.asked = None;
         }
@@ -63,7 +63,7 @@ impl ReadIndexes {
     }
 
     /// Whether to request a read index now. If so, the request is recorded as sent.
-    pub(super) fn ask(&mut self, now: Moment, again_after: Millis) -> bool {
+    pub(super) fn ask(&mut self, now: MonotonicTime, again_after: Millis) -> bool {
         if self.asked.is_some_and(|asked| now < asked.after(again_after)) {
             return false;
         }
@@ -77,11 +77,11 @@ impl ReadIndexes {
     }
 
     /// When the next read index request may be sent.
-    pub(super) fn ask_at(&self, again_after: Millis) -> Moment {
-        self.asked.map_or(Moment(0), |asked| asked.after(again_after))
+    pub(super) fn ask_at(&self, again_after: Millis) -> MonotonicTime {
+        self.asked.map_or(MonotonicTime(0), |asked| asked.after(again_after))
     }
 
-    fn improve(&mut self, sent: Moment) -> bool {
+    fn improve(&mut self, sent: MonotonicTime) -> bool {
         let better = self.best.is_none_or(|best| best < sent);
         if better {
             self.best = Some(sent);
@@ -98,25 +98,25 @@ mod tests {
     #[test]
     fn a_read_index_counts_only_once_its_index_is_applied() {
         let mut read_indexes = ReadIndexes::default();
-        assert!(!read_indexes.answered(Moment(1_000), LogIndex(7), LogIndex(6)));
-        assert!(!read_indexes.is_fresh(Moment(1_001), Millis(1_000)));
+        assert!(!read_indexes.answered(MonotonicTime(1_000), LogIndex(7), LogIndex(6)));
+        assert!(!read_indexes.is_fresh(MonotonicTime(1_001), Millis(1_000)));
         assert!(read_indexes.reached(LogIndex(7)));
-        assert!(read_indexes.is_fresh(Moment(1_001), Millis(1_000)));
+        assert!(read_indexes.is_fresh(MonotonicTime(1_001), Millis(1_000)));
     }
 
     #[test]
     fn a_read_index_ends_counted_from_when_its_probe_was_sent() {
         let mut read_indexes = ReadIndexes::default();
-        assert!(read_indexes.answered(Moment(0), LogIndex(1), LogIndex(1)));
-        assert!(read_indexes.is_fresh(Moment(1_000_000), Millis(1_000)));
-        assert!(!read_indexes.is_fresh(Moment(1_000_001), Millis(1_000)));
+        assert!(read_indexes.answered(MonotonicTime(0), LogIndex(1), LogIndex(1)));
+        assert!(read_indexes.is_fresh(MonotonicTime(1_000_000), Millis(1_000)));
+        assert!(!read_indexes.is_fresh(MonotonicTime(1_000_001), Millis(1_000)));
     }
 
     #[test]
     fn one_probe_is_in_flight_at_a_time() {
         let mut read_indexes = ReadIndexes::default();
-        assert!(read_indexes.ask(Moment(0), Millis(100)));
-        assert!(!read_indexes.ask(Moment(99_999), Millis(100)));
-        assert!(read_indexes.ask(Moment(100_000), Millis(100)));
+        assert!(read_indexes.ask(MonotonicTime(0), Millis(100)));
+        assert!(!read_indexes.ask(MonotonicTime(99_999), Millis(100)));
+        assert!(read_indexes.ask(MonotonicTime(100_000), Millis(100)));
     }
 }

@@ -5,7 +5,7 @@
 
 use crate::desk::pending::Pending;
 use crate::desk::{Desk, Effect, Records};
-use crate::{Moment, SkuId};
+use crate::{MonotonicTime, SkuId};
 
 /// Progress of a drain: the node shuts down, or an operator has drained it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,60 +20,60 @@ pub(super) enum Drain {
 
 impl<W> Desk<W> {
     /// Asks the leader for units of `sku`, unless a request is under way.
-    pub(super) fn ask_refill(&mut self, now: Moment, sku: SkuId) {
+    pub(super) fn ask_refill(&mut self, now: MonotonicTime, sku: SkuId) {
         if !self.can_refill() {
             return;
         }
         let again_after = self.config.refill_again;
-        let Some(shelf) = self.shelves.get_mut(sku) else { return };
-        let is_asked = shelf.refill_asked.is_some_and(|asked| now < asked.after(again_after));
-        if is_asked || !shelf.may_refill() {
+        let Some(cached) = self.sku_cache.get_mut(sku) else { return };
+        let is_asked = cached.refill_asked.is_some_and(|asked| now < asked.after(again_after));
+        if is_asked || !cached.may_refill() {
             return;
         }
-        shelf.refill_asked = Some(now);
-        let needed = shelf.waiting_units(sku).saturating_sub(shelf.unpromised());
-        shelf.reported_need = needed;
-        let units = shelf.appetite().max(needed).max(1);
+        cached.refill_asked = Some(now);
+        let needed = cached.waiting_units(sku).saturating_sub(cached.unpromised());
+        cached.reported_need = needed;
+        let units = cached.appetite().max(needed).max(1);
         self.effects.push(Effect::AskRefill { sku, units, needed });
     }
 
     /// Tells the leader that no buyer waits for `sku` here any more, so that the units go to buyers at other nodes.
     pub(super) fn ask_no_longer(&mut self, sku: SkuId) {
         let can_refill = self.can_refill();
-        let Some(shelf) = self.shelves.get_mut(sku) else { return };
-        if shelf.waiting_units(sku) > 0 || shelf.reported_need == 0 {
+        let Some(cached) = self.sku_cache.get_mut(sku) else { return };
+        if cached.waiting_units(sku) > 0 || cached.reported_need == 0 {
             return;
         }
-        (shelf.refill_asked, shelf.reported_need) = (None, 0);
+        (cached.refill_asked, cached.reported_need) = (None, 0);
         if can_refill {
-            self.effects.push(Effect::AskRefill { sku, units: shelf.appetite(), needed: 0 });
+            self.effects.push(Effect::AskRefill { sku, units: cached.appetite(), needed: 0 });
         }
     }
 
     /// Handles the leader's request to return up to `units` of a SKU. The node keeps what it expects to sell shortly, unless the leader
     /// asks for everything. The node stops selling the returned units at once, and the pool receives them when the return is applied.
-    pub fn give_back(&mut self, now: Moment, sku: SkuId, units: u64, records: &impl Records) {
+    pub fn give_back(&mut self, now: MonotonicTime, sku: SkuId, units: u64, records: &impl Records) {
         if self.session().is_none() {
             return;
         }
-        let Some(shelf) = self.shelves.load(sku, self.generation, records) else { return };
-        shelf.rate.per_second(now);
-        let unpromised = shelf.unpromised();
+        let Some(cached) = self.sku_cache.load(sku, self.generation, records) else { return };
+        cached.rate.per_second(now);
+        let unpromised = cached.unpromised();
         // The leader asks for everything when a buyer waits elsewhere, or an adjustment removes stock. Keeping half each time would
         // then deliver the last units too late. If the leader only wanted to rebalance, this node merely needs one more refill. For a
         // smaller request, keep at most half, so that repeated requests eventually get everything.
-        let kept = if units >= unpromised { 0 } else { (shelf.appetite() / 4).min(unpromised / 2) };
+        let kept = if units >= unpromised { 0 } else { (cached.appetite() / 4).min(unpromised / 2) };
         let units = units.min(unpromised - kept);
         self.push_return(sku, units);
         self.launch(now);
     }
 
     fn push_return(&mut self, sku: SkuId, units: u64) {
-        let Some(shelf) = self.shelves.get_mut(sku) else { return };
+        let Some(cached) = self.sku_cache.get_mut(sku) else { return };
         if units > 0 {
-            shelf.provisional = shelf.provisional.saturating_add(units);
+            cached.provisional = cached.provisional.saturating_add(units);
             // Include the units in the next report, so that the leader does not ask for them again.
-            shelf.active = true;
+            cached.active = true;
             self.active.insert(sku);
             self.forming.push_back(Pending::give_back(sku, units));
         }
@@ -89,7 +89,7 @@ impl<W> Desk<W> {
     }
 
     /// Stops admitting, finishes what waits, then returns every slice.
-    pub fn drain(&mut self, now: Moment, records: &impl Records) {
+    pub fn drain(&mut self, now: MonotonicTime, records: &impl Records) {
         self.is_stopping = true;
         if self.drain == Drain::No {
             self.drain = Drain::Going;
@@ -120,7 +120,7 @@ impl<W> Desk<W> {
         }
         if self.session().is_some() {
             for sku in (0..records.sku_count()).map(SkuId) {
-                let left = self.shelves.load(sku, self.generation, records).map_or(0, |shelf| shelf.unpromised());
+                let left = self.sku_cache.load(sku, self.generation, records).map_or(0, |cached| cached.unpromised());
                 self.push_return(sku, left);
             }
         }

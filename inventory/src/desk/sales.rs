@@ -8,7 +8,7 @@ use crate::desk::pending::Pending;
 use crate::desk::place::Placement;
 use crate::desk::{ClusterTime, Desk, Records};
 use crate::planted::{self, Planted};
-use crate::{APART_SEATS, Line, Lines, Moment, Refusal, Request, SkuId, Stamp, sale};
+use crate::{APART_SEATS, Line, Lines, MonotonicTime, Refusal, Request, SkuId, Stamp, sale};
 
 /// What the Desk computes on arrival for an order in a sale or a presale, or for seats.
 pub(super) struct InSale {
@@ -28,7 +28,7 @@ impl<W> Desk<W> {
         let written = &pending.order().filter(|_| !planted::is(Planted::DeskForgetsSale))?.lines;
         let mut is_of_sale = false;
         let all = sale::with_implied(written, |sku| {
-            let view = &self.shelves.load(sku, self.generation, records)?.view;
+            let view = &self.sku_cache.load(sku, self.generation, records)?.view;
             is_of_sale |= view.has_presales || view.is_sale || view.has_plan;
             view.sale
         });
@@ -43,7 +43,13 @@ impl<W> Desk<W> {
     }
 
     /// Checks the decision from the cached views against the state, for an order in a sale or a presale.
-    pub(super) fn judge_in_sale(&self, now: Moment, pending: &Pending<W>, by_mirror: Placement, records: &impl Records) -> Placement {
+    pub(super) fn judge_in_sale(
+        &self,
+        now: MonotonicTime,
+        pending: &Pending<W>,
+        by_mirror: Placement,
+        records: &impl Records,
+    ) -> Placement {
         match by_mirror {
             Placement::Fits => match self.ordered_sale(pending) {
                 Some(sale) => self.refusal(now, pending, sale, records).unwrap_or(by_mirror),
@@ -53,7 +59,7 @@ impl<W> Desk<W> {
             Placement::WaitForReadIndex(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
             Placement::WaitForUnits(sku) => self.refusal(now, pending, sku, records).unwrap_or(by_mirror),
             Placement::Refuse(_) => {
-                let is_short = |line: &&Line| self.shelves.get(line.sku).is_some_and(|shelf| shelf.sellable(true) < line.units.into());
+                let is_short = |line: &&Line| self.sku_cache.get(line.sku).is_some_and(|cached| cached.sellable(true) < line.units.into());
                 let admitted = || pending.lines().find(is_short).map_or(Placement::Fits, |line| Placement::WaitForUnits(line.sku));
                 certain_refusal(pending, records).map_or_else(admitted, Placement::Refuse)
             }
@@ -63,24 +69,24 @@ impl<W> Desk<W> {
     /// Finds a sale that the order names directly instead of goods. Such an order is invalid and must reserve no units, even while the
     /// Desk lacks the read index to refuse it.
     fn ordered_sale(&self, pending: &Pending<W>) -> Option<SkuId> {
-        pending.order()?.lines.iter().map(|line| line.sku).find(|sku| self.shelves.get(*sku).is_some_and(|shelf| shelf.view.is_sale))
+        pending.order()?.lines.iter().map(|line| line.sku).find(|sku| self.sku_cache.get(*sku).is_some_and(|cached| cached.view.is_sale))
     }
 
     /// Returns the state's refusal of the order, if any. Without a recent read index, the order instead waits for one in the queue of
     /// `sku`.
-    fn refusal(&self, now: Moment, pending: &Pending<W>, sku: SkuId, records: &impl Records) -> Option<Placement> {
+    fn refusal(&self, now: MonotonicTime, pending: &Pending<W>, sku: SkuId, records: &impl Records) -> Option<Placement> {
         let refusal = certain_refusal(pending, records)?;
         Some(if self.is_fresh(now) { Placement::Refuse(refusal) } else { Placement::WaitForReadIndex(sku) })
     }
 
     /// Keeps an order out of the log if the provisional units fill its presale.
-    fn judge_ceilings(&self, now: Moment, pending: &Pending<W>, records: &impl Records) -> Option<Placement> {
+    fn judge_ceilings(&self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Option<Placement> {
         let name = pending.ask.request.options().presale()?;
         let (earliest, _) = between(pending, records)?;
         let full = pending.lines().find_map(|line| {
-            let shelf = self.shelves.get(line.sku).filter(|shelf| shelf.view.has_presales)?;
-            let units = (shelf.view.held + shelf.view.confirmed).saturating_add(shelf.provisional).saturating_add(line.units.into());
-            (units > records.state().presale_ceiling(line.sku, name, earliest)?).then_some(shelf)
+            let cached = self.sku_cache.get(line.sku).filter(|cached| cached.view.has_presales)?;
+            let units = (cached.view.held + cached.view.confirmed).saturating_add(cached.provisional).saturating_add(line.units.into());
+            (units > records.state().presale_ceiling(line.sku, name, earliest)?).then_some(cached)
         })?;
         let sku = full.view.sku;
         self.refusal(now, pending, sku, records).or((full.provisional > 0).then_some(Placement::WaitForUnits(sku)))

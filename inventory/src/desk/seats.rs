@@ -13,7 +13,7 @@ use crate::desk::sales::certain_refusal;
 use crate::desk::{Desk, Records};
 use crate::planted::{self, Planted};
 use crate::state::{Room, SeatParty};
-use crate::{Inventory, Journey, LogIndex, Moment, Refusal, SkuId};
+use crate::{Inventory, Journey, LogIndex, MonotonicTime, Refusal, SkuId};
 
 /// Caches the free seats found for each journey, with the index of the entry that last changed the seat map. This avoids scanning a
 /// sold-out train for every buyer.
@@ -39,7 +39,13 @@ impl KnownRooms {
 
 impl<W> Desk<W> {
     /// Checks the decision `by_lines` against the order's seat maps. A refusal holds at [`Records::applied`].
-    pub(super) fn judge_seats(&mut self, now: Moment, pending: &Pending<W>, by_lines: Placement, records: &impl Records) -> Placement {
+    pub(super) fn judge_seats(
+        &mut self,
+        now: MonotonicTime,
+        pending: &Pending<W>,
+        by_lines: Placement,
+        records: &impl Records,
+    ) -> Placement {
         let Some((order, first)) = pending.order().and_then(|order| Some((order, order.lines.first()?))) else { return by_lines };
         // Leave malformed order lines to `apply`, which alone validates them.
         if order.lines.iter().any(|line| line.units == 0) || planted::is(Planted::DeskSkipsMap) {

@@ -7,7 +7,7 @@
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records, SessionNow};
 use crate::planted::{self, Planted};
-use crate::{Attempt, Moment, OpenSession, Seq, SessionId, SessionOpened};
+use crate::{Attempt, MonotonicTime, OpenSession, Seq, SessionId, SessionOpened};
 
 /// The session, or the attempt to get one.
 #[derive(Clone, Copy, Debug)]
@@ -17,14 +17,14 @@ pub(super) struct Standing {
     /// Number of this session, or of the next one, within this process.
     attempt: Attempt,
     /// When the last session was lost. Only a read index requested after this time shows that the node has caught up.
-    lost_at: Moment,
+    lost_at: MonotonicTime,
     /// When the session was last asked for.
-    asked: Option<Moment>,
+    asked: Option<MonotonicTime>,
 }
 
 impl Standing {
     pub(super) fn new() -> Self {
-        Self { open: None, attempt: Attempt(1), lost_at: Moment(0), asked: None }
+        Self { open: None, attempt: Attempt(1), lost_at: MonotonicTime(0), asked: None }
     }
 
     pub(super) fn session(&self) -> Option<SessionId> {
@@ -51,7 +51,7 @@ impl Standing {
     }
 
     /// Moves on to the next attempt, after the session of the current attempt was closed.
-    fn next_attempt(&mut self, now: Moment) {
+    fn next_attempt(&mut self, now: MonotonicTime) {
         self.open = None;
         self.attempt.0 += 1;
         self.lost_at = now;
@@ -62,7 +62,7 @@ impl Standing {
 impl<W> Desk<W> {
     /// Tells the Desk that a snapshot was installed. The Desk never sees the entries that the snapshot skipped, only the resulting
     /// state.
-    pub fn snapshot_installed(&mut self, now: Moment, records: &impl Records) {
+    pub fn snapshot_installed(&mut self, now: MonotonicTime, records: &impl Records) {
         self.applied = records.applied();
         self.generation += 1;
         self.settle_rest(now, records);
@@ -83,7 +83,7 @@ impl<W> Desk<W> {
         self.launch(now);
     }
 
-    fn jumped_within_session(&mut self, now: Moment, latest: &SessionNow, records: &impl Records) {
+    fn jumped_within_session(&mut self, now: MonotonicTime, latest: &SessionNow, records: &impl Records) {
         let Some(flight) = self.flight.take_if(|flight| flight.seq <= latest.last_seq) else { return };
         assert_eq!(flight.seq, latest.last_seq, "one batch is in flight, so none follows it in the log");
         if let Some(outcomes) = &latest.last {
@@ -97,7 +97,7 @@ impl<W> Desk<W> {
 
     /// Handles a session that was closed in an entry that a snapshot skipped. The batch in flight may or may not have been applied
     /// first.
-    fn jumped_over_session(&mut self, now: Moment, records: &impl Records) {
+    fn jumped_over_session(&mut self, now: MonotonicTime, records: &impl Records) {
         if let Some(flight) = self.flight.take() {
             self.abandon(flight.items, records);
         }
@@ -117,7 +117,7 @@ impl<W> Desk<W> {
         }
     }
 
-    fn adopt_after_jump(&mut self, now: Moment, latest: &SessionNow, records: &impl Records) {
+    fn adopt_after_jump(&mut self, now: MonotonicTime, latest: &SessionNow, records: &impl Records) {
         let is_ours = latest.incarnation == self.config.incarnation && latest.attempt == self.standing.attempt;
         match (is_ours, latest.open) {
             (true, true) => self.adopt(now, latest.session, Seq(latest.last_seq.0 + 1), records),
@@ -126,7 +126,7 @@ impl<W> Desk<W> {
         }
     }
 
-    pub(super) fn session_opened(&mut self, now: Moment, opened: &SessionOpened, records: &impl Records) {
+    pub(super) fn session_opened(&mut self, now: MonotonicTime, opened: &SessionOpened, records: &impl Records) {
         let SessionOpened::Opened { node, incarnation, attempt, session, open, fresh } = *opened else { return };
         if node != self.config.node || self.session() == Some(session) {
             return;
@@ -143,14 +143,14 @@ impl<W> Desk<W> {
         }
     }
 
-    pub(super) fn session_closed(&mut self, now: Moment, session: SessionId) {
+    pub(super) fn session_closed(&mut self, now: MonotonicTime, session: SessionId) {
         if self.session() == Some(session) {
             self.lose_session(now);
         }
     }
 
     /// Starts to use the session, and places the requests that waited for it, in order.
-    fn adopt(&mut self, now: Moment, session: SessionId, next: Seq, records: &impl Records) {
+    fn adopt(&mut self, now: MonotonicTime, session: SessionId, next: Seq, records: &impl Records) {
         self.standing.open = Some((session, next));
         self.generation += 1;
         self.empty_lobby(now, records);
@@ -160,12 +160,12 @@ impl<W> Desk<W> {
     /// Handles an applied entry that closed the session. The batch in flight can no longer take effect: had it been applied earlier,
     /// its requests would already have their responses. So all its requests are admitted again under the next session, in order and
     /// with their original deadlines. Returns are dropped, because the whole slice has gone back to the pool.
-    pub(super) fn lose_session(&mut self, now: Moment) {
+    pub(super) fn lose_session(&mut self, now: MonotonicTime) {
         self.standing.next_attempt(now);
         self.generation += 1;
-        for shelf in self.shelves.iter_mut() {
-            shelf.provisional = 0;
-            (shelf.refill_asked, shelf.reported_need) = (None, 0);
+        for cached in self.sku_cache.iter_mut() {
+            cached.provisional = 0;
+            (cached.refill_asked, cached.reported_need) = (None, 0);
         }
         let flying = self.flight.take().map(|flight| flight.items).unwrap_or_default();
         let mut forming = std::mem::take(&mut self.forming);
@@ -188,7 +188,7 @@ impl<W> Desk<W> {
     }
 
     /// Asks for a session if there is none and the node has caught up.
-    pub(super) fn open_session(&mut self, now: Moment) {
+    pub(super) fn open_session(&mut self, now: MonotonicTime) {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return;
         }
@@ -203,12 +203,12 @@ impl<W> Desk<W> {
     }
 
     /// When to repeat the request for a session, or for the read index that must precede it.
-    pub(super) fn open_at(&self) -> Option<Moment> {
+    pub(super) fn open_at(&self) -> Option<MonotonicTime> {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return None;
         }
         if self.read_indexes.has_read_index_since(self.standing.lost_at) {
-            return Some(self.standing.asked.map_or(Moment(0), |asked| asked.after(self.config.resend_after)));
+            return Some(self.standing.asked.map_or(MonotonicTime(0), |asked| asked.after(self.config.resend_after)));
         }
         Some(self.read_indexes.ask_at(self.config.probe_again))
     }

@@ -18,13 +18,13 @@ use crate::desk::limits::SETTLE_PAUSE;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{BatchOutcomes, Line, LogIndex, Moment, Outcome, Refusal, SkuId, Stamp};
+use crate::{BatchOutcomes, Line, LogIndex, MonotonicTime, Outcome, Refusal, SkuId, Stamp};
 
 /// An applied batch with requests that still need their responses. Their units are no longer provisional.
 pub(super) struct Settling<W> {
     pub(super) items: vec::IntoIter<Pending<W>>,
     /// When [`Desk::wake`] processes the next chunk.
-    pub(super) due: Moment,
+    pub(super) due: MonotonicTime,
     outcomes: Arc<BatchOutcomes>,
     is_cut: bool,
     answered: usize,
@@ -40,14 +40,14 @@ impl<W> Desk<W> {
     }
 
     /// Produces the next chunk of responses to an applied batch.
-    pub fn settle_more(&mut self, now: Moment, records: &impl Records) {
+    pub fn settle_more(&mut self, now: MonotonicTime, records: &impl Records) {
         self.settle_piece(now, records);
         self.advance_drain(records);
         self.launch(now);
     }
 
     /// Begins to answer the batch in flight from its outcomes.
-    pub(super) fn settle(&mut self, now: Moment, flight: Flight<W>, outcomes: &Arc<BatchOutcomes>, records: &impl Records) {
+    pub(super) fn settle(&mut self, now: MonotonicTime, flight: Flight<W>, outcomes: &Arc<BatchOutcomes>, records: &impl Records) {
         let Flight { items, is_cut, .. } = flight;
         assert_eq!(items.len(), outcomes.outcomes.len(), "a batch has an outcome for each request");
         self.standing.batch_done();
@@ -62,13 +62,13 @@ impl<W> Desk<W> {
         self.settle_piece(now, records);
     }
 
-    pub(super) fn settle_rest(&mut self, now: Moment, records: &impl Records) {
+    pub(super) fn settle_rest(&mut self, now: MonotonicTime, records: &impl Records) {
         while self.is_settling() {
             self.settle_piece(now, records);
         }
     }
 
-    pub(super) fn settle_piece(&mut self, now: Moment, records: &impl Records) {
+    pub(super) fn settle_piece(&mut self, now: MonotonicTime, records: &impl Records) {
         let Some(mut batch) = self.settling.take() else { return };
         let (effects, forming) = (self.effects.len(), self.forming.len());
         let outcomes = &batch.outcomes.outcomes;
@@ -90,7 +90,7 @@ impl<W> Desk<W> {
         }
     }
 
-    fn settle_one(&mut self, now: Moment, mut pending: Pending<W>, outcome: Outcome, batch: &BatchOutcomes, records: &impl Records) {
+    fn settle_one(&mut self, now: MonotonicTime, mut pending: Pending<W>, outcome: Outcome, batch: &BatchOutcomes, records: &impl Records) {
         let (index, stamp) = (self.answered_index(batch), batch.stamp);
         let answer = match outcome {
             Outcome::Accepted { order, status } => Answer::Accepted { order, status, index, stamp },
@@ -118,7 +118,7 @@ impl<W> Desk<W> {
 
     /// Handles a request whose units `apply` found in other nodes' slices. The request waits for a refill like a new one, unless an
     /// order with its idempotency key exists by now.
-    fn refused_for_units(&mut self, now: Moment, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
+    fn refused_for_units(&mut self, now: MonotonicTime, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
         let is_over = pending.deadline <= now || pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait));
         let has_key_now = super::place::recorded(&pending, records).is_some();
         let asks_for_sku = pending.lines().any(|line: &Line| line.sku == sku);

@@ -2,11 +2,11 @@
 
 use crate::desk::limits::EXPIRY_GRAIN;
 use crate::desk::{Answer, Desk, Effect, Records};
-use crate::{Moment, SkuId};
+use crate::{MonotonicTime, SkuId};
 
 impl<W> Desk<W> {
     /// Does what is due at `now`. Early or repeated calls do no harm.
-    pub fn wake(&mut self, now: Moment, records: &impl Records) {
+    pub fn wake(&mut self, now: MonotonicTime, records: &impl Records) {
         self.begin(records);
         self.settle_piece(now, records);
         if now >= self.next_expiry {
@@ -24,7 +24,7 @@ impl<W> Desk<W> {
             self.next_pump = now.after(EXPIRY_GRAIN);
             self.pump_all(now, records);
             // Requests that wait for a read index need no units.
-            let needs_units = |sku: &SkuId| self.shelves.get(*sku).is_some_and(|shelf| shelf.waiting_units(*sku) > 0);
+            let needs_units = |sku: &SkuId| self.sku_cache.get(*sku).is_some_and(|cached| cached.waiting_units(*sku) > 0);
             for sku in self.hungry.iter().copied().filter(needs_units).collect::<Vec<_>>() {
                 self.ask_refill(now, sku);
             }
@@ -34,8 +34,8 @@ impl<W> Desk<W> {
     }
 
     /// When to call [`wake`](Self::wake) next; none if nothing is due before the next event.
-    pub fn wake_at(&self) -> Option<Moment> {
-        let expiry = (self.next_expiry < Moment(u64::MAX)).then_some(self.next_expiry);
+    pub fn wake_at(&self) -> Option<MonotonicTime> {
+        let expiry = (self.next_expiry < MonotonicTime(u64::MAX)).then_some(self.next_expiry);
         let pump = (!self.hungry.is_empty()).then_some(self.next_pump);
         let probe = (self.read_indexes.wanted && self.leader.is_some()).then(|| self.read_indexes.ask_at(self.config.probe_again));
         let settle = self.settling.as_ref().map(|batch| batch.due);
@@ -44,8 +44,8 @@ impl<W> Desk<W> {
 
     /// Responds to expired requests that wait for a session, are queued for the next batch, or are in flight. [`pump`](Self::pump)
     /// handles those in the queues of SKUs.
-    fn expire(&mut self, now: Moment, records: &impl Records) {
-        let mut next = Moment(u64::MAX);
+    fn expire(&mut self, now: MonotonicTime, records: &impl Records) {
+        let mut next = MonotonicTime(u64::MAX);
         let lobby = std::mem::take(&mut self.lobby);
         for pending in lobby {
             if pending.deadline > now {
@@ -68,17 +68,17 @@ impl<W> Desk<W> {
         }
         next = next.min(self.expire_in_flight(now));
         for sku in &self.hungry {
-            let deadlines = self.shelves.get(*sku).into_iter().flat_map(|shelf| shelf.waiting.iter().map(|pending| pending.deadline));
-            next = deadlines.fold(next, Moment::min);
+            let deadlines = self.sku_cache.get(*sku).into_iter().flat_map(|cached| cached.waiting.iter().map(|pending| pending.deadline));
+            next = deadlines.fold(next, MonotonicTime::min);
         }
         // Deadlines are microseconds apart: handle them in groups.
-        self.next_expiry = if next == Moment(u64::MAX) { next } else { next.max(now.after(EXPIRY_GRAIN)) };
+        self.next_expiry = if next == MonotonicTime(u64::MAX) { next } else { next.max(now.after(EXPIRY_GRAIN)) };
     }
 
     /// Answers expired requests in flight with "outcome unknown". They stay in the batch and may still take effect.
-    fn expire_in_flight(&mut self, now: Moment) -> Moment {
+    fn expire_in_flight(&mut self, now: MonotonicTime) -> MonotonicTime {
         let grace = self.config.outcome_grace;
-        let mut next = Moment(u64::MAX);
+        let mut next = MonotonicTime(u64::MAX);
         let Some(flight) = &mut self.flight else { return next };
         for pending in &mut flight.items {
             let until = pending.deadline.after(grace);

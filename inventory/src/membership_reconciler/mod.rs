@@ -46,7 +46,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::planted::{self, Planted};
-use crate::{MemberRecord, Moment, NodeId, SessionId, Standing, Stay};
+use crate::{MemberRecord, MonotonicTime, NodeId, SessionId, Standing, Stay};
 
 /// The next step towards the wanted membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -116,7 +116,7 @@ impl MembershipPlan {
 pub struct MembershipReconciler {
     config: MembershipReconcilerConfig,
     /// For each drained or leaving member, when this leader first saw that it should stop selling.
-    unwanted: BTreeMap<NodeId, Moment>,
+    unwanted: BTreeMap<NodeId, MonotonicTime>,
 }
 
 impl MembershipReconciler {
@@ -127,7 +127,7 @@ impl MembershipReconciler {
 
     /// Returns the next step and the pending changes. `view` must come from a state that has applied the current membership. Call this
     /// again when the step has completed or failed.
-    pub fn look(&mut self, now: Moment, view: &View<'_>) -> MembershipPlan {
+    pub fn look(&mut self, now: MonotonicTime, view: &View<'_>) -> MembershipPlan {
         let unwanted = |record: &&MemberRecord| record.stay == Stay::Leaving || (record.stay == Stay::Here && record.drained);
         let unwanted: BTreeMap<_, _> = view
             .records
@@ -140,7 +140,7 @@ impl MembershipReconciler {
     }
 
     /// Like [`MembershipReconciler::look`] for member records that are not applied yet, to find out whether a change could be completed.
-    pub fn plan(&self, now: Moment, view: &View<'_>) -> MembershipPlan {
+    pub fn plan(&self, now: MonotonicTime, view: &View<'_>) -> MembershipPlan {
         let mut plan = MembershipPlan::default();
         if view.records.membership().is_joint() && !planted::is(Planted::StayJoint) {
             self.end_joint(view, &mut plan);
@@ -177,7 +177,7 @@ impl MembershipReconciler {
     }
 
     /// Ends the sessions of members that shall not sell, then drops those that shall leave.
-    fn leave(&self, now: Moment, view: &View<'_>, record: &MemberRecord, plan: &mut MembershipPlan) {
+    fn leave(&self, now: MonotonicTime, view: &View<'_>, record: &MemberRecord, plan: &mut MembershipPlan) {
         let membership = view.records.membership();
         let (node, is_leaving) = (record.node, record.stay != Stay::Here);
         let change = if is_leaving { Change::Leave } else { Change::Drain };

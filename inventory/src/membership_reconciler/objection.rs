@@ -8,7 +8,7 @@ use std::fmt;
 
 use super::pending::State;
 use super::{Change, MembershipReconciler, Pending, View, Wait, WayOut};
-use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, Moment, NodeId, RecordChange};
+use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, MonotonicTime, NodeId, RecordChange};
 
 /// The smallest number of voters that tolerates the failure of one.
 const SPARE_VOTERS: usize = 3;
@@ -115,7 +115,7 @@ impl MembershipReconciler {
 
     /// Lists the pending changes. The time passed is arbitrary, because it only affects when a session is closed.
     fn pending(&self, view: &View<'_>) -> impl Iterator<Item = Pending> {
-        self.plan(Moment(0), view).pending.into_iter()
+        self.plan(MonotonicTime(0), view).pending.into_iter()
     }
 }
 

@@ -10,7 +10,7 @@
 //! those nodes ask for units again.
 
 use crate::reconcile::{Reconciler, SkuStock};
-use crate::{Grant, Mode, Moment, NodeId, SessionId, SkuId};
+use crate::{Grant, Mode, MonotonicTime, NodeId, SessionId, SkuId};
 
 /// Pre-allocation skips amounts smaller than the available units divided by this number.
 const LEAST_PART: u64 = 64;
@@ -25,14 +25,14 @@ pub(super) struct Ready {
 
 /// A node's refill request.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct RefillAsk {
+pub(super) struct RefillRequest {
     /// Units that the node would like: enough for a short time at its current rate of sales.
     pub(super) units: u64,
     /// Units that the node's waiting buyers need.
     pub(super) needed: u64,
     /// When the node's oldest unanswered refill request arrived.
-    pub(super) since: Moment,
-    pub(super) until: Moment,
+    pub(super) since: MonotonicTime,
+    pub(super) until: MonotonicTime,
 }
 
 /// The mode changes, grants and collections that the leader has decided on in one round.
@@ -45,7 +45,7 @@ pub(super) struct Allocation {
 
 impl Reconciler {
     /// Plans grants and collections of one SKU. A pooled SKU has none.
-    pub(super) fn allocate(&mut self, now: Moment, stock: &SkuStock, allocation: &mut Allocation) {
+    pub(super) fn allocate(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) {
         if stock.mode == Mode::Pooled {
             self.asks.retain(|(sku, _), _| *sku != stock.sku);
             return;
@@ -66,7 +66,7 @@ impl Reconciler {
 
     /// Answers refill requests: first those of nodes with waiting buyers, then the others, each the oldest first, so that every node gets
     /// its turn. Returns the units left in the pool.
-    fn refills(&mut self, now: Moment, stock: &SkuStock, allocation: &mut Allocation) -> u64 {
+    fn refills(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) -> u64 {
         let mut left = stock.pool;
         let nodes = self.ready.len().max(1) as u64;
         let asked = |ready: &Ready| self.asks.get(&(stock.sku, ready.node)).map(|ask| (*ready, *ask));
@@ -133,7 +133,7 @@ impl Reconciler {
     ///
     /// After a change of weights, this also serves every node whose shortfall is large enough for pre-allocation. Otherwise unequal
     /// slices are left alone: slices differ in every sale, and buyers would have to wait for the units in transit.
-    fn even_out(&mut self, now: Moment, stock: &SkuStock, allocation: &mut Allocation) {
+    fn even_out(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) {
         let weights: u64 = self.ready.iter().map(|ready| ready.weight).sum();
         let buffer = per_mille(stock.available(), self.config.buffer_per_mille);
         let spread = stock.available() - buffer;
@@ -157,7 +157,7 @@ impl Reconciler {
     /// Asks nodes other than `but` for `missing` units, starting with those that can spare most. Each node keeps `keep` units.
     fn collect(
         &mut self,
-        now: Moment,
+        now: MonotonicTime,
         stock: &SkuStock,
         but: Option<NodeId>,
         missing: u64,
@@ -181,7 +181,7 @@ impl Reconciler {
 
     /// The units that nodes other than `but` can still return. Nodes in `keeping`, and nodes without a recent report, count as zero. A
     /// node that was already asked counts with its whole slice, because those units are in transit.
-    fn within_reach(&self, now: Moment, stock: &SkuStock, but: NodeId, keeping: &[NodeId]) -> u64 {
+    fn within_reach(&self, now: MonotonicTime, stock: &SkuStock, but: NodeId, keeping: &[NodeId]) -> u64 {
         let is_heard = |node| self.reports.get(&node).is_some_and(|last| now < last.at.after(self.config.silent_after));
         let is_asked = |node| self.collected.contains_key(&(stock.sku, node));
         let of = |ready: &Ready| if is_asked(ready.node) { stock.slice(ready.session) } else { self.spare(stock, ready, 0).0 };

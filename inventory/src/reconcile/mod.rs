@@ -27,8 +27,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, Grant, LogIndex, Mode, Moment, NodeId, SessionId, SkuDemand, SkuId, Stamp};
-use allocate::{Allocation, Ready, RefillAsk};
+use crate::{Command, Grant, LogIndex, Mode, MonotonicTime, NodeId, SessionId, SkuDemand, SkuId, Stamp};
+use allocate::{Allocation, Ready, RefillRequest};
 use reclaim::Horizon;
 
 /// Maximum number of SKUs that one call of [`Reconciler::wake`] handles, so that their grants fit into one entry.
@@ -54,7 +54,7 @@ pub struct Report {
 /// A node's last report, and when it arrived.
 #[derive(Debug)]
 struct Reported {
-    at: Moment,
+    at: MonotonicTime,
     report: Report,
 }
 
@@ -92,16 +92,16 @@ pub struct Reconciler {
     reweighted: BTreeSet<SkuId>,
     /// The SKU at which the next call starts, so that busy SKUs with low ids do not starve those with high ids.
     cursor: SkuId,
-    asks: BTreeMap<(SkuId, NodeId), RefillAsk>,
+    asks: BTreeMap<(SkuId, NodeId), RefillRequest>,
     /// For each waiting negative adjustment, the units that the pool needs for it.
     adjustments: BTreeMap<(SkuId, AdjustmentWait), u64>,
     /// The last id given to a waiting adjustment. It is not reset at elections, so that ending a wait of an earlier term cannot end a
     /// later one.
     last_wait: AdjustmentWait,
     /// When units of a SKU were last collected from a node.
-    collected: BTreeMap<(SkuId, NodeId), Moment>,
+    collected: BTreeMap<(SkuId, NodeId), MonotonicTime>,
     horizon: Horizon,
-    last_tick: Option<Moment>,
+    last_tick: Option<MonotonicTime>,
 }
 
 impl Reconciler {
@@ -125,7 +125,7 @@ impl Reconciler {
     }
 
     /// Tells the reconciler that this node became the leader. It recomputes every SKU once, and fences no node for `reclaim_after`.
-    pub fn elected(&mut self, now: Moment, stock: &impl Stock) {
+    pub fn elected(&mut self, now: MonotonicTime, stock: &impl Stock) {
         *self = Self { leading: true, last_tick: Some(now), ..self.anew() };
         self.dirty = (0..stock.sku_count()).map(SkuId).collect();
     }
@@ -148,7 +148,7 @@ impl Reconciler {
 
     /// Records a node's report. It replaces the previous one even if its index is lower, because a restarted node may have applied
     /// less.
-    pub fn report(&mut self, now: Moment, report: Report) {
+    pub fn report(&mut self, now: MonotonicTime, report: Report) {
         if self.leading {
             self.reports.insert(report.node, Reported { at: now, report });
         }
@@ -159,10 +159,10 @@ impl Reconciler {
     }
 
     /// Records a node's request for `units`, of which its waiting buyers need `needed`.
-    pub fn refill(&mut self, now: Moment, node: NodeId, sku: SkuId, units: u64, needed: u64) {
+    pub fn refill(&mut self, now: MonotonicTime, node: NodeId, sku: SkuId, units: u64, needed: u64) {
         if self.leading {
             let since = self.asks.get(&(sku, node)).map_or(now, |before| before.since);
-            self.asks.insert((sku, node), RefillAsk { units, needed, since, until: now.after(self.config.refill_ttl) });
+            self.asks.insert((sku, node), RefillRequest { units, needed, since, until: now.after(self.config.refill_ttl) });
             self.dirty.insert(sku);
         }
     }
@@ -190,7 +190,7 @@ impl Reconciler {
 
     /// Returns the actions that are due. `committed` is the committed index, and `stamp` is the stamp that a new entry would get. Call
     /// this every 10 to 50 ms and after a refill request, but not before the proposals of the last call were applied or failed.
-    pub fn wake(&mut self, now: Moment, committed: LogIndex, stamp: Stamp, stock: &impl Stock) -> Vec<Action> {
+    pub fn wake(&mut self, now: MonotonicTime, committed: LogIndex, stamp: Stamp, stock: &impl Stock) -> Vec<Action> {
         let mut actions = Vec::new();
         if !self.leading {
             return actions;
@@ -204,7 +204,7 @@ impl Reconciler {
         actions
     }
 
-    fn plan(&mut self, now: Moment, stock: &impl Stock) -> Allocation {
+    fn plan(&mut self, now: MonotonicTime, stock: &impl Stock) -> Allocation {
         let mut allocation = Allocation::default();
         let sellers = stock.sellers().len().max(1) as u64;
         let thresholds = (stock.pooled_below_per_node().saturating_mul(sellers), stock.sliced_above_per_node().saturating_mul(sellers));
@@ -258,7 +258,7 @@ impl Reconciler {
         stock.weight(node).or_else(|| self.config.weights.get(&node).copied()).unwrap_or(1).into()
     }
 
-    fn forget_old(&mut self, now: Moment) {
+    fn forget_old(&mut self, now: MonotonicTime) {
         let again_after = self.config.again_after;
         self.collected.retain(|_, at| now < at.after(again_after));
         // Include the SKUs of expired refill requests: other nodes may have been waiting for those requests to end.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::reconcile::{Action, Reconciler, Stock};
-use crate::{Command, LogIndex, Millis, Moment, SessionId};
+use crate::{Command, LogIndex, Millis, MonotonicTime, SessionId};
 
 /// Number of samples of the committed index within `reclaim_after`.
 const SAMPLES: u64 = 20;
@@ -14,17 +14,17 @@ const SAMPLES: u64 = 20;
 /// Samples of the committed index, back to `reclaim_after` ago.
 #[derive(Debug, Default)]
 pub(super) struct Horizon {
-    samples: VecDeque<(Moment, LogIndex)>,
+    samples: VecDeque<(MonotonicTime, LogIndex)>,
     /// When the leader first saw each open session. The session's node has `reclaim_after` from then to send a report.
-    seen: BTreeMap<SessionId, Moment>,
+    seen: BTreeMap<SessionId, MonotonicTime>,
     /// When closing a session was last proposed.
-    closing: BTreeMap<SessionId, Moment>,
-    last_look: Option<Moment>,
+    closing: BTreeMap<SessionId, MonotonicTime>,
+    last_look: Option<MonotonicTime>,
 }
 
 impl Horizon {
     /// Adds a sample. Returns the index that was committed `reclaim_after` ago, once the samples reach so far back.
-    fn advance(&mut self, now: Moment, committed: LogIndex, reclaim_after: Millis) -> Option<LogIndex> {
+    fn advance(&mut self, now: MonotonicTime, committed: LogIndex, reclaim_after: Millis) -> Option<LogIndex> {
         let pause = Millis(reclaim_after.0 / 2);
         if self.last_look.is_some_and(|last| now > last.after(pause)) {
             // This process was paused, and the others' reports are still unread: start anew.
@@ -41,7 +41,7 @@ impl Horizon {
         self.samples.front().filter(|(at, _)| at.after(reclaim_after) <= now).map(|(_, committed)| *committed)
     }
 
-    fn is_due(&mut self, now: Moment, session: SessionId, reclaim_after: Millis, again_after: Millis) -> bool {
+    fn is_due(&mut self, now: MonotonicTime, session: SessionId, reclaim_after: Millis, again_after: Millis) -> bool {
         let seen = *self.seen.entry(session).or_insert(now);
         let is_closing = self.closing.get(&session).is_some_and(|at| now < at.after(again_after));
         now >= seen.after(reclaim_after) && !is_closing
@@ -51,7 +51,7 @@ impl Horizon {
 impl Reconciler {
     /// Closes the sessions of nodes that have not reported applying what was committed `reclaim_after` ago, or have reported nothing since.
     /// The second condition finds dead nodes while nothing is committed.
-    pub(super) fn reclaim(&mut self, now: Moment, committed: LogIndex, stock: &impl Stock, actions: &mut Vec<Action>) {
+    pub(super) fn reclaim(&mut self, now: MonotonicTime, committed: LogIndex, stock: &impl Stock, actions: &mut Vec<Action>) {
         let (reclaim_after, again_after) = (self.config.reclaim_after, self.config.again_after);
         let due = self.horizon.advance(now, committed, reclaim_after);
         let open = stock.open_sessions();

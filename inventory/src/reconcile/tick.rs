@@ -5,12 +5,12 @@
 //! logs one tick a second for as long as requests arrive.
 
 use crate::reconcile::{Action, Reconciler, Stock};
-use crate::{Command, Moment, Stamp};
+use crate::{Command, MonotonicTime, Stamp};
 
 impl Reconciler {
     /// Proposes a tick: soon if anything is due, periodically while a hold or a waiting line has a future deadline, and rarely
     /// otherwise.
-    pub(super) fn tick(&mut self, now: Moment, stamp: Stamp, stock: &impl Stock, actions: &mut Vec<Action>) {
+    pub(super) fn tick(&mut self, now: MonotonicTime, stamp: Stamp, stock: &impl Stock, actions: &mut Vec<Action>) {
         let config = &self.config;
         let pause = match stock.next_deadline() {
             Some(deadline) if deadline <= stamp => config.tick_at_least,

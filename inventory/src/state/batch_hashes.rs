@@ -7,12 +7,12 @@ use crate::{BuyerHash, Command, Fingerprint, KeyHash, Request, Secret};
 #[derive(Debug)]
 pub struct BatchHashes {
     secret: Secret,
-    of_requests: Vec<AskHashes>,
+    of_requests: Vec<RequestHashes>,
 }
 
 /// The hashes used to look up an order request and to recognize its retries. All zero for other kinds of request.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct AskHashes {
+pub(super) struct RequestHashes {
     pub(super) key: KeyHash,
     pub(super) buyer: BuyerHash,
     pub(super) fingerprint: Fingerprint,
@@ -26,21 +26,21 @@ impl BatchHashes {
     }
 
     /// Returns the hashes of `requests`. Reuses the precomputed ones in `ahead` if they have the same secret and cover all requests.
-    pub(super) fn or_new(ahead: Option<Self>, secret: Secret, requests: &[Request<'_>]) -> Vec<AskHashes> {
+    pub(super) fn or_new(ahead: Option<Self>, secret: Secret, requests: &[Request<'_>]) -> Vec<RequestHashes> {
         let fitting = ahead.filter(|ahead| ahead.secret == secret && ahead.of_requests.len() >= requests.len());
         fitting.map_or_else(|| hash_all(secret, requests), |ahead| ahead.of_requests)
     }
 }
 
-fn hash_all(secret: Secret, requests: &[Request<'_>]) -> Vec<AskHashes> {
+fn hash_all(secret: Secret, requests: &[Request<'_>]) -> Vec<RequestHashes> {
     let hashes = Hashes::new(secret);
     let of_request = |request: &Request<'_>| match request.bare() {
-        Request::Order(ask) => AskHashes {
+        Request::Order(ask) => RequestHashes {
             key: hashes.key(&ask.caller, &ask.buyer, &ask.key),
             buyer: hashes.buyer(&ask.buyer),
             fingerprint: hashes.fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, request.options()),
         },
-        _ => AskHashes { key: KeyHash(0), buyer: BuyerHash(0), fingerprint: Fingerprint(0) },
+        _ => RequestHashes { key: KeyHash(0), buyer: BuyerHash(0), fingerprint: Fingerprint(0) },
     };
     requests.iter().map(of_request).collect()
 }

@@ -12,7 +12,7 @@ const NODE: NodeId = NodeId(1);
 const OTHER: NodeId = NodeId(2);
 
 pub struct Bench {
-    pub now: Moment,
+    pub now: MonotonicTime,
     pub inventory: Inventory,
     pub desk: Desk<&'static str>,
     pub proposed: Vec<Bytes>,
@@ -42,7 +42,7 @@ impl Bench {
         let mut inventory = Inventory::new();
         inventory.apply(LogIndex(1), &Entry::Members(Cow::Owned(vec![NODE, OTHER])));
         let desk = Desk::new(config);
-        let mut bench = Self { now: Moment(0), inventory, desk, proposed: Vec::new(), lines: Vec::new() };
+        let mut bench = Self { now: MonotonicTime(0), inventory, desk, proposed: Vec::new(), lines: Vec::new() };
         bench.commit_untold(&Command::Bootstrap(Bootstrap { params, secret: Secret([3; 16]) }));
         let settings = SettingsPatch { hold_ttl: Some(Millis(0)), ..SettingsPatch::default() };
         let name = SkuName::new("shoe").unwrap();
@@ -113,10 +113,10 @@ impl Bench {
         Stamp(BEGIN + self.now.0 / 1000)
     }
 
-    fn ask_of(&self, key: &'static str, units: u32) -> Ask {
+    fn ask_of(&self, key: &'static str, units: u32) -> BuyerRequest {
         let lines: Lines = [Line { sku: SkuId(0), units }].into_iter().collect();
         let (buyer, state) = ("ann", &self.inventory);
-        Ask {
+        BuyerRequest {
             key: Some(state.key_hash("", buyer, key)),
             fingerprint: Some(state.fingerprint(buyer, &lines, false)),
             buyer: Some(state.buyer_hash(buyer)),
@@ -148,7 +148,7 @@ impl Bench {
         self.admit(waiter, ask);
     }
 
-    pub fn admit(&mut self, waiter: &'static str, ask: Ask) {
+    pub fn admit(&mut self, waiter: &'static str, ask: BuyerRequest) {
         let time = ClusterTime { now: self.stamp(), error: Millis(10) };
         self.desk.admit(self.now, time, ask, waiter, &NodeRecords::new(&self.inventory, NODE));
         self.write_down();
@@ -195,7 +195,7 @@ impl Bench {
     pub fn pass(&mut self, millis: u64) {
         let until = self.now.after(Millis(millis));
         while let Some(at) = self.desk.wake_at().filter(|at| *at <= until) {
-            self.now = at.max(Moment(self.now.0 + 1));
+            self.now = at.max(MonotonicTime(self.now.0 + 1));
             self.wake();
         }
         self.now = until;

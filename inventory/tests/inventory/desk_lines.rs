@@ -19,7 +19,7 @@ fn lined() -> Bench {
 
 fn join(bench: &mut Bench, buyer: &'static str) {
     let join = Join { sku: SKU, buyer: buyer.into(), quantity: 1, confirm: false, apply_before: Stamp(u64::MAX) };
-    bench.admit(buyer, Ask::new(Request::Join(join), &Hashes::new(*bench.inventory.secret())));
+    bench.admit(buyer, BuyerRequest::new(Request::Join(join), &Hashes::new(*bench.inventory.secret())));
 }
 
 fn answers(bench: &mut Bench) -> Vec<String> {

@@ -35,7 +35,7 @@ fn put(version: u64, sale: Option<SkuId>) -> Command<'static> {
 fn buy(bench: &mut Bench, key: &'static str, sku: SkuId, presale: Option<&str>) {
     let request = Request::Order(order(key.split(' ').next().unwrap(), key, &[(sku, 1)]));
     let request = request.with(presale.map(|name| OrderOption::Presale(name.into())).into_iter().collect());
-    bench.admit(key, Ask::new(request, &Hashes::new(*bench.inventory.secret())));
+    bench.admit(key, BuyerRequest::new(request, &Hashes::new(*bench.inventory.secret())));
 }
 
 fn answers(bench: &mut Bench) -> Vec<String> {

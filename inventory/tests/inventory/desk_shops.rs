@@ -15,12 +15,12 @@ fn raised(slice: u64) -> Bench {
 }
 
 /// Cancels a part of the order that this bench accepted at `order`, of which `had` units are left.
-fn cancel(bench: &Bench, order: OrderRef, had: u32, returned: u32) -> Ask {
+fn cancel(bench: &Bench, order: OrderRef, had: u32, returned: u32) -> BuyerRequest {
     let lines = |units| [Line { sku: SKU, units }].into_iter().collect::<Lines>();
     let content = Content { buyer: "ann".into(), lines: lines(had), created: bench.stamp(), node: NodeId(1) };
     let step = Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) };
     let part = Part { step, caller: "".into(), key: "return".into(), lines: lines(returned) };
-    Ask::new(Request::CancelPart(Box::new(part)), &Hashes::new(*bench.inventory.secret()))
+    BuyerRequest::new(Request::CancelPart(Box::new(part)), &Hashes::new(*bench.inventory.secret()))
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn an_order_with_an_unknown_sku_claims_no_more_units_of_another_than_there_are()
     let lines = [Line { sku: SKU, units: 200 }, Line { sku: SkuId(7), units: 1 }].into_iter().collect();
     let apply_before = bench.stamp() + Millis(2_000);
     let order = OrderRequest { caller: "".into(), key: "a".into(), buyer: "ann".into(), lines, confirm: false, apply_before };
-    let ask = Ask::new(Request::Order(order), &Hashes::new(*bench.inventory.secret()));
+    let ask = BuyerRequest::new(Request::Order(order), &Hashes::new(*bench.inventory.secret()));
     bench.admit("a", ask);
     assert_eq!((bench.desk.provisional(SKU), bench.desk.queued()), (0, 1), "it waits for a proof");
     bench.prove();

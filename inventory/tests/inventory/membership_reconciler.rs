@@ -18,7 +18,7 @@ struct Cluster {
     state: Inventory,
     membership_reconciler: MembershipReconciler,
     leader: NodeId,
-    now: Moment,
+    now: MonotonicTime,
     /// Members that are not as they should be.
     troubled: BTreeMap<NodeId, Peer>,
 }
@@ -29,7 +29,7 @@ impl Cluster {
             state: Inventory::new(),
             membership_reconciler: MembershipReconciler::new(CONFIG),
             leader: NodeId(1),
-            now: Moment(0),
+            now: MonotonicTime(0),
             troubled: BTreeMap::new(),
         };
         let members: Vec<NodeId> = (1..=voters).map(NodeId).collect();
@@ -128,7 +128,7 @@ impl Cluster {
         for _ in 0..MOST_STEPS {
             match self.look().step {
                 Some(step) => self.take(step),
-                None if self.now.since(Moment(0)) < Millis(60_000) => self.now = self.now.after(Millis(6_000)),
+                None if self.now.since(MonotonicTime(0)) < Millis(60_000) => self.now = self.now.after(Millis(6_000)),
                 None => return,
             }
         }

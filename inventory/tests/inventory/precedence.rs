@@ -94,12 +94,12 @@ fn of_two_reasons_the_one_with_the_lower_precedence_is_given() {
 
 /// The early refusal of an order at node 1 by a Desk with a fresh proof.
 fn early_refusal(world: &World, ask: OrderRequest<'static>) -> Option<Refusal> {
-    let (now, state) = (Moment(0), &world.state);
+    let (now, state) = (MonotonicTime(0), &world.state);
     let records = NodeRecords::new(state, NodeId(1));
     let mut desk = Desk::new(DeskConfig::new(NodeId(1), Incarnation(1)));
     desk.leader_changed(now, Some(NodeId(2)));
     desk.fresh(now, now, state.last_index(), &records);
-    let asked = Ask {
+    let asked = BuyerRequest {
         key: Some(state.key_hash(&ask.caller, &ask.buyer, &ask.key)),
         fingerprint: Some(state.fingerprint(&ask.buyer, &ask.lines, ask.confirm)),
         buyer: Some(state.buyer_hash(&ask.buyer)),

@@ -10,7 +10,7 @@ use std::sync::RwLockReadGuard;
 use std::time::Duration;
 
 use holdfast_api::{NodeCounters, NodeFacts};
-use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
+use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{
     Applied, Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp,
     Standing, Who,
@@ -27,10 +27,10 @@ use crate::throttle::Meter;
 /// The node as the handlers see it.
 pub trait Port: Send + Sync + 'static {
     /// Submits one request to the Desk and waits for its answer.
-    fn submit(&self, ask: Ask) -> impl Future<Output = Answered> + Send;
+    fn submit(&self, ask: BuyerRequest) -> impl Future<Output = Answered> + Send;
 
     /// Submits many requests under one lock. Returns one answer for each, in the order of `asks`.
-    fn submit_many(&self, asks: Vec<Ask>) -> impl Future<Output = Vec<Answered>> + Send;
+    fn submit_many(&self, asks: Vec<BuyerRequest>) -> impl Future<Output = Vec<Answered>> + Send;
 
     /// Sends an operator's command to the leader. When this returns, this node has applied it.
     fn operate(&self, command: Command<'static>) -> impl Future<Output = Result<(LogIndex, Stamp, CommandOutcome), Unavailable>> + Send;

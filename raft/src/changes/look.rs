@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use holdfast_inventory::membership_reconciler::{MembershipReconciler, MembershipReconcilerConfig, Peer, View};
-use holdfast_inventory::{Inventory, MemberRecords, Millis, Moment, NodeId, codec};
+use holdfast_inventory::{Inventory, MemberRecords, Millis, MonotonicTime, NodeId, codec};
 
 use super::history::percents;
 use crate::wire::{CallBody, HeldHistory, MemberAnswer, MemberReply, MemberRequest};
@@ -31,8 +31,8 @@ impl RaftNode {
     }
 
     /// Time since this node started.
-    pub(super) fn moment(&self) -> Moment {
-        Moment(u64::try_from(self.0.began.elapsed().as_micros()).unwrap_or(u64::MAX))
+    pub(super) fn moment(&self) -> MonotonicTime {
+        MonotonicTime(u64::try_from(self.0.began.elapsed().as_micros()).unwrap_or(u64::MAX))
     }
 
     pub(super) fn membership_reconciler(&self) -> MembershipReconciler {

@@ -1,7 +1,7 @@
 //! The network between nodes: delays, loses, repeats and reorders messages, and drops them where a link is cut in one or both directions.
 
 use bytes::Bytes;
-use holdfast_inventory::{LogIndex, Millis, Moment, Report, SkuId};
+use holdfast_inventory::{LogIndex, Millis, MonotonicTime, Report, SkuId};
 
 use super::World;
 use super::tally::{Fault, Seen};
@@ -15,9 +15,9 @@ pub(super) enum Message {
     /// It was not taken.
     NotTaken,
     /// A question for a read index, asked at a moment of the asker's own time.
-    Probe(Moment),
+    Probe(MonotonicTime),
     /// The read index to that question.
-    ReadIndex(Moment, LogIndex),
+    ReadIndex(MonotonicTime, LogIndex),
     /// How a node stands, and what it needs.
     Report(Box<Report>, Vec<(SkuId, u64, u64)>),
     /// Units are to be given back.
@@ -93,7 +93,7 @@ impl World {
         let envelope = Envelope { from, from_life: self.nodes[from].life, to, to_life, message };
         if from == to {
             // A node loses nothing on the way to itself.
-            return self.at(Moment(self.now.0 + 20), Event::Deliver(envelope));
+            return self.at(MonotonicTime(self.now.0 + 20), Event::Deliver(envelope));
         }
         if self.random.chance(self.plan.lost) {
             self.tally.fired(Fault::Lost);
@@ -104,7 +104,7 @@ impl World {
             let again = self.now.after(Millis(self.random.between(1, 200)));
             self.at(again, Event::Deliver(envelope.clone()));
         }
-        let mut arrives = Moment(self.now.0 + self.random.between(100, 1_500));
+        let mut arrives = MonotonicTime(self.now.0 + self.random.between(100, 1_500));
         if self.random.chance(self.plan.late) {
             self.tally.fired(Fault::Slow);
             arrives = arrives.after(Millis(self.random.between(1, 150)));

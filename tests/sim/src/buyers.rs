@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use holdfast_inventory::{
-    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, Line, Lines, LogIndex, Millis, Moment, OrderOption,
+    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, Line, Lines, LogIndex, Millis, MonotonicTime, OrderOption,
     OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Stamp, codec,
 };
 
@@ -29,7 +29,7 @@ impl World {
             return;
         }
         let pause = self.random.between(0, self.plan.operate_every.0 * 2_000);
-        self.at(Moment(self.now.0 + pause), Event::Operate);
+        self.at(MonotonicTime(self.now.0 + pause), Event::Operate);
         let Some(operation) = self.random.pick(&self.plan.operations) else { return };
         match operation {
             Operation::Order | Operation::OwnTerms => self.order(operation),

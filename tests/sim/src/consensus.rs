@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use holdfast_inventory::membership_reconciler::MembershipReconciler;
-use holdfast_inventory::{Command, CommandOutcome, LogIndex, Membership, Millis, Moment, NodeId, codec};
+use holdfast_inventory::{Command, CommandOutcome, LogIndex, Membership, Millis, MonotonicTime, NodeId, codec};
 
 use super::World;
 use super::authors::unsigned;
@@ -66,7 +66,7 @@ impl World {
 
     /// A majority will have the next entry in a moment.
     fn will_commit(&mut self) {
-        let mut at = Moment(self.now.0 + self.random.between(200, 2_000));
+        let mut at = MonotonicTime(self.now.0 + self.random.between(200, 2_000));
         if self.random.chance(self.plan.slow_disk) {
             self.tally.fired(Fault::SlowDisk);
             at = at.after(Millis(self.random.between(5, 120)));
@@ -142,7 +142,7 @@ impl World {
         if !node.will_apply && node.known > node.inventory.last_index() {
             node.will_apply = true;
             let life = node.life;
-            let soon = Moment(self.now.0 + self.random.between(50, 1_000));
+            let soon = MonotonicTime(self.now.0 + self.random.between(50, 1_000));
             self.at(soon, Event::Apply { at, life });
         }
     }
@@ -243,15 +243,15 @@ impl World {
     }
 
     /// A read index is told once a majority has confirmed that its leader still leads.
-    pub(super) fn probed(&mut self, from: usize, from_life: u64, to: usize, sent: Moment) {
+    pub(super) fn probed(&mut self, from: usize, from_life: u64, to: usize, sent: MonotonicTime) {
         if self.leads(to) && self.log.answers_reads() {
             let (term, index) = (self.log.term, self.log.committed());
-            let confirmed = Moment(self.now.0 + self.random.between(50, 1_500));
+            let confirmed = MonotonicTime(self.now.0 + self.random.between(50, 1_500));
             self.at(confirmed, Event::Confirmed { term, to: from, to_life: from_life, sent, index });
         }
     }
 
-    pub(super) fn confirmed(&mut self, term: u64, to: (usize, u64), sent: Moment, index: LogIndex) {
+    pub(super) fn confirmed(&mut self, term: u64, to: (usize, u64), sent: MonotonicTime, index: LogIndex) {
         if let Some(leader) = self.log.leader.filter(|_| term == self.log.term)
             && self.has_majority(leader)
         {

@@ -1,6 +1,6 @@
 //! Causes random faults.
 
-use holdfast_inventory::{Command, Millis, Moment, codec};
+use holdfast_inventory::{Command, Millis, MonotonicTime, codec};
 
 use super::World;
 use super::bus::Message;
@@ -16,7 +16,7 @@ impl World {
             return;
         }
         let pause = self.random.between(1, self.plan.fault_every.0 * 2_000);
-        self.at(Moment(self.now.0 + pause), Event::Fault);
+        self.at(MonotonicTime(self.now.0 + pause), Event::Fault);
         let Some(fault) = self.random.pick(&self.plan.faults) else { return };
         let at = self.random.place(self.nodes.len());
         if !self.nodes[at].is_up {

@@ -1,6 +1,6 @@
 //! The state and the clocks with which a run begins.
 
-use holdfast_inventory::{Bootstrap, Command, Entry, Inventory, Level, Moment, NodeId};
+use holdfast_inventory::{Bootstrap, Command, Entry, Inventory, Level, MonotonicTime, NodeId};
 
 use super::clock::Clock;
 use super::log::{Log, Slot};
@@ -22,7 +22,7 @@ pub(super) fn found(plan: &RunPlan, members: &[NodeId], log: &mut Log) -> Invent
         [Entry::Members(members.into())].into_iter().chain(commands.map(|command| Entry::Command(BEGIN, command))).collect();
     for entry in &entries {
         let index = log.append(Slot::Blank);
-        log.commit_next(Moment(0));
+        log.commit_next(MonotonicTime(0));
         head.apply(index, entry);
     }
     assert_eq!(head.skus().count(), plan.skus.len(), "a plan has only SKUs that can be created");
@@ -30,7 +30,7 @@ pub(super) fn found(plan: &RunPlan, members: &[NodeId], log: &mut Log) -> Invent
 }
 
 pub(super) fn clock(plan: &RunPlan, random: &mut Random) -> Clock {
-    Clock::new(BEGIN, Moment(0), clock_speed(plan, random))
+    Clock::new(BEGIN, MonotonicTime(0), clock_speed(plan, random))
 }
 
 pub(super) fn clock_speed(plan: &RunPlan, random: &mut Random) -> u64 {

@@ -4,8 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Ask, Author, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis, Moment, OrderOption,
-    OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp, Transition, Wish as SeatWish,
+    Answer, Author, BuyerRequest, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis,
+    MonotonicTime, OrderOption, OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp,
+    Transition, Wish as SeatWish,
 };
 
 use super::tally::Operation;
@@ -123,14 +124,14 @@ pub(super) struct Attempt {
     pub(super) known: LogIndex,
     /// Life of the node's process that was called.
     pub(super) life: u64,
-    pub(super) invoked: Moment,
+    pub(super) invoked: MonotonicTime,
     /// What the leader would have stamped then, if there was one.
     pub(super) stamp: Option<Stamp>,
     /// By its node's reckoning it must be answered by then, unless it was proposed.
-    pub(super) deadline: Moment,
+    pub(super) deadline: MonotonicTime,
     /// No two attempts have the same: so an entry of the log tells whose attempt it carries.
     pub(super) apply_before: Stamp,
-    pub(super) answer: Option<(Moment, Answer)>,
+    pub(super) answer: Option<(MonotonicTime, Answer)>,
     /// Its process died before it answered.
     pub(super) is_lost: bool,
 }
@@ -177,7 +178,7 @@ impl History {
 
     /// Notes an attempt before it is made. `time` is what its node believes the cluster time to be; its deadline is counted as
     /// the Desk counts it, its `apply_before` is the wanted one or the next that is free.
-    pub(super) fn begin(&mut self, wish: Wish, at: (usize, u64), now: Moment, time: Stamp, wanted: Stamp, ttl: Millis) -> usize {
+    pub(super) fn begin(&mut self, wish: Wish, at: (usize, u64), now: MonotonicTime, time: Stamp, wanted: Stamp, ttl: Millis) -> usize {
         let attempt = self.attempts.len();
         let mut apply_before = wanted;
         while self.by_apply_before.contains_key(&apply_before) {
@@ -225,7 +226,7 @@ impl History {
     }
 
     /// What the Desk is handed.
-    pub(super) fn ask(&self, attempt: usize) -> Ask {
+    pub(super) fn ask(&self, attempt: usize) -> BuyerRequest {
         let Attempt { wish, content, options, apply_before, .. } = &self.attempts[attempt];
         let step = |order: &OrderRef| Transition { order: *order, content: content.clone(), apply_before: *apply_before };
         let request = match wish {
@@ -269,7 +270,7 @@ impl History {
             options = options.only(|option| !matches!(option, OrderOption::Seats(_) | OrderOption::Forgotten { .. }));
             options.set(OrderOption::Former(former.into()));
         }
-        Ask::new(request.with(options), &self.hashes)
+        BuyerRequest::new(request.with(options), &self.hashes)
     }
 }
 

@@ -18,7 +18,7 @@ impl World {
         if !node.will_report || micros <= 1_000 {
             node.will_report = true;
             let life = node.life;
-            let soon = holdfast_inventory::Moment(self.now.0 + 1 + self.random.below(micros));
+            let soon = holdfast_inventory::MonotonicTime(self.now.0 + 1 + self.random.below(micros));
             self.at(soon, Event::Report { at, life });
         }
     }

@@ -85,7 +85,7 @@ mod years;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use holdfast_client::oracle::Judgement;
-use holdfast_inventory::{Answer, Moment, SkuId};
+use holdfast_inventory::{Answer, MonotonicTime, SkuId};
 
 use plan::RunPlan;
 #[cfg(feature = "planted-bugs")]
@@ -117,7 +117,7 @@ pub fn run(seed: u64, traced: bool) -> Run {
     let mut random = Random::new(seed);
     let plan = RunPlan::of_seed(seed, &mut random);
     let mut world = World::new(plan, random, Trace::new(traced));
-    let lasts = Moment(world.plan.lasts.0 * 1000);
+    let lasts = MonotonicTime(world.plan.lasts.0 * 1000);
     guarded(&mut world, |world| {
         world.run_until(lasts);
         if world.violation.is_none() {
@@ -135,7 +135,7 @@ pub fn judged_by_oracle_alone(seed: u64) -> Option<Judgement> {
     let plan = RunPlan::of(&mut random).steady();
     let mut world = World::new(plan, random, Trace::default());
     world.record.judges_alone = true;
-    let lasts = Moment(world.plan.lasts.0 * 1000);
+    let lasts = MonotonicTime(world.plan.lasts.0 * 1000);
     guarded(&mut world, |world| {
         world.run_until(lasts);
         world.come_to_first_rest();
@@ -154,12 +154,12 @@ fn guarded(world: &mut World, act: impl FnOnce(&mut World)) {
 /// Gives how many were accepted and how many heard that the SKU is sold out for good.
 pub fn calm_sale(nodes: usize, stock: u64, orders: usize, at_once: bool) -> Result<(usize, usize), Violation> {
     let mut world = World::new(RunPlan::calm(nodes, stock), Random::new(77), Trace::default());
-    world.run_until(Moment(300_000));
+    world.run_until(MonotonicTime(300_000));
     let mut attempts = Vec::new();
     for order in 0..orders {
         attempts.extend(world.ask_one(order % nodes, SkuId(0), &format!("order-{order}")));
         if !at_once {
-            world.run_until(Moment(world.now.0 + 500));
+            world.run_until(MonotonicTime(world.now.0 + 500));
         }
     }
     world.settle();

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use holdfast_inventory::{LogIndex, Membership, Moment};
+use holdfast_inventory::{LogIndex, Membership, MonotonicTime};
 
 /// What stands at one index.
 #[derive(Clone, Debug)]
@@ -20,7 +20,7 @@ pub(super) enum Slot {
 /// sent to it is lost.
 #[derive(Debug, Default)]
 pub(super) struct Log {
-    committed: Vec<(Slot, Moment)>,
+    committed: Vec<(Slot, MonotonicTime)>,
     /// Appended by the leader, on no majority yet.
     suffix: VecDeque<Slot>,
     pub(super) term: u64,
@@ -70,7 +70,7 @@ impl Log {
     }
 
     /// When an entry was committed; none if it is not.
-    pub(super) fn committed_at(&self, index: LogIndex) -> Option<Moment> {
+    pub(super) fn committed_at(&self, index: LogIndex) -> Option<MonotonicTime> {
         self.committed.get(place(index)).map(|(_, at)| *at)
     }
 
@@ -81,7 +81,7 @@ impl Log {
     }
 
     /// The next entry is on a majority.
-    pub(super) fn commit_next(&mut self, now: Moment) -> Option<LogIndex> {
+    pub(super) fn commit_next(&mut self, now: MonotonicTime) -> Option<LogIndex> {
         let slot = self.suffix.pop_front()?;
         if let Slot::Members(membership) = &slot {
             self.membership.clone_from(membership);

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use holdfast_inventory::membership_reconciler::Objection;
 use holdfast_inventory::{
-    Addresses, Admission, Applied, Command, CommandOutcome, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Moment,
-    NodeId, RecordChange, Standing, Stay, codec,
+    Addresses, Admission, Applied, Command, CommandOutcome, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords,
+    MonotonicTime, NodeId, RecordChange, Standing, Stay, codec,
 };
 
 use super::World;
@@ -29,7 +29,7 @@ impl World {
             return;
         }
         let pause = self.random.between(1, self.plan.act_every.0 * 2_000);
-        self.at(Moment(self.now.0 + pause), Event::Change);
+        self.at(MonotonicTime(self.now.0 + pause), Event::Change);
         let Some(act) = self.random.pick(&self.plan.acts) else { return };
         let Some(leader) = self.acting_leader() else { return };
         if self.nodes[leader].inventory.level() < Level::L2_MEMBERS {
@@ -141,7 +141,7 @@ impl World {
             _ => {}
         }
         if matches!(applied.outcome, CommandOutcome::Member(_) | CommandOutcome::MembersSet) {
-            let soon = Moment(self.now.0 + self.random.between(100, 3_000));
+            let soon = MonotonicTime(self.now.0 + self.random.between(100, 3_000));
             self.at(soon, Event::Tend);
             self.lose_a_node();
         }
@@ -169,7 +169,7 @@ impl World {
                 let snapshot = self.nodes[leader].snapshot.clone();
                 self.skip_pages(at, snapshot.last_index());
                 self.nodes[at].receive(snapshot);
-                let soon = Moment(self.now.0 + self.random.between(500, 20_000));
+                let soon = MonotonicTime(self.now.0 + self.random.between(500, 20_000));
                 self.at(soon, Event::Start(at));
             } else if self.nodes[at].is_up && self.is_told_to_go(at) && self.random.chance(300) {
                 self.trace.note(self.now, || format!("node {} is removed and ends", at + 1));

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use holdfast_inventory::membership_reconciler::MembershipReconciler;
 use holdfast_inventory::{
-    Applied, Desk, DiskId, Effect, Entry, Incarnation, Inventory, LogIndex, Moment, NodeId, NodeRecords, Reconciler, SkuId, SnapshotReader,
-    Stamp, codec,
+    Applied, Desk, DiskId, Effect, Entry, Incarnation, Inventory, LogIndex, MonotonicTime, NodeId, NodeRecords, Reconciler, SkuId,
+    SnapshotReader, Stamp, codec,
 };
 
 use super::clock::Clock;
@@ -39,10 +39,10 @@ pub(super) struct Node {
     pub(super) is_up: bool,
     /// Which life of the process it is; what was sent to an earlier one is lost.
     pub(super) life: u64,
-    began: Moment,
-    pub(super) paused_until: Moment,
+    began: MonotonicTime,
+    pub(super) paused_until: MonotonicTime,
     /// When it last stood still: nobody is answered in time by then.
-    pub(super) paused_last: Moment,
+    pub(super) paused_last: MonotonicTime,
     pub(super) inventory: Inventory,
     /// Applied and not told to the Desk yet.
     pub(super) untold: Vec<Applied>,
@@ -51,7 +51,7 @@ pub(super) struct Node {
     pub(super) known: LogIndex,
     pub(super) will_apply: bool,
     /// Until then the state stands still, though the node answers.
-    pub(super) applies_late_until: Moment,
+    pub(super) applies_late_until: MonotonicTime,
     /// The leader it knows of, and the latest term.
     pub(super) leader: Option<usize>,
     pub(super) term: u64,
@@ -68,11 +68,11 @@ pub(super) struct Node {
     pub(super) is_draining: bool,
     pub(super) reconciler: Reconciler,
     pub(super) policy_waits_for: LogIndex,
-    pub(super) policy_waits_until: Moment,
+    pub(super) policy_waits_until: MonotonicTime,
     /// The leader's: it makes the membership follow the member records.
     pub(super) membership_reconciler: MembershipReconciler,
     /// The last report of each member to this leader: when it came, and what was applied there.
-    pub(super) heard: BTreeMap<NodeId, (Moment, LogIndex)>,
+    pub(super) heard: BTreeMap<NodeId, (MonotonicTime, LogIndex)>,
 }
 
 impl Node {
@@ -84,15 +84,15 @@ impl Node {
             stage: Stage::Member,
             is_up: true,
             life: 1,
-            began: Moment(0),
-            paused_until: Moment(0),
-            paused_last: Moment(0),
+            began: MonotonicTime(0),
+            paused_until: MonotonicTime(0),
+            paused_last: MonotonicTime(0),
             inventory: founded.clone(),
             untold: Vec::new(),
             desk: Desk::new(plan.desk_of(id, Incarnation(1))),
             known: founded.last_index(),
             will_apply: false,
-            applies_late_until: Moment(0),
+            applies_late_until: MonotonicTime(0),
             leader: None,
             term: 0,
             leads: false,
@@ -105,7 +105,7 @@ impl Node {
             is_draining: false,
             reconciler: Reconciler::new(plan.reconcile.clone()),
             policy_waits_for: LogIndex(0),
-            policy_waits_until: Moment(0),
+            policy_waits_until: MonotonicTime(0),
             membership_reconciler: MembershipReconciler::new(plan.membership_reconciler),
             heard: BTreeMap::new(),
         }
@@ -126,29 +126,33 @@ impl Node {
     }
 
     /// The process's own monotonic time.
-    pub(super) fn moment(&self, now: Moment) -> Moment {
-        Moment(now.0 - self.began.0)
+    pub(super) fn moment(&self, now: MonotonicTime) -> MonotonicTime {
+        MonotonicTime(now.0 - self.began.0)
     }
 
     /// When its Desk wants to be woken.
-    pub(super) fn wake_at(&self) -> Option<Moment> {
+    pub(super) fn wake_at(&self) -> Option<MonotonicTime> {
         let own = self.desk.wake_at().filter(|_| self.is_up)?;
-        Some(Moment(own.0.saturating_add(self.began.0)).max(self.paused_until))
+        Some(MonotonicTime(own.0.saturating_add(self.began.0)).max(self.paused_until))
     }
 
-    pub(super) fn is_running(&self, now: Moment) -> bool {
+    pub(super) fn is_running(&self, now: MonotonicTime) -> bool {
         self.is_up && now >= self.paused_until
     }
 
     /// Does one thing with the Desk, which reads the state as it is.
-    pub(super) fn with_desk<R>(&mut self, now: Moment, act: impl FnOnce(&mut Desk<usize>, &NodeRecords<'_>, Moment) -> R) -> (R, Effects) {
+    pub(super) fn with_desk<R>(
+        &mut self,
+        now: MonotonicTime,
+        act: impl FnOnce(&mut Desk<usize>, &NodeRecords<'_>, MonotonicTime) -> R,
+    ) -> (R, Effects) {
         let now = self.moment(now);
         let result = act(&mut self.desk, &NodeRecords::new(&self.inventory, self.id), now);
         (result, self.desk.take_effects())
     }
 
     /// Applies the next entry to the state; the Desk is told later.
-    pub(super) fn apply_next(&mut self, log: &Log, now: Moment) {
+    pub(super) fn apply_next(&mut self, log: &Log, now: MonotonicTime) {
         let index = LogIndex(self.inventory.last_index().0 + 1);
         planting::set_wall(Stamp(self.clock.at(now).0.saturating_add_signed(self.wall_ahead)));
         let applied = apply(&mut self.inventory, index, log.slot(index));
@@ -157,7 +161,7 @@ impl Node {
     }
 
     /// Tells the Desk what was applied.
-    pub(super) fn tell(&mut self, now: Moment) -> Effects {
+    pub(super) fn tell(&mut self, now: MonotonicTime) -> Effects {
         let untold = std::mem::take(&mut self.untold);
         let ((), effects) = self.with_desk(now, |desk, records, now| {
             for applied in &untold {
@@ -171,7 +175,7 @@ impl Node {
     }
 
     /// The state is replaced by a later one.
-    pub(super) fn install(&mut self, state: Inventory, now: Moment) -> Effects {
+    pub(super) fn install(&mut self, state: Inventory, now: MonotonicTime) -> Effects {
         self.inventory = state;
         self.known = self.known.max(self.inventory.last_index());
         self.clock.saw(self.inventory.clock(), now);
@@ -192,7 +196,7 @@ impl Node {
     }
 
     /// A new process begins from the newest snapshot and replays the log up to `upto`.
-    pub(super) fn start(&mut self, plan: &RunPlan, log: &Log, upto: LogIndex, now: Moment) -> Result<Effects, Violation> {
+    pub(super) fn start(&mut self, plan: &RunPlan, log: &Log, upto: LogIndex, now: MonotonicTime) -> Result<Effects, Violation> {
         self.is_up = true;
         self.began = now;
         self.paused_until = now;

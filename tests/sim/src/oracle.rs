@@ -9,7 +9,7 @@ use holdfast_client::api::{OrderStatus, ProblemType};
 use holdfast_client::oracle::{
     Asked, Call, Change, Entry, Heard, History, Judgement, Ledger, LedgerOrder, Line, Name, Names, Step, Terms, judge,
 };
-use holdfast_inventory::{Answer, Event, EventKind, Lines, LogIndex, Moment, Order, OrderRef, Refusal, SkuId, Stamp, Status};
+use holdfast_inventory::{Answer, Event, EventKind, Lines, LogIndex, MonotonicTime, Order, OrderRef, Refusal, SkuId, Stamp, Status};
 
 use super::World;
 use super::history::{Attempt, Wish};
@@ -22,7 +22,7 @@ pub(super) struct Record {
     /// What the log has told so far, as the change feed would.
     pub(super) feed: Vec<(LogIndex, Stamp, Vec<Event>)>,
     /// What operators asked for: when, of which SKU, how many units, under which reference.
-    pub(super) adjustments: Vec<(Moment, SkuId, i64, String)>,
+    pub(super) adjustments: Vec<(MonotonicTime, SkuId, i64, String)>,
     /// Nobody else judges.
     pub(super) judges_alone: bool,
 }

@@ -1,8 +1,8 @@
 //! The end of a run: faults are over, every request gets an answer, and all remaining units can be sold at any node.
 
 use holdfast_inventory::{
-    Answer, Command, Line, Lines, MAX_PARTY, Millis, Moment, PatchSku, Refusal, SeatList, SettingsPatch, Sku, SkuId, SkuOption, SkuOptions,
-    Wish as SeatWish, codec,
+    Answer, Command, Line, Lines, MAX_PARTY, Millis, MonotonicTime, PatchSku, Refusal, SeatList, SettingsPatch, Sku, SkuId, SkuOption,
+    SkuOptions, Wish as SeatWish, codec,
 };
 
 use super::World;
@@ -232,7 +232,7 @@ impl World {
     pub(super) fn await_answer(&mut self, attempt: usize) -> Option<Answer> {
         let until = self.history.attempts[attempt].deadline.after(self.plan.desk.outcome_grace).after(Millis(50));
         while self.is_open(attempt) && self.now < until && self.violation.is_none() {
-            self.run_until(Moment(self.now.0 + 5_000));
+            self.run_until(MonotonicTime(self.now.0 + 5_000));
         }
         self.history.attempts[attempt].answer.map(|(_, answer)| answer)
     }

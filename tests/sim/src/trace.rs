@@ -1,6 +1,6 @@
 //! A readable trace of a run, written only on request.
 
-use holdfast_inventory::Moment;
+use holdfast_inventory::MonotonicTime;
 
 use super::World;
 
@@ -17,7 +17,7 @@ impl Trace {
     }
 
     /// Adds a line; its words are made only if it is kept.
-    pub(super) fn note(&mut self, now: Moment, words: impl FnOnce() -> String) {
+    pub(super) fn note(&mut self, now: MonotonicTime, words: impl FnOnce() -> String) {
         if self.is_kept {
             self.lines.push(format!("{:>9.3} ms  {}", now.0 as f64 / 1e3, words()));
         }

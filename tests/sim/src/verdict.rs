@@ -2,7 +2,9 @@
 //!
 //! The ledger checks later that acknowledged orders stay in the log, and that refused ones never enter it.
 
-use holdfast_inventory::{Answer, Line, LogIndex, Millis, Moment, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status};
+use holdfast_inventory::{
+    Answer, Line, LogIndex, Millis, MonotonicTime, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status,
+};
 
 use super::history::{Attempt, History, LineWish, Terms, Wish};
 use super::ledger::Ledger;
@@ -16,7 +18,7 @@ pub(super) struct Court<'a> {
     pub(super) ledger: &'a Ledger,
     pub(super) history: &'a History,
     pub(super) log: &'a Log,
-    pub(super) now: Moment,
+    pub(super) now: MonotonicTime,
     pub(super) fresh_for: Millis,
     /// What the leader would stamp now, if there is one.
     pub(super) stamp_now: Option<Stamp>,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Command, CommandOutcome, Desk, Effect, Hashes, Inventory, LogIndex, Membership, Moment, NodeId, NodeRecords,
+    Answer, Command, CommandOutcome, Desk, Effect, Hashes, Inventory, LogIndex, Membership, MonotonicTime, NodeId, NodeRecords,
 };
 
 use super::authors::Authors;
@@ -52,7 +52,7 @@ pub(super) enum Event {
         term: u64,
         to: usize,
         to_life: u64,
-        sent: Moment,
+        sent: MonotonicTime,
         index: LogIndex,
     },
     Heartbeat,
@@ -78,12 +78,12 @@ pub(super) enum Event {
 pub(super) struct World {
     pub(super) plan: RunPlan,
     pub(super) random: Random,
-    pub(super) now: Moment,
-    queue: BTreeMap<(Moment, u64), Event>,
+    pub(super) now: MonotonicTime,
+    queue: BTreeMap<(MonotonicTime, u64), Event>,
     queued: u64,
     pub(super) log: Log,
     /// When a leader was last heard by a majority.
-    pub(super) led_at: Moment,
+    pub(super) led_at: MonotonicTime,
     /// The state after all that is committed, and its digest at every index.
     pub(super) head: Inventory,
     pub(super) digests: Vec<u128>,
@@ -115,10 +115,10 @@ impl World {
         let nodes = clocks.into_iter().enumerate().map(|(at, clock)| Node::new(at, &plan, &head, clock)).collect();
         let mut world = Self {
             random,
-            now: Moment(0),
+            now: MonotonicTime(0),
             queue: BTreeMap::new(),
             queued: 0,
-            led_at: Moment(0),
+            led_at: MonotonicTime(0),
             // More may join when all is over, in the place of lost nodes.
             bus: Bus::new(plan.nodes + if plan.changes_members() { MOST_JOINED + MOST_REPLACED } else { 0 }),
             ledger: Ledger::new(&head),
@@ -149,23 +149,23 @@ impl World {
             self.tally.fired(Fault::ClockDrift);
         }
         self.elect();
-        self.at(Moment(1), Event::Heartbeat);
+        self.at(MonotonicTime(1), Event::Heartbeat);
         for at in 0..self.nodes.len() {
             self.on_node(at, |desk, records, now| desk.wake(now, records));
             self.report_soon(at, 5_000);
         }
         if !self.plan.faults.is_empty() {
-            self.at(Moment(self.plan.fault_every.0 * 1000), Event::Fault);
+            self.at(MonotonicTime(self.plan.fault_every.0 * 1000), Event::Fault);
         }
         if !self.plan.operations.is_empty() {
-            self.at(Moment(1), Event::Operate);
+            self.at(MonotonicTime(1), Event::Operate);
         }
         if self.plan.changes_members() {
-            self.at(Moment(1), Event::Change);
+            self.at(MonotonicTime(1), Event::Change);
         }
     }
 
-    pub(super) fn at(&mut self, at: Moment, event: Event) {
+    pub(super) fn at(&mut self, at: MonotonicTime, event: Event) {
         self.queued += 1;
         self.queue.insert((at.max(self.now), self.queued), event);
     }
@@ -186,13 +186,13 @@ impl World {
     }
 
     /// Goes on until `until`, or until something is wrong.
-    pub(super) fn run_until(&mut self, until: Moment) {
+    pub(super) fn run_until(&mut self, until: MonotonicTime) {
         while self.violation.is_none() && self.step(until) {}
         self.now = self.now.max(until);
     }
 
     /// Works off the next event before `until`; false if there is none.
-    fn step(&mut self, until: Moment) -> bool {
+    fn step(&mut self, until: MonotonicTime) -> bool {
         let waking = self.nodes.iter().enumerate().filter_map(|(at, node)| node.wake_at().map(|wake| (wake, at))).min();
         let first = self.queue.first_key_value().map(|((at, _), _)| *at);
         let next = waking.map(|(wake, _)| wake).into_iter().chain(first).min().unwrap_or(until);
@@ -241,7 +241,7 @@ impl World {
     }
 
     /// Does one thing with a node's Desk, carries out what it wants done, and looks whether all is within bounds.
-    pub(super) fn on_node<R>(&mut self, at: usize, act: impl FnOnce(&mut Desk<usize>, &NodeRecords<'_>, Moment) -> R) -> R {
+    pub(super) fn on_node<R>(&mut self, at: usize, act: impl FnOnce(&mut Desk<usize>, &NodeRecords<'_>, MonotonicTime) -> R) -> R {
         let before = Before::of(&self.nodes[at]);
         let (result, effects) = self.nodes[at].with_desk(self.now, act);
         self.carry_out(at, effects);
@@ -330,8 +330,8 @@ impl World {
         }
     }
 
-    fn in_a_moment(&mut self) -> Moment {
-        Moment(self.now.0 + self.random.between(1, 1_000))
+    fn in_a_moment(&mut self) -> MonotonicTime {
+        MonotonicTime(self.now.0 + self.random.between(1, 1_000))
     }
 
     fn tell_later(&mut self, at: usize, life: u64) {

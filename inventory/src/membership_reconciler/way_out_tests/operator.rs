@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::states::{LOST, WELL, join, membership_reconciler, short, taken};
 use crate::membership_reconciler::{MembershipPlan, MembershipReconciler, Objection, Peer, Pending, Step, View, WayOut};
-use crate::{Level, MemberCommand, MemberRecords, Moment, NodeId, RecordChange, Stay};
+use crate::{Level, MemberCommand, MemberRecords, MonotonicTime, NodeId, RecordChange, Stay};
 
 /// After more refusals than this, the advice is assumed to go in circles.
 const MOST_REFUSALS: usize = 24;
@@ -133,7 +133,8 @@ impl Operator {
     }
 
     fn plan(&self) -> MembershipPlan {
-        membership_reconciler().plan(Moment(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
+        membership_reconciler()
+            .plan(MonotonicTime(0), &View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(None) })
     }
 
     /// Lets the membership reconciler work until it has no further step. Returns whether it took any.

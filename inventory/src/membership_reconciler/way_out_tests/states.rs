@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::membership_reconciler::{MembershipReconciler, MembershipReconcilerConfig, Peer, Step, View};
 use crate::{
-    Addresses, Admission, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Membership, Millis, Moment, NodeId,
-    RecordChange, Stay, codec,
+    Addresses, Admission, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords, Membership, Millis, MonotonicTime,
+    NodeId, RecordChange, Stay, codec,
 };
 
 pub(super) const WELL: Peer = Peer { behind: 0, silent: Some(Millis(0)), history: Some(100), session: None, has_units: false };
@@ -125,7 +125,7 @@ fn steps(records: &MemberRecords) -> Vec<Step> {
     for silent in membership.members.iter().map(Some).chain([None]) {
         let peers = membership.members.iter().map(|node| (*node, if Some(node) == silent { LOST } else { WELL })).collect();
         for leader in membership.voters.concat().into_iter().filter(|leader| Some(leader) != silent) {
-            let step = membership_reconciler().plan(Moment(0), &View { leader, records, peers: &peers }).step;
+            let step = membership_reconciler().plan(MonotonicTime(0), &View { leader, records, peers: &peers }).step;
             steps.extend(step.filter(|step| !matches!(step, Step::HandOver(_)) && !steps.contains(step)));
         }
     }

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
-use crate::state::batch_hashes::{AskHashes, BatchHashes};
+use crate::state::batch_hashes::{BatchHashes, RequestHashes};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD, STEPS_AHEAD};
 use crate::state::prefetch::prefetch_all;
@@ -81,7 +81,7 @@ impl Inventory {
 
     /// Prefetches the key record and the buyer record that an order needs. They load while the preceding requests are evaluated.
     #[inline]
-    fn read_ahead(&self, request: &Request<'_>, hashes: &AskHashes) {
+    fn read_ahead(&self, request: &Request<'_>, hashes: &RequestHashes) {
         if matches!(request.bare(), Request::Order(_)) {
             self.keys.prefetch(hashes.key);
             self.buyers.prefetch(hashes.buyer);
@@ -106,7 +106,7 @@ impl Inventory {
         }
     }
 
-    fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: AskHashes) -> Outcome {
+    fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: RequestHashes) -> Outcome {
         let (bare, options) = (request.bare(), request.options());
         match bare {
             // No node proposes a request above the cluster's level. Refuse it anyway: snapshots at this level would omit its records.

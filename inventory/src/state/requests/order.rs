@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::basket::{Basket, Hours};
 use crate::planted::{self, Planted};
-use crate::state::batch_hashes::AskHashes;
+use crate::state::batch_hashes::RequestHashes;
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
@@ -52,7 +52,7 @@ impl Inventory {
         proposer: Proposer,
         ask: &OrderRequest<'_>,
         (options, do_fit): (&OrderOptions, bool),
-        hashes: AskHashes,
+        hashes: RequestHashes,
     ) -> Outcome {
         match self.judge_order(cx, proposer, ask, (options, do_fit), hashes) {
             Ok(decision) => {
@@ -124,9 +124,9 @@ impl Inventory {
         proposer: Proposer,
         ask: &'a OrderRequest<'_>,
         (options, do_fit): (&'a OrderOptions, bool),
-        hashes: AskHashes,
+        hashes: RequestHashes,
     ) -> Result<OrderDecision<'a>, Outcome> {
-        let (clock, AskHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
+        let (clock, RequestHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
         let buyer = self.judge_request(clock, ask, do_fit, hashes)?;
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
         let by_lines = self.judge_lines(basket, &ask.lines);
@@ -160,7 +160,7 @@ impl Inventory {
         clock: Stamp,
         ask: &OrderRequest<'_>,
         do_fit: bool,
-        hashes: AskHashes,
+        hashes: RequestHashes,
     ) -> Result<Option<&Buyer>, Outcome> {
         if let Some(known) = self.keys.get(hashes.key) {
             let same = known.fingerprint == hashes.fingerprint;

@@ -17,7 +17,7 @@ use super::transition::{Ended, Found, wrong_state};
 use super::write_off::WriteOff;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
-use crate::state::batch_hashes::AskHashes;
+use crate::state::batch_hashes::RequestHashes;
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
@@ -49,7 +49,7 @@ impl Inventory {
         proposer: Proposer,
         ask: &OrderRequest<'_>,
         (options, do_fit): (&OrderOptions, bool),
-        hashes: AskHashes,
+        hashes: RequestHashes,
     ) -> Outcome {
         if let Some((order, former)) = options.replaces().zip(options.former()) {
             self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: ask.apply_before });
@@ -89,7 +89,7 @@ impl Inventory {
         proposer: Proposer,
         ask: &'a OrderRequest<'_>,
         options: &'a OrderOptions,
-        AskHashes { key, buyer: hash, fingerprint }: AskHashes,
+        RequestHashes { key, buyer: hash, fingerprint }: RequestHashes,
     ) -> Result<Change<'a>, Refusal> {
         let old = options.replaces().map(|order| self.judge_old(cx, order, ask, options)).transpose()?;
         let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));

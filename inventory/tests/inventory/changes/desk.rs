@@ -17,7 +17,7 @@ fn raised(mut bench: Bench) -> Bench {
 }
 
 fn send(bench: &mut Bench, key: &'static str, draft: Draft) {
-    bench.admit(key, Ask::new(draft.keyed(key).request(), &Hashes::new(*bench.inventory.secret())));
+    bench.admit(key, BuyerRequest::new(draft.keyed(key).request(), &Hashes::new(*bench.inventory.secret())));
 }
 
 /// The answers to buyers.

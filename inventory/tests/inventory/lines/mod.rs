@@ -127,8 +127,8 @@ fn a_line_takes_all_slices_back_and_is_never_sliced() {
 
     world.apply(Command::SetMode { skus: vec![other], mode: Mode::Pooled });
     let mut policy = Reconciler::new(ReconcileConfig::default());
-    policy.elected(Moment(0), &world.state);
-    let actions = policy.wake(Moment(0), world.state.last_index(), world.state.clock(), &world.state);
+    policy.elected(MonotonicTime(0), &world.state);
+    let actions = policy.wake(MonotonicTime(0), world.state.last_index(), world.state.clock(), &world.state);
     assert!(actions.contains(&Action::Propose(Command::SetMode { skus: vec![other], mode: Mode::Sliced })), "{actions:?}");
 }
 

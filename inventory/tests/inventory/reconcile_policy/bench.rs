@@ -8,14 +8,14 @@ pub(crate) const SHOE: SkuId = SkuId(0);
 
 /// The policy and its state.
 pub(crate) struct Bench {
-    pub(crate) now: Moment,
+    pub(crate) now: MonotonicTime,
     pub(crate) stock: Inventory,
     pub(crate) policy: Reconciler,
 }
 
 impl Bench {
     pub(crate) fn new(units: u64, config: ReconcileConfig) -> Self {
-        let mut bench = Self { now: Moment(0), stock: Inventory::new(), policy: Reconciler::new(config) };
+        let mut bench = Self { now: MonotonicTime(0), stock: Inventory::new(), policy: Reconciler::new(config) };
         bench.stock.apply(LogIndex(1), &Entry::Members(Cow::Owned((1..=3).map(NodeId).collect())));
         let params = Params { pooled_below_per_node: 10, sliced_above_per_node: 20, ..Params::default() };
         bench.apply(&Command::Bootstrap(Bootstrap { params, secret: Secret([1; 16]) }));

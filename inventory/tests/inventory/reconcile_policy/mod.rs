@@ -211,7 +211,7 @@ fn a_quiet_cluster_forgets_the_keys_and_orders_of_a_sale_when_they_are_due() {
     assert_eq!(remembered(&bench), (ORDERS, ORDERS));
     let params = bench.stock.params().clone();
     for (kept, left) in [(params.idempotency_ttl, (0, ORDERS)), (params.cancel_window, (0, 0))] {
-        bench.now = Moment(0).after(kept).after(Millis(120_000));
+        bench.now = MonotonicTime(0).after(kept).after(Millis(120_000));
         bench.pass(1_000, &[1, 2, 3]);
         assert_eq!(remembered(&bench), left);
         assert!(!bench.pass(5_000, &[1, 2, 3]).contains(&Action::Propose(Command::Tick)), "nothing is due any more");

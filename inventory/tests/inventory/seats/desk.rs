@@ -20,7 +20,7 @@ pub(crate) fn with(lengths: &[usize], more: &[SkuOption]) -> Bench {
 
 fn buy(bench: &mut Bench, key: &'static str, units: u32, wish: Wish) {
     let request = wishing(Request::Order(order(key, key, &[(SEATED, units)])), &[wish]);
-    bench.admit(key, Ask::new(request, &Hashes::new(*bench.inventory.secret())));
+    bench.admit(key, BuyerRequest::new(request, &Hashes::new(*bench.inventory.secret())));
 }
 
 /// Commits what the Desk proposes, and gives its answers.
@@ -46,7 +46,7 @@ pub(super) fn a_full_journey_writes_no_entry_until_a_seat_comes_back() {
     assert_eq!(bench.proposed.len(), 1, "a refusal writes no entry");
     assert_eq!(answers(&mut bench), ["bob: refused SoldOut", "cas: refused InsufficientStock", "dee: refused Seats"]);
     let release = Transition { order: bench.inventory.orders().next().unwrap(), content: None, apply_before: Stamp(u64::MAX) };
-    bench.admit("release", Ask::new(Request::Release(release), &Hashes::new(*bench.inventory.secret())));
+    bench.admit("release", BuyerRequest::new(Request::Release(release), &Hashes::new(*bench.inventory.secret())));
     answers(&mut bench);
     buy(&mut bench, "bob", 1, best(SEATED));
     assert_eq!(answers(&mut bench), ["bob: accepted"]);

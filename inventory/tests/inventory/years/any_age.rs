@@ -196,7 +196,7 @@ fn a_desk_passes_the_cancel_of_an_order_that_its_state_does_not_know_on_to_apply
         Content { buyer: "ann".into(), lines: [Line { sku: SkuId(0), units: 2 }].into_iter().collect(), created, node: NodeId(2) };
     let option = OrderOption::Forgotten { read_at: bench.inventory.last_index(), status: Status::Confirmed };
     let cancel = Request::Cancel(Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) }).with(option.into());
-    bench.admit("cancel", Ask::new(cancel, &Hashes::new(*bench.inventory.secret())));
+    bench.admit("cancel", BuyerRequest::new(cancel, &Hashes::new(*bench.inventory.secret())));
     bench.commit_proposal(bench.proposed.len() - 1);
     assert!(bench.transcript().contains("cancel: Transitioned"));
     assert_eq!(bench.inventory.sku_or_removed(SkuId(0)).map(|sku| sku.pool), Some(100));

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use futures_util::{FutureExt as _, StreamExt as _};
 use holdfast_api::{Change, Event, EventId, FeedEvent, Order, OrderStatus};
-use holdfast_inventory::{self as core, Ask, Content, Line, LogIndex, NodeId, OrderRef, SettingsPatch, SkuId, Stamp, Transition};
+use holdfast_inventory::{self as core, BuyerRequest, Content, Line, LogIndex, NodeId, OrderRef, SettingsPatch, SkuId, Stamp, Transition};
 use http::{Request, Response};
 use tower::ServiceExt as _;
 
@@ -295,7 +295,7 @@ async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
     let order = OrderRef { index: LogIndex(accepted.index), position: accepted.position };
     let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });
-    let answer = node.shop.node.judge(Ask { request: cancel, key: None, fingerprint: None, buyer: None }).answer;
+    let answer = node.shop.node.judge(BuyerRequest { request: cancel, key: None, fingerprint: None, buyer: None }).answer;
     let core::Answer::Transitioned { index, .. } = answer else { panic!("{answer:?}") };
 
     let mut stream = node.follow(&format!("?buyer=ann&from={}", index.0), None).await;

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{self as core, Answer, Ask, BuyerHash, KeyHash, Line, SkuId};
+use holdfast_inventory::{self as core, Answer, BuyerHash, BuyerRequest, KeyHash, Line, SkuId};
 use holdfast_node_access::Identity;
 use holdfast_node_listen::{Throttled, peer};
 use http::{HeaderMap, HeaderValue};
@@ -77,7 +77,7 @@ impl<P: Port> Caller<P> {
         &self,
         limited: Option<&Limited>,
         deadline: Deadline,
-        ask: &Ask,
+        ask: &BuyerRequest,
         lines: &[Line],
     ) -> Result<Admitted<'_>, Reply> {
         if let Some(too_late) = self.too_late(deadline) {
@@ -123,7 +123,7 @@ impl<P: Port> Caller<P> {
     }
 
     /// The answer to a request whose key has an order.
-    fn recorded(&self, ask: &Ask) -> Option<Answer> {
+    fn recorded(&self, ask: &BuyerRequest) -> Option<Answer> {
         let state = self.port.inventory();
         let record = state.find_key(ask.key?)?;
         if Some(record.fingerprint) == ask.fingerprint {

@@ -6,7 +6,7 @@ use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
 use holdfast_api::{LowerPlace, RemovePlaceQuery};
-use holdfast_inventory::{self as core, Answer, Ask, ChangePlace, PlaceChange, Request, Stamp};
+use holdfast_inventory::{self as core, Answer, BuyerRequest, ChangePlace, PlaceChange, Request, Stamp};
 use http::{HeaderMap, StatusCode};
 
 use super::board::with_line;
@@ -76,7 +76,7 @@ async fn submit<P: Port>(
     request: Request<'static>,
 ) -> Result<Response, Reply> {
     caller.reach(request.level()).await?;
-    match caller.port.submit(Ask::new(caller.signed(request), &caller.seal()?.hashes)).await.answer {
+    match caller.port.submit(BuyerRequest::new(caller.signed(request), &caller.seal()?.hashes)).await.answer {
         Answer::Placed { place, .. } => Seen::read(caller, place)?.answer(caller, StatusCode::OK).await,
         answer => Err(deadline.explain(refused(caller, &answer, &place.buyer))),
     }

@@ -6,7 +6,7 @@ use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::NewPlace;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
-use holdfast_inventory::{Answer, Ask, Join, OrderOption, PlaceRef, Refusal, Request, SkuId, check_visible};
+use holdfast_inventory::{Answer, BuyerRequest, Join, OrderOption, PlaceRef, Refusal, Request, SkuId, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
@@ -51,7 +51,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     };
     let answer = match caller.too_late(deadline) {
         Some(too_late) => too_late,
-        None => caller.port.submit(Ask::new(join, &caller.seal()?.hashes)).await.answer,
+        None => caller.port.submit(BuyerRequest::new(join, &caller.seal()?.hashes)).await.answer,
     };
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let placed = match answer {

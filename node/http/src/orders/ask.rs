@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_inventory::{Ask, Lines, OrderRequest, Stamp};
+use holdfast_inventory::{BuyerRequest, Lines, OrderRequest, Stamp};
 
 use super::terms::Terms;
 use crate::app::App;
@@ -13,7 +13,14 @@ use crate::reply::Reply;
 pub(super) const ANONYMOUS: &str = "";
 
 /// The request, with the hashes under which the Desk and the state find it.
-pub(super) fn order<P: Port>(app: &App<P>, key: &str, buyer: &str, lines: Lines, terms: &Terms, apply_before: Stamp) -> Result<Ask, Reply> {
+pub(super) fn order<P: Port>(
+    app: &App<P>,
+    key: &str,
+    buyer: &str,
+    lines: Lines,
+    terms: &Terms,
+    apply_before: Stamp,
+) -> Result<BuyerRequest, Reply> {
     let order = OrderRequest {
         caller: Cow::Borrowed(ANONYMOUS),
         key: Cow::Owned(key.to_owned()),
@@ -22,5 +29,5 @@ pub(super) fn order<P: Port>(app: &App<P>, key: &str, buyer: &str, lines: Lines,
         confirm: terms.confirm,
         apply_before,
     };
-    Ok(Ask::new(terms.request(order), &app.seal()?.hashes))
+    Ok(BuyerRequest::new(terms.request(order), &app.seal()?.hashes))
 }

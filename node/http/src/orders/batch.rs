@@ -4,7 +4,7 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_inventory::{Answer, Ask, Level, Refusal, Seated, Seats};
+use holdfast_inventory::{Answer, BuyerRequest, Level, Refusal, Seated, Seats};
 use std::sync::Arc;
 
 use super::batch_body::{self, Draft, Drafts};
@@ -66,7 +66,7 @@ fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, deadline
 }
 
 /// The answers to the admitted orders, and what the limits leave after each that was charged.
-async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
+async fn submit<P: Port>(app: &App<P>, mut asks: Vec<BuyerRequest>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
     let mut ways = admitted.iter();
     asks.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
     let (mut of_desk, mut charged) = (app.port.submit_many(asks).await.into_iter(), Vec::new());
@@ -83,14 +83,15 @@ async fn submit<P: Port>(app: &App<P>, mut asks: Vec<Ask>, admitted: Vec<Admitte
 
 /// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.
 async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
-    let level = |draft: &Result<(Draft, Ask), Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |(_, ask)| ask.request.level());
+    let level =
+        |draft: &Result<(Draft, BuyerRequest), Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |(_, ask)| ask.request.level());
     if let Err(reply) = app.reach(drafts.iter().map(level).max().unwrap_or_default()).await {
         let reached = app.port.inventory().level();
         drafts.iter_mut().filter(|draft| level(draft) > reached).for_each(|draft| *draft = Err(reply.clone()));
     }
 }
 
-fn split(drafts: Drafts) -> (Vec<Ask>, Vec<Result<Draft, Reply>>) {
+fn split(drafts: Drafts) -> (Vec<BuyerRequest>, Vec<Result<Draft, Reply>>) {
     let mut asks = Vec::with_capacity(drafts.len());
     let kept = drafts.into_iter().map(|draft| draft.map(|(draft, ask)| (asks.push(ask), draft).1)).collect();
     (asks, kept)

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{Ask, Lines, Stamp};
+use holdfast_inventory::{BuyerRequest, Lines, Stamp};
 
 use super::batch_pieces::{self, Checked};
 use super::postponed::Postponed;
@@ -34,7 +34,7 @@ impl Draft {
 }
 
 /// Each order that is not postponed, in the order of the body: a request for the Desk, or a refusal.
-pub(super) type Drafts = Vec<Result<(Draft, Ask), Reply>>;
+pub(super) type Drafts = Vec<Result<(Draft, BuyerRequest), Reply>>;
 
 /// Parses and checks the body. As for a single order, `unknown-sku` requires a read index; one is enough for the whole batch.
 pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, apply_before: Stamp) -> Result<(Drafts, Postponed), Reply> {
@@ -52,7 +52,7 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, apply_before
 }
 
 /// Goods without a plan count too: they may just have entered a sale that has one.
-fn names_no_sku(draft: &Result<(Draft, Ask), Reply>) -> bool {
+fn names_no_sku(draft: &Result<(Draft, BuyerRequest), Reply>) -> bool {
     matches!(draft, Err(reply) if reply.kind == ProblemType::UnknownSku || reply.kind == ProblemKind::NoPlan)
 }
 
@@ -89,7 +89,7 @@ fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(
     Ok((drafts, postponed))
 }
 
-fn draft<P: Port>(app: &App<P>, bytes: &Bytes, order: Checked<'_>, apply_before: Stamp) -> Result<(Draft, Ask), Reply> {
+fn draft<P: Port>(app: &App<P>, bytes: &Bytes, order: Checked<'_>, apply_before: Stamp) -> Result<(Draft, BuyerRequest), Reply> {
     let Checked { key, buyer, asked, lines, mut terms } = order;
     terms.entitlement.settle(app, None, &mut terms.options);
     let (purchase, ask) = Purchase::read(app, (&key, &buyer), (&asked, &lines), terms, apply_before)?;

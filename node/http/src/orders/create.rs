@@ -9,7 +9,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{Answer, Ask, Level, Lines, LogIndex, OrderRef, Refusal, Seats, Stamp, Status};
+use holdfast_inventory::{Answer, BuyerRequest, Level, Lines, LogIndex, OrderRef, Refusal, Seats, Stamp, Status};
 
 use super::order_json::OrderView;
 use super::purchase::Purchase;
@@ -81,7 +81,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
 
 /// A checked request, and the content that its answer repeats.
 pub(crate) struct Prepared {
-    pub(crate) ask: Ask,
+    pub(crate) ask: BuyerRequest,
     pub(crate) content: Content,
 }
 

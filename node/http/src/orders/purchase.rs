@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 
 use holdfast_api::NewLine;
-use holdfast_inventory::{Answer, Ask, KeyHash, Line, Lines, OrderOptions, Refusal, Stamp};
+use holdfast_inventory::{Answer, BuyerRequest, KeyHash, Line, Lines, OrderOptions, Refusal, Stamp};
 
 use super::find::{Found, find_whole};
 use super::terms::Terms;
@@ -41,7 +41,7 @@ impl Purchase {
         (asked, lines): (&[NewLine<'_>], &Lines),
         mut terms: Terms,
         apply_before: Stamp,
-    ) -> Result<(Self, Ask), Reply> {
+    ) -> Result<(Self, BuyerRequest), Reply> {
         let named = wishes::read(app, asked, lines, &mut terms.options);
         let ask = ask::order(app, key, buyer, lines.clone(), &terms, apply_before)?;
         let named = match named {
@@ -58,7 +58,7 @@ impl Purchase {
         caller: &'a Caller<P>,
         limited: Option<&Limited>,
         deadline: Deadline,
-        ask: &Ask,
+        ask: &BuyerRequest,
         lines: &[Line],
     ) -> Result<Admitted<'a>, Reply> {
         if self.named.is_ok() {

@@ -9,8 +9,8 @@ use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_inventory::{
-    Answer, Ask, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp, Status,
-    Transition, mask_order,
+    Answer, BuyerRequest, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp,
+    Status, Transition, mask_order,
 };
 use holdfast_node_access::Identity;
 use http::HeaderMap;
@@ -212,7 +212,7 @@ pub(super) async fn prepare<'s, P: Port>(
     deadline: Deadline,
     step: Step,
     said: &'s Said,
-) -> Result<(Ask, Found, Option<Back>, &'s Said), Reply> {
+) -> Result<(BuyerRequest, Found, Option<Back>, &'s Said), Reply> {
     let part = said.part.as_ref();
     let (found, said, mut options) = read(caller, order, said).await?;
     if found.order.is_erased() {
@@ -230,7 +230,7 @@ pub(super) async fn prepare<'s, P: Port>(
     };
     let request = request.with(options);
     let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
-    Ok((Ask::new(request, &caller.seal()?.hashes), found, returned, said))
+    Ok((BuyerRequest::new(request, &caller.seal()?.hashes), found, returned, said))
 }
 
 /// Reads the order of a step. Returns it with what the step says once its chain is known, and with the options of its request.

@@ -2,7 +2,7 @@
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
 use holdfast_client::api::{OrderInfo, OrderStatus};
-use holdfast_inventory::{Ask, Hashes, Level, Line, OrderOptions, OrderRequest, Request, SkuId, Stamp};
+use holdfast_inventory::{BuyerRequest, Hashes, Level, Line, OrderOptions, OrderRequest, Request, SkuId, Stamp};
 use holdfast_node_cli::Command;
 use holdfast_node_cli::order::list::{self, ListArgs};
 use holdfast_node_listen::{ListenConfig, NoFastPath, Ordinary, bind, serve};
@@ -97,7 +97,7 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
         let order = OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) };
         let options = OrderOptions::of_order(None, None, Some(metadata));
         let hashes = Hashes::new(*node.shop.node.inventory().secret());
-        node.shop.node.judge(Ask::new(Request::Order(order).with(options), &hashes));
+        node.shop.node.judge(BuyerRequest::new(Request::Order(order).with(options), &hashes));
     }
     let listed = node.listed("").await;
     let texts: Vec<_> = listed.iter().rev().map(|order| serde_json::to_string(&order.metadata).unwrap()).collect();

@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, RwLock};
 
 use holdfast_inventory::{
-    Answer, Applied, Ask, Attempt, Batch, BatchResult, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry, Event, FirstMember,
-    Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId, OpenSession, Outcome, Params, Secret, Seq,
-    SessionId, SettingsPatch, SkuName, Stamp, Who,
+    Answer, Applied, Attempt, Batch, BatchResult, Bootstrap, BuyerRequest, Command, CommandOutcome, CreateSku, DiskId, Entry, Event,
+    FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId, OpenSession, Outcome, Params,
+    Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Who,
 };
 use holdfast_raft::MemberError;
 use holdfast_raft::backup::LogSource;
@@ -199,7 +199,7 @@ impl Fake {
         }
     }
 
-    pub(crate) fn judge(&self, ask: Ask) -> Answered {
+    pub(crate) fn judge(&self, ask: BuyerRequest) -> Answered {
         assert!(!self.is_broken.load(Ordering::Relaxed), "planted");
         self.reached.fetch_add(1, Ordering::Relaxed);
         if let Some(answer) = self.script.lock().unwrap().pop_front() {

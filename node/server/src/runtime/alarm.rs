@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use holdfast_inventory::Moment;
+use holdfast_inventory::MonotonicTime;
 use tokio::sync::Notify;
 
 use super::clock::Clock;
@@ -24,7 +24,7 @@ impl Default for Alarm {
 
 impl Alarm {
     /// Requests that the alarm fires at `moment` or earlier.
-    pub(crate) fn set(&self, moment: Option<Moment>) {
+    pub(crate) fn set(&self, moment: Option<MonotonicTime>) {
         // Every order calls this. Loading before writing keeps the cache line shared between the cores.
         if let Some(moment) = moment
             && moment.0 < self.at.load(Ordering::Acquire)
@@ -42,7 +42,7 @@ impl Alarm {
                 self.earlier.notified().await;
                 continue;
             }
-            let instant = clock.instant(Moment(at));
+            let instant = clock.instant(MonotonicTime(at));
             tokio::select! {
                 biased;
                 () = self.earlier.notified() => {}

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use crossbeam_utils::atomic::AtomicCell;
 use holdfast_inventory::desk::ClusterTime;
-use holdfast_inventory::{Millis, Moment, Stamp};
+use holdfast_inventory::{Millis, MonotonicTime, Stamp};
 use holdfast_node_process::locks::locked;
 use holdfast_raft::StampSource;
 use tokio::time::Instant;
@@ -50,7 +50,7 @@ struct Inner {
 #[derive(Clone, Copy, Debug)]
 struct Reading {
     stamp: Stamp,
-    at: Moment,
+    at: MonotonicTime,
     half_trip: Millis,
 }
 
@@ -58,7 +58,7 @@ impl Clock {
     /// Starts monotonic time now.
     pub(crate) fn start(wall_offset_ms: i64) -> Self {
         let began = Instant::now();
-        let steering = Steering::new(Stamp(0), Moment(0));
+        let steering = Steering::new(Stamp(0), MonotonicTime(0));
         let inner = AtomicCell::new(Inner { steering, leads: false, reading: None });
         Self { began, wall_offset_ms, inner, changing: Mutex::new(()) }
     }
@@ -72,12 +72,12 @@ impl Clock {
     }
 
     /// Monotonic time since the start.
-    pub(crate) fn moment(&self) -> Moment {
-        Moment(u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX))
+    pub(crate) fn moment(&self) -> MonotonicTime {
+        MonotonicTime(u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX))
     }
 
     /// The [`Instant`] of a moment, for timers.
-    pub(crate) fn instant(&self, moment: Moment) -> Instant {
+    pub(crate) fn instant(&self, moment: MonotonicTime) -> Instant {
         self.began + Duration::from_micros(moment.0)
     }
 
@@ -114,10 +114,10 @@ impl Clock {
     }
 
     /// Records a leader's response to a message sent at `sent`: cluster time was `stamp` at some moment between `sent` and now.
-    pub(crate) fn leader_answered(&self, stamp: Stamp, sent: Moment) {
+    pub(crate) fn leader_answered(&self, stamp: Stamp, sent: MonotonicTime) {
         let now = self.moment();
         let half = now.since(sent).0.div_ceil(2);
-        let at = Moment(sent.0 + (now.0 - sent.0) / 2);
+        let at = MonotonicTime(sent.0 + (now.0 - sent.0) / 2);
         self.change(|inner| {
             // A late response of the previous leader must not set this leader's clock back.
             if !inner.leads {
@@ -146,7 +146,7 @@ impl Clock {
 }
 
 impl Inner {
-    fn set_leads(&mut self, leads: bool, now: Moment) {
+    fn set_leads(&mut self, leads: bool, now: MonotonicTime) {
         if leads == self.leads {
             return;
         }

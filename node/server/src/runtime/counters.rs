@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use holdfast_api::{CommitBucket, NodeCounters};
-use holdfast_inventory::{Moment, NodeId};
+use holdfast_inventory::{MonotonicTime, NodeId};
 use holdfast_node_process::locks::read;
 use holdfast_raft::RaftNode;
 
@@ -25,7 +25,7 @@ impl Runtime {
 
     /// The answer to [`Message::Counters`].
     pub(super) fn own_counters(&self, raft: &RaftNode) -> Reply {
-        let uptime_ms = self.clock.moment().since(Moment(0)).0;
+        let uptime_ms = self.clock.moment().since(MonotonicTime(0)).0;
         Reply::Counters { started: raft.identity().incarnation.0, uptime_ms, counted: self.metrics.counted() }
     }
 }

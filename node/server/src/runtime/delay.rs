@@ -14,7 +14,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
-use holdfast_inventory::{Millis, Moment, NodeId};
+use holdfast_inventory::{Millis, MonotonicTime, NodeId};
 use holdfast_node_http::port::Work;
 use holdfast_node_process::locks::locked;
 use tokio::sync::Notify;
@@ -44,7 +44,7 @@ struct Estimate {
     /// How long the last two batches took, in microseconds. The shorter time counts, because the other batch may have hit a stall.
     commits: [u64; 2],
     /// The moment from which samples count. `None` while there is no leader.
-    counts_from: Option<Moment>,
+    counts_from: Option<MonotonicTime>,
 }
 
 impl Delay {
@@ -59,7 +59,7 @@ impl Delay {
     }
 
     /// Resets the estimate after a change of leader. No delay counts until the requests from before `now` have timed out.
-    pub(super) fn leader_changed(&self, now: Moment, leader: Option<NodeId>, request_ttl: Millis) {
+    pub(super) fn leader_changed(&self, now: MonotonicTime, leader: Option<NodeId>, request_ttl: Millis) {
         let mut estimate = locked(&self.estimate);
         *estimate = Estimate { counts_from: leader.map(|_| now.after(request_ttl)), ..Estimate::default() };
         self.lateness_ms.store(0, Relaxed);
@@ -75,7 +75,7 @@ impl Delay {
         }
     }
 
-    fn sample(&self, now: Moment, lateness: Millis) {
+    fn sample(&self, now: MonotonicTime, lateness: Millis) {
         let mut estimate = locked(&self.estimate);
         if estimate.counts_from.is_some_and(|from| now >= from) {
             estimate.samples.rotate_right(1);
@@ -129,19 +129,19 @@ mod tests {
     use super::*;
 
     const TTL: Millis = Millis(2_000);
-    const NOW: Moment = Moment(10_000_000);
+    const NOW: MonotonicTime = MonotonicTime(10_000_000);
 
     /// A node with a leader, whose batches take 100 ms.
     fn selling() -> Delay {
         let delay = Delay::default();
-        delay.leader_changed(Moment(0), Some(NodeId(1)), TTL);
+        delay.leader_changed(MonotonicTime(0), Some(NodeId(1)), TTL);
         delay.committed(100_000);
         delay.committed(100_000);
         delay
     }
 
     /// Whether orders and lists are shed after so many equal samples.
-    fn shed_after(delay: &Delay, samples: usize, now: Moment, lateness: u64, batches: usize) -> [bool; 2] {
+    fn shed_after(delay: &Delay, samples: usize, now: MonotonicTime, lateness: u64, batches: usize) -> [bool; 2] {
         delay.queued(batches * 10 + 9, 10);
         for _ in 0..samples {
             delay.sample(now, Millis(lateness));

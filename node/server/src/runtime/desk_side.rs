@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use holdfast_inventory::desk::{Answer, Ask, Desk, Effect};
-use holdfast_inventory::{Applied, BatchResult, CommandOutcome, EventKind, Inventory, LogIndex, Moment, Outcome, Stamp, Status};
+use holdfast_inventory::desk::{Answer, BuyerRequest, Desk, Effect};
+use holdfast_inventory::{Applied, BatchResult, CommandOutcome, EventKind, Inventory, LogIndex, MonotonicTime, Outcome, Stamp, Status};
 use holdfast_node_http::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
 use holdfast_node_http::port::Answered;
 use holdfast_node_process::locks::locked;
@@ -20,11 +20,11 @@ type Effects = Vec<Effect<Waiter>>;
 
 impl Runtime {
     /// Calls the Desk, then carries out its effects after releasing the lock.
-    pub(crate) fn with_desk<R>(&self, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
+    pub(crate) fn with_desk<R>(&self, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, MonotonicTime) -> R) -> Option<R> {
         self.with_desk_timed(&DESK_TIME, act)
     }
 
-    fn with_desk_timed<R>(&self, time: &CpuTime, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, Moment) -> R) -> Option<R> {
+    fn with_desk_timed<R>(&self, time: &CpuTime, act: impl FnOnce(&mut Desk<Waiter>, &StateRecords<'_>, MonotonicTime) -> R) -> Option<R> {
         let core = self.core.get()?;
         let (result, effects, entries, wake_at, drained) = {
             let mut desk = locked(&core.desk);
@@ -82,14 +82,14 @@ impl Runtime {
     }
 
     /// Submits one request to the Desk.
-    pub(crate) fn admit(&self, ask: Ask, waiter: Waiter) {
+    pub(crate) fn admit(&self, ask: BuyerRequest, waiter: Waiter) {
         self.note_asked();
         let time = self.clock.cluster();
         self.with_desk_timed(&ADMIT_TIME, |desk, records, now| desk.admit(now, time, ask, waiter, records));
     }
 
     /// Submits many requests to the Desk under one lock.
-    pub(crate) fn admit_many(&self, asks: Vec<Ask>, many: &Arc<Many>) {
+    pub(crate) fn admit_many(&self, asks: Vec<BuyerRequest>, many: &Arc<Many>) {
         self.note_asked();
         let time = self.clock.cluster();
         self.with_desk_timed(&ADMIT_MANY_TIME, |desk, records, now| {

@@ -22,7 +22,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use holdfast_inventory::{Millis, Moment, NodeId};
+use holdfast_inventory::{Millis, MonotonicTime, NodeId};
 use holdfast_raft::ProposeError;
 use tokio::sync::oneshot;
 
@@ -47,7 +47,7 @@ pub(super) struct Group<T> {
     /// Number of batches that the next group waits for.
     expected: usize,
     /// End of the current wait. It moves when a group is logged, and when it is applied.
-    until: Moment,
+    until: MonotonicTime,
     /// Number of next batches that pass without waiting.
     passing: usize,
     /// The value that `passing` gets when the next wait times out. It doubles each time, as a backoff.
@@ -67,7 +67,7 @@ impl<T> Default for Group<T> {
             in_flight: Vec::new(),
             answered: Vec::new(),
             expected: 0,
-            until: Moment(0),
+            until: MonotonicTime(0),
             passing: 0,
             penalty: 1,
             last_size: 0,
@@ -84,7 +84,7 @@ impl<T> Group<T> {
     }
 
     /// Adds a node's batch of `bytes` bytes. Returns the batches to log now.
-    pub(super) fn offer(&mut self, now: Moment, node: NodeId, batch: T, bytes: usize) -> Vec<T> {
+    pub(super) fn offer(&mut self, now: MonotonicTime, node: NodeId, batch: T, bytes: usize) -> Vec<T> {
         let has_timed_out = now >= self.until && !self.held.is_empty();
         if now < self.until {
             // A follower may apply its batch before the leader does.
@@ -106,7 +106,7 @@ impl<T> Group<T> {
     }
 
     /// Returns the held batches if their wait has ended.
-    pub(super) fn overdue(&mut self, now: Moment) -> Vec<T> {
+    pub(super) fn overdue(&mut self, now: MonotonicTime) -> Vec<T> {
         if self.held.is_empty() || now < self.until {
             return Vec::new();
         }
@@ -119,7 +119,7 @@ impl<T> Group<T> {
         self.penalty = (self.penalty * 2).min(limits::GROUP_PASSES);
     }
 
-    fn take(&mut self, now: Moment) -> Vec<T> {
+    fn take(&mut self, now: MonotonicTime) -> Vec<T> {
         if now >= self.until {
             self.in_flight.clear();
         }
@@ -133,24 +133,24 @@ impl<T> Group<T> {
     }
 
     /// Starts a wait. If all nodes are busy, the wait is extended by the time of `syncs` disk syncs.
-    fn begin_wait(&mut self, now: Moment, syncs: u32) {
+    fn begin_wait(&mut self, now: MonotonicTime, syncs: u32) {
         let longer = if self.has_idle_node { 0 } else { u64::try_from((self.sync * syncs).as_millis()).unwrap_or(u64::MAX) };
         self.until = now.after(limits::GROUP_WAIT).after(Millis(longer).min(limits::GROUP_DISK_WAIT_AT_MOST));
     }
 
     /// When the wait of the held batches ends.
-    pub(super) fn wake_at(&self) -> Option<Moment> {
+    pub(super) fn wake_at(&self) -> Option<MonotonicTime> {
         (!self.held.is_empty()).then_some(self.until)
     }
 
     /// Records that a node's batch of `requests` requests was applied.
-    pub(super) fn saw_applied(&mut self, now: Moment, node: NodeId, requests: usize) {
+    pub(super) fn saw_applied(&mut self, now: MonotonicTime, node: NodeId, requests: usize) {
         self.has_idle_node |= requests < limits::GROUP_BUSY_REQUESTS;
         self.landed(now, node);
     }
 
     /// Records that the batch of `node` is no longer in flight. Does nothing if this leader did not count it as in flight.
-    fn landed(&mut self, now: Moment, node: NodeId) {
+    fn landed(&mut self, now: MonotonicTime, node: NodeId) {
         if !self.in_flight.contains(&node) {
             return;
         }
@@ -168,14 +168,14 @@ impl<T> Group<T> {
 mod tests {
     use super::*;
 
-    const NOW: Moment = Moment(1_000_000);
+    const NOW: MonotonicTime = MonotonicTime(1_000_000);
 
     impl Group<()> {
-        fn small(&mut self, now: Moment, node: u64) -> usize {
+        fn small(&mut self, now: MonotonicTime, node: u64) -> usize {
             self.offer(now, NodeId(node), (), 5).len()
         }
 
-        fn applied(&mut self, now: Moment, node: u64) {
+        fn applied(&mut self, now: MonotonicTime, node: u64) {
             self.saw_applied(now, NodeId(node), 1);
         }
     }
@@ -256,7 +256,7 @@ mod tests {
         let mut group = one_in_flight_one_held();
         group.applied(NOW, 1);
         let until = group.wake_at().unwrap();
-        assert!(until > NOW && group.overdue(Moment(until.0 - 1)).is_empty());
+        assert!(until > NOW && group.overdue(MonotonicTime(until.0 - 1)).is_empty());
         assert_eq!(group.overdue(until).len(), 1);
         for _ in 0..3 {
             group.applied(until, 2);
@@ -280,7 +280,7 @@ mod tests {
         let mut group = one_in_flight_one_held();
         group.applied(NOW, 1);
         let until = group.wake_at().unwrap();
-        group.applied(Moment(until.0 - 1), 3);
+        group.applied(MonotonicTime(until.0 - 1), 3);
         assert_eq!(group.wake_at(), Some(until));
     }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 use holdfast_inventory::reconcile::Action;
-use holdfast_inventory::{Applied, Command, Millis, Moment, codec};
+use holdfast_inventory::{Applied, Command, Millis, MonotonicTime, codec};
 use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{RaftNode, StampSource};
 use holdfast_storage::abort;
@@ -128,7 +128,7 @@ impl Runtime {
 
     /// Whether the log needs a new stamp. A refusal is final for a client once its stamp is later than the `Apply-Before` of all earlier
     /// attempts. If nothing sells, no entry would advance the stamp, so the leader logs one `Tick` a second while buyers send requests.
-    fn stamp_is_wanted(&self, now: Moment, age: Millis) -> bool {
+    fn stamp_is_wanted(&self, now: MonotonicTime, age: Millis) -> bool {
         age >= limits::STAMP_AGE && locked(&self.reports).asked.is_some_and(|asked| now.since(asked) <= limits::STAMP_AGE)
     }
 

@@ -56,7 +56,7 @@ use std::sync::{Arc, Mutex, OnceLock, RwLockReadGuard, Weak};
 use bytes::Bytes;
 use holdfast_inventory::desk::{Desk, DeskConfig};
 use holdfast_inventory::reconcile::{ReconcileConfig, Reconciler};
-use holdfast_inventory::{Applied, LogIndex, Millis, Moment, NodeId, OpenSession, SkuId, Stamp};
+use holdfast_inventory::{Applied, LogIndex, Millis, MonotonicTime, NodeId, OpenSession, SkuId, Stamp};
 use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
 use holdfast_node_http::port::Readiness;
@@ -168,7 +168,7 @@ struct Core {
 #[derive(Clone, Copy, Debug)]
 pub struct AppliedReadIndex {
     /// When the node requested the read index, in monotonic time.
-    pub sent: Moment,
+    pub sent: MonotonicTime,
     /// The same moment in cluster time, minus the error bound.
     pub as_of: Stamp,
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{LogIndex, Millis, Moment, NodeId, SkuId, Stamp};
+use holdfast_inventory::{LogIndex, Millis, MonotonicTime, NodeId, SkuId, Stamp};
 
 use super::limits;
 
@@ -13,13 +13,13 @@ pub(crate) struct PeerReports {
     /// Units that each node must return from its slices. The answer to its next report has them.
     pub(super) returns: BTreeMap<NodeId, BTreeMap<SkuId, u64>>,
     /// When a node last had requests of buyers.
-    pub(super) asked: Option<Moment>,
+    pub(super) asked: Option<MonotonicTime>,
 }
 
 /// The last report of one member.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerReport {
-    pub at: Moment,
+    pub at: MonotonicTime,
     pub applied: LogIndex,
     /// The member's wall clock at the report.
     wall: Stamp,
@@ -33,20 +33,20 @@ impl PeerReport {
     /// it may have been set in between, and all other clocks would then seem to have moved with it.
     ///
     /// A report that was delayed shows a clock that is behind, so the later of the last two readings counts.
-    pub(crate) fn wall_at(&self, now: Moment) -> Stamp {
+    pub(crate) fn wall_at(&self, now: MonotonicTime) -> Stamp {
         self.wall.max(self.wall_before) + now.since(self.at)
     }
 }
 
 impl PeerReports {
     /// Records a report that has arrived `at`.
-    pub(super) fn record(&mut self, node: NodeId, at: Moment, applied: LogIndex, wall: Stamp, version: String) {
+    pub(super) fn record(&mut self, node: NodeId, at: MonotonicTime, applied: LogIndex, wall: Stamp, version: String) {
         let wall_before = self.last.get(&node).map_or(wall, |before| before.wall + at.since(before.at));
         self.last.insert(node, PeerReport { at, applied, wall, wall_before, version });
     }
 
     /// The last report of `node`, unless it is older than [`ALIVE_FOR`](limits::ALIVE_FOR).
-    pub(crate) fn recent(&self, node: NodeId, now: Moment) -> Option<&PeerReport> {
+    pub(crate) fn recent(&self, node: NodeId, now: MonotonicTime) -> Option<&PeerReport> {
         self.last.get(&node).filter(|report| now.since(report.at) <= alive_for())
     }
 }
@@ -61,15 +61,15 @@ mod tests {
 
     /// Records a report at `ms`, and returns the clock that the leader then assumes.
     fn after(reports: &mut PeerReports, ms: u64, wall: u64) -> u64 {
-        reports.record(NodeId(2), Moment(ms * 1_000), LogIndex(1), Stamp(wall), String::new());
-        reports.last[&NodeId(2)].wall_at(Moment(ms * 1_000)).0
+        reports.record(NodeId(2), MonotonicTime(ms * 1_000), LogIndex(1), Stamp(wall), String::new());
+        reports.last[&NodeId(2)].wall_at(MonotonicTime(ms * 1_000)).0
     }
 
     #[test]
     fn another_nodes_clock_does_not_follow_this_nodes_wall_clock() {
         let mut reports = PeerReports::default();
         assert_eq!(after(&mut reports, 2_000, 1_000_000), 1_000_000);
-        assert_eq!(reports.last[&NodeId(2)].wall_at(Moment(5_500_000)), Stamp(1_003_500));
+        assert_eq!(reports.last[&NodeId(2)].wall_at(MonotonicTime(5_500_000)), Stamp(1_003_500));
     }
 
     #[test]

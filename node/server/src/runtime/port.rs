@@ -4,7 +4,7 @@ use std::sync::RwLockReadGuard;
 use std::sync::atomic::Ordering;
 
 use holdfast_api::{NodeCounters, NodeFacts};
-use holdfast_inventory::desk::{Answer, Ask, ClusterTime};
+use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
 use holdfast_node_http::port::{Answered, ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
@@ -34,7 +34,7 @@ impl Serving {
 }
 
 impl Port for Serving {
-    async fn submit(&self, ask: Ask) -> Answered {
+    async fn submit(&self, ask: BuyerRequest) -> Answered {
         let (sender, receiver) = oneshot::channel();
         self.runtime.admit(ask, Waiter::One(sender));
         // The Desk answers every request. A dropped sender means that the node is stopping.
@@ -45,7 +45,7 @@ impl Port for Serving {
         holdfast_node_process::confined::own_program()
     }
 
-    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answered> {
+    async fn submit_many(&self, asks: Vec<BuyerRequest>) -> Vec<Answered> {
         let count = asks.len();
         if count == 0 {
             return Vec::new();

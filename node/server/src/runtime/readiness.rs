@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::Moment;
+use holdfast_inventory::MonotonicTime;
 use holdfast_node_process::locks::read;
 use holdfast_raft::{BadLink, LinkFault, RaftNode};
 
@@ -47,7 +47,7 @@ impl Runtime {
             return Err(format!("no majority has confirmed this node's state lately: {cause}"));
         }
         let proposed_at = Some(self.proposed_at.load(Ordering::Acquire)).filter(|at| *at != 0);
-        match proposed_at.map(|at| self.clock.moment().since(Moment(at))).filter(|waited| *waited >= limits::UNCOMMITTED_READY_FOR) {
+        match proposed_at.map(|at| self.clock.moment().since(MonotonicTime(at))).filter(|waited| *waited >= limits::UNCOMMITTED_READY_FOR) {
             Some(waited) => Err(format!("none of this node's orders has been committed for {} s", waited.0 / 1_000)),
             None => Ok(()),
         }

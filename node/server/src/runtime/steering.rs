@@ -18,7 +18,7 @@
 //! A majority means one of all *voters*, not of the measured clocks: with two of five voters down, two wrong clocks would be the median
 //! of three.
 
-use holdfast_inventory::{Millis, Moment, Stamp};
+use holdfast_inventory::{Millis, MonotonicTime, Stamp};
 
 /// A smaller difference to the wall clocks is not corrected.
 const TOLERANCE: Millis = Millis(5);
@@ -31,7 +31,7 @@ const SETTLE_AT_MOST: Millis = Millis(1_000);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Steering {
     anchor: Stamp,
-    anchored: Moment,
+    anchored: MonotonicTime,
     pace: Pace,
     /// How long the pace lasts from the anchor. Then the clock runs at normal speed again, so that a correction never overshoots.
     paced_for: Millis,
@@ -40,7 +40,7 @@ pub(crate) struct Steering {
     /// Whether the clock shows cluster time: this node has settled it as leader, or has received the time from a leader.
     has_time: bool,
     /// When a settling leader had first measured a majority of the wall clocks.
-    measured_since: Option<Moment>,
+    measured_since: Option<MonotonicTime>,
 }
 
 /// Speed of the cluster clock relative to monotonic time.
@@ -95,7 +95,7 @@ impl Majority {
 
 impl Steering {
     /// A clock without cluster time that shows `anchor` at `now`.
-    pub(crate) fn new(anchor: Stamp, now: Moment) -> Self {
+    pub(crate) fn new(anchor: Stamp, now: MonotonicTime) -> Self {
         Self { anchor, anchored: now, pace: Pace::Even, paced_for: Millis(0), may_step: false, has_time: false, measured_since: None }
     }
 
@@ -105,7 +105,7 @@ impl Steering {
     }
 
     /// The clock's time at `now`.
-    pub(crate) fn at(&self, now: Moment) -> Stamp {
+    pub(crate) fn at(&self, now: MonotonicTime) -> Stamp {
         let passed = now.since(self.anchored).0;
         let paced = passed.min(self.paced_for.0);
         let shown = match self.pace {
@@ -117,7 +117,7 @@ impl Steering {
     }
 
     /// Records a stamp of the log. The clock is never behind it.
-    pub(crate) fn saw(&mut self, stamp: Stamp, now: Moment) {
+    pub(crate) fn saw(&mut self, stamp: Stamp, now: MonotonicTime) {
         if stamp > self.at(now) {
             self.re_anchor(stamp, now);
         }
@@ -127,14 +127,14 @@ impl Steering {
     ///
     /// This also sets the clock back, to the latest time that the leader's clock can show by now. Otherwise a follower whose hardware clock
     /// runs fast would gain on the leader for months, and put cluster time ahead when it is elected.
-    pub(crate) fn told(&mut self, stamp: Stamp, age: Millis, now: Moment) {
+    pub(crate) fn told(&mut self, stamp: Stamp, age: Millis, now: MonotonicTime) {
         let latest = stamp + Millis(age.0.saturating_mul(2)) + TOLERANCE;
         self.re_anchor(self.at(now).clamp(stamp, latest), now);
         self.has_time = true;
     }
 
     /// Starts a term with this node as the leader.
-    pub(crate) fn lead(&mut self, now: Moment) {
+    pub(crate) fn lead(&mut self, now: MonotonicTime) {
         self.re_anchor(self.at(now), now);
         self.pace = Pace::Even;
         self.may_step = true;
@@ -142,14 +142,14 @@ impl Steering {
     }
 
     /// Ends this node's leadership. The clock runs at normal speed and follows the stamps of the next leader.
-    pub(crate) fn follow(&mut self, now: Moment) {
+    pub(crate) fn follow(&mut self, now: MonotonicTime) {
         self.re_anchor(self.at(now), now);
         self.pace = Pace::Even;
         self.may_step = false;
     }
 
     /// Steers towards `walls`: the clocks of those of the `voters` that were measured lately.
-    pub(crate) fn steer(&mut self, now: Moment, walls: &[Stamp], voters: usize) -> Steered {
+    pub(crate) fn steer(&mut self, now: MonotonicTime, walls: &[Stamp], voters: usize) -> Steered {
         let shown = self.at(now);
         self.re_anchor(shown, now);
         self.pace = Pace::Even;
@@ -174,7 +174,7 @@ impl Steering {
     }
 
     /// Sets the clock for the first time. It steps however small the gap is, because this leader has issued no stamp yet.
-    fn settle(&mut self, now: Moment, majority: &Majority) -> Steered {
+    fn settle(&mut self, now: MonotonicTime, majority: &Majority) -> Steered {
         let first = self.anchor.max(majority.reached);
         let is_open = majority.may_have_reached - first > STEP_ABOVE;
         if is_open && now.since(*self.measured_since.get_or_insert(now)) < SETTLE_AT_MOST {
@@ -186,7 +186,7 @@ impl Steering {
         if is_open { Steered::SettledInDoubt } else { Steered::Settled }
     }
 
-    fn re_anchor(&mut self, anchor: Stamp, now: Moment) {
+    fn re_anchor(&mut self, anchor: Stamp, now: MonotonicTime) {
         self.anchor = anchor;
         self.anchored = now;
     }
@@ -202,8 +202,8 @@ mod tests {
     const RIGHT: Stamp = Stamp(LOG.0 + HOUR.0);
     const AHEAD: Stamp = Stamp(RIGHT.0 + HOUR.0);
 
-    fn at(ms: u64) -> Moment {
-        Moment(ms * 1000)
+    fn at(ms: u64) -> MonotonicTime {
+        MonotonicTime(ms * 1000)
     }
 
     /// A leader that has just started, with this last stamp in its log.

@@ -42,7 +42,7 @@ const ACTS: [Act; 7] = [Act::Join, Act::Promote, Act::Demote, Act::Weigh, Act::D
 
 /// When the leader is killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Moment {
+enum KillPoint {
     /// While it is being asked.
     Asked,
     /// When it has accepted the change.
@@ -77,7 +77,7 @@ pub(super) async fn run(turn: &Turn, plan: &ChangesPlan) -> Result<Table> {
 impl Kills {
     async fn all(&mut self, all_moments: bool) -> Result<()> {
         for act in ACTS {
-            let moments = [Moment::Asked, Moment::Accepted].into_iter().chain((1..).map(Moment::Step));
+            let moments = [KillPoint::Asked, KillPoint::Accepted].into_iter().chain((1..).map(KillPoint::Step));
             for moment in moments.skip(usize::from(!all_moments)) {
                 let happened = self.kill(act, moment).await.with_context(|| format!("{act:?}, leader killed at {moment:?}"))?;
                 if !happened {
@@ -89,19 +89,19 @@ impl Kills {
     }
 
     /// Whether the change had such a moment.
-    async fn kill(&mut self, act: Act, moment: Moment) -> Result<bool> {
+    async fn kill(&mut self, act: Act, moment: KillPoint) -> Result<bool> {
         let old = self.prepare(act).await?;
         let leader = self.founder_leads().await?;
         let mut steps = Steps::from_now_on(&self.site.cluster.log(leader))?;
         let (node, wish, mut asked) = self.begin(act, old, leader)?;
         let (mut answered, mut step) = (false, String::new());
         match moment {
-            Moment::Asked => {}
-            Moment::Accepted => {
+            KillPoint::Asked => {}
+            KillPoint::Accepted => {
                 (&mut asked).await??;
                 answered = true;
             }
-            Moment::Step(number) => {
+            KillPoint::Step(number) => {
                 tokio::select! {
                     reached = steps.reached(number) => step = reached?,
                     done = async { members::done(&self.site.cluster, node, wish).await } => {

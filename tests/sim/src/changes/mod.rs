@@ -16,7 +16,7 @@ mod record;
 mod refusals;
 mod stock;
 
-use holdfast_inventory::{Level, Line, Lines, MAX_CHANGES, Millis, Moment, OrderOption, OrderOptions, OrderRef, Status};
+use holdfast_inventory::{Level, Line, Lines, MAX_CHANGES, Millis, MonotonicTime, OrderOption, OrderOptions, OrderRef, Status};
 
 pub(super) use self::credit::Credit;
 pub(super) use self::record::Changes;
@@ -28,7 +28,7 @@ use super::tally::Operation;
 impl World {
     /// A run that begins below the level sells for a while first. Its first change then raises the level.
     pub(super) fn change(&mut self, operation: Operation) {
-        if self.head.level() < Level::L11_CHANGES && self.now.since(Moment(0)) < Millis(self.plan.lasts.0 / 4) {
+        if self.head.level() < Level::L11_CHANGES && self.now.since(MonotonicTime(0)) < Millis(self.plan.lasts.0 / 4) {
             return;
         }
         match operation {

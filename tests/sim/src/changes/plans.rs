@@ -1,7 +1,7 @@
 //! Removes seating plans, adds them again, makes them pictures, and checks each outcome. The ledger reads a snapshot after every such change.
 
 use holdfast_inventory::{
-    Inventory, Label, Millis, Moment, OperatorCommand, Plan, Row, SettingsPatch, SkuId, SkuOption, UpkeepDone, UpkeepRefusal,
+    Inventory, Label, Millis, MonotonicTime, OperatorCommand, Plan, Row, SettingsPatch, SkuId, SkuOption, UpkeepDone, UpkeepRefusal,
 };
 
 use crate::World;
@@ -15,7 +15,7 @@ impl World {
         let row = Row { name: "spare".into(), seats: vec!["1".into()], at: Vec::new() };
         let spare = Plan::labelled([row].into(), [Label::Stage { text: None, at: [0, 0] }].into()).expect("a plain plan");
         let plan = self.plan.seat_plan().filter(|_| self.random.chance(750)).unwrap_or(spare);
-        if self.now.since(Moment(0)) >= Millis(self.plan.lasts.0 / 2) {
+        if self.now.since(MonotonicTime(0)) >= Millis(self.plan.lasts.0 / 2) {
             for map in self.head.skus().filter(|sku| sku.has_plan()).map(|sku| sku.id).collect::<Vec<_>>() {
                 self.retire_from(map, true);
             }

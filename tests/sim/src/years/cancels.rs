@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{Answer, Content, Level, LogIndex, Millis, Moment, OrderOption, OrderOptions, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, Content, Level, LogIndex, Millis, MonotonicTime, OrderOption, OrderOptions, OrderRef, Refusal, Status};
 
 use crate::World;
 use crate::buyers::Intent;
@@ -79,7 +79,7 @@ impl World {
 
     fn later(&mut self, cancel: Cancel) {
         let most = self.random.one([300, 300, 3_000, 50_000]);
-        let soon = Moment(self.now.0 + self.random.between(1, most)).max(self.nodes[cancel.at].paused_until);
+        let soon = MonotonicTime(self.now.0 + self.random.between(1, most)).max(self.nodes[cancel.at].paused_until);
         self.at(soon, Event::Cancel(Box::new(cancel)));
     }
 
@@ -109,7 +109,7 @@ impl World {
         }
         self.admit(at, cancel.wish, Some(content), &read);
         if !self.plan.faults.is_empty() && self.random.chance(40) {
-            let soon = Moment(self.now.0 + self.random.between(1, 5_000));
+            let soon = MonotonicTime(self.now.0 + self.random.between(1, 5_000));
             self.at(soon, Event::Strike(at));
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! It has only what `apply` recorded, masked by the product's function. So a change without an event is missing here too.
 
-use holdfast_inventory::{EventKind, Gap, LogIndex, Millis, Moment, Order, OrderOption, OrderRef, Seated, Status, mask};
+use holdfast_inventory::{EventKind, Gap, LogIndex, Millis, MonotonicTime, Order, OrderOption, OrderRef, Seated, Status, mask};
 
 use crate::World;
 
@@ -11,7 +11,7 @@ use crate::World;
 pub(crate) struct OrderLog {
     pub(super) reached: LogIndex,
     /// Each with the moment at which it is filled. One that lasts until the faults end is like an accepted one.
-    gaps: Vec<(Gap, Moment)>,
+    gaps: Vec<(Gap, MonotonicTime)>,
 }
 
 impl World {
@@ -43,7 +43,7 @@ impl World {
 
     /// Whether a node lacks the events of any of these entries.
     pub(super) fn lacks(&self, at: usize, from: LogIndex, through: LogIndex) -> bool {
-        let is_open = |(gap, filled): &(Gap, Moment)| self.now < *filled && gap.common(Gap { from, through }).is_some();
+        let is_open = |(gap, filled): &(Gap, MonotonicTime)| self.now < *filled && gap.common(Gap { from, through }).is_some();
         !self.is_healed && self.nodes[at].orders.gaps.iter().any(is_open)
     }
 

@@ -1,6 +1,6 @@
 //! Retires SKUs, and checks that only a finished one is retired. The ledger goes on to compare its numbers.
 
-use holdfast_inventory::{Command, Inventory, Millis, Moment, OperatorCommand, SaleRefusal, SkuDone, SkuId, SkuRefusal};
+use holdfast_inventory::{Command, Inventory, Millis, MonotonicTime, OperatorCommand, SaleRefusal, SkuDone, SkuId, SkuRefusal};
 
 use crate::World;
 use crate::ledger::Ledger;
@@ -12,7 +12,7 @@ impl World {
     /// Mostly stops the SKU first. A sale is mostly retired after the SKUs under it, in commands that may overtake each other.
     pub(crate) fn retire(&mut self) {
         // The first half of a run sells.
-        if self.now.since(Moment(0)) < Millis(self.plan.lasts.0 / 2) {
+        if self.now.since(MonotonicTime(0)) < Millis(self.plan.lasts.0 / 2) {
             return;
         }
         let top = if self.random.chance(400) { self.any_line() } else { self.any_sku() };

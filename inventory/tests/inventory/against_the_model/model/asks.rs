@@ -4,24 +4,24 @@ use std::borrow::Cow;
 
 use holdfast_inventory::*;
 
-use super::ops::{Ask, lines_of, order};
+use super::ops::{ModelRequest, lines_of, order};
 use crate::against_the_model::Run;
 
 impl Run {
-    pub(crate) fn request(&self, ask: Ask) -> Request<'static> {
+    pub(crate) fn request(&self, ask: ModelRequest) -> Request<'static> {
         match ask {
-            Ask::Order { buyer, key, lines, confirm, late } => {
+            ModelRequest::Order { buyer, key, lines, confirm, late } => {
                 let apply_before = if late { Stamp(self.clock) } else { Stamp(u64::MAX) };
                 Request::Order(OrderRequest { confirm, apply_before, ..order(buyer, key, &lines) })
             }
-            Ask::OrderWith { buyer, key, lines, confirm, hold, noted } => {
+            ModelRequest::OrderWith { buyer, key, lines, confirm, hold, noted } => {
                 let options = OrderOptions::of_order(hold.map(|ttl| Millis(ttl.into())), noted.0.then_some("A-1"), noted.1.then_some("{}"));
                 Request::Order(OrderRequest { confirm: confirm && hold.is_none(), ..order(buyer, key, &lines) }).with(options)
             }
-            Ask::Entitled { buyer, key, lines, presale } => {
+            ModelRequest::Entitled { buyer, key, lines, presale } => {
                 Request::Order(order(buyer, key, &lines)).with(OrderOption::Presale(presale.into()).into())
             }
-            Ask::Part { cancels, pick, key, lines, spoilt } => {
+            ModelRequest::Part { cancels, pick, key, lines, spoilt } => {
                 let step = self.transition(pick, true, spoilt);
                 // Mostly SKUs that the order has.
                 let skus: Vec<u8> = step
@@ -35,12 +35,12 @@ impl Run {
                 let part = Part { step, caller: "shop".into(), key: format!("part-{key}").into(), lines: lines_of(&lines) };
                 if cancels { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
             }
-            Ask::AnyAge { pick, ago, part } => self.any_age(pick, ago, part),
-            Ask::Step { kind, pick, content, spoilt } => self.step(kind, pick, content, spoilt),
-            Ask::Pay { pick, payment } => {
+            ModelRequest::AnyAge { pick, ago, part } => self.any_age(pick, ago, part),
+            ModelRequest::Step { kind, pick, content, spoilt } => self.step(kind, pick, content, spoilt),
+            ModelRequest::Pay { pick, payment } => {
                 Request::Confirm(self.transition(pick, true, false)).with(OrderOption::Payment(payment.to_string().into()).into())
             }
-            Ask::Return { sku, units } => Request::Return { sku: SkuId(u32::from(sku) % 6), units: u64::from(units) },
+            ModelRequest::Return { sku, units } => Request::Return { sku: SkuId(u32::from(sku) % 6), units: u64::from(units) },
         }
     }
 

@@ -9,7 +9,7 @@ pub(crate) const BUYERS: [&str; 4] = ["ann", "bob", "cas", "dee"];
 /// A random step. Numbers are taken modulo the number of nodes, SKUs and so on.
 #[derive(Clone, Debug)]
 pub(crate) enum Op {
-    Batch { node: u8, requests: Vec<Ask> },
+    Batch { node: u8, requests: Vec<ModelRequest> },
     Stray { node: u8, ahead: u8 },
     Repeat { node: u8 },
     Open { node: u8, ahead: u8 },
@@ -44,7 +44,7 @@ pub(crate) enum Upkeep {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Ask {
+pub(crate) enum ModelRequest {
     Order { buyer: u8, key: u8, lines: Vec<(u8, u8)>, confirm: bool, late: bool },
     OrderWith { buyer: u8, key: u8, lines: Vec<(u8, u8)>, confirm: bool, hold: Option<u16>, noted: (bool, bool) },
     Entitled { buyer: u8, key: u8, lines: Vec<(u8, u8)>, presale: &'static str },
@@ -55,22 +55,22 @@ pub(crate) enum Ask {
     Return { sku: u8, units: u8 },
 }
 
-fn ask() -> impl Strategy<Value = Ask> {
+fn ask() -> impl Strategy<Value = ModelRequest> {
     prop_oneof![
         6 => (any::<u8>(), 0_u8..24, vec((0_u8..6, 1_u8..5), 1..4), any::<bool>(), prop::bool::weighted(0.05))
-            .prop_map(|(buyer, key, lines, confirm, late)| Ask::Order { buyer, key, lines, confirm, late }),
+            .prop_map(|(buyer, key, lines, confirm, late)| ModelRequest::Order { buyer, key, lines, confirm, late }),
         5 => (any::<u8>(), any::<u8>(), prop::bool::weighted(0.8), prop::bool::weighted(0.1))
-            .prop_map(|(kind, pick, content, spoilt)| Ask::Step { kind, pick, content, spoilt }),
+            .prop_map(|(kind, pick, content, spoilt)| ModelRequest::Step { kind, pick, content, spoilt }),
         3 => (any::<u8>(), 0_u8..24, vec((0_u8..5, 1_u8..3), 1..3), prop::sample::select(vec!["fans", "fans", "club", "other"]))
-            .prop_map(|(buyer, key, lines, presale)| Ask::Entitled { buyer, key, lines, presale }),
-        3 => (0_u8..4, 0_u8..2).prop_map(|(pick, payment)| Ask::Pay { pick, payment }),
+            .prop_map(|(buyer, key, lines, presale)| ModelRequest::Entitled { buyer, key, lines, presale }),
+        3 => (0_u8..4, 0_u8..2).prop_map(|(pick, payment)| ModelRequest::Pay { pick, payment }),
         3 => (any::<u8>(), prop_oneof![Just(0), 0_u8..60], prop::option::weighted(0.6, (0_u8..12, 1_u8..3)))
-            .prop_map(|(pick, ago, part)| Ask::AnyAge { pick, ago, part }),
-        1 => (any::<u8>(), 0_u8..8).prop_map(|(sku, units)| Ask::Return { sku, units }),
+            .prop_map(|(pick, ago, part)| ModelRequest::AnyAge { pick, ago, part }),
+        1 => (any::<u8>(), 0_u8..8).prop_map(|(sku, units)| ModelRequest::Return { sku, units }),
         2 => (any::<u8>(), 0_u8..24, vec((0_u8..6, 1_u8..5), 1..4), any::<bool>(), prop::option::of(0_u16..4_000), any::<(bool, bool)>())
-            .prop_map(|(buyer, key, lines, confirm, hold, noted)| Ask::OrderWith { buyer, key, lines, confirm, hold, noted }),
+            .prop_map(|(buyer, key, lines, confirm, hold, noted)| ModelRequest::OrderWith { buyer, key, lines, confirm, hold, noted }),
         3 => (any::<bool>(), any::<u8>(), 0_u8..12, vec((any::<u8>(), 1_u8..4), 1..3), prop::bool::weighted(0.1))
-            .prop_map(|(cancels, pick, key, lines, spoilt)| Ask::Part { cancels, pick, key, lines, spoilt }),
+            .prop_map(|(cancels, pick, key, lines, spoilt)| ModelRequest::Part { cancels, pick, key, lines, spoilt }),
     ]
 }
 

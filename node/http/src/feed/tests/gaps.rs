@@ -57,7 +57,7 @@ async fn a_later_event_is_sent_across_a_gap_unless_its_content_was_in_it() {
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
     let order = OrderRef { index: LogIndex(7), position: 0 };
     let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });
-    node.shop.node.judge(Ask { request: cancel, key: None, fingerprint: None, buyer: None });
+    node.shop.node.judge(BuyerRequest { request: cancel, key: None, fingerprint: None, buyer: None });
     assert_eq!(node.shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await.status, 200);
     let FeedEvent::Gap(gap) = stream.next_or_gap().await else { panic!("its lines were guessed") };
     assert_eq!((gap.order_id, gap.status), (Some(reduced), Some(OrderStatus::Cancelled)));

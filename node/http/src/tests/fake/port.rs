@@ -6,8 +6,8 @@ use std::sync::{Arc, RwLockReadGuard};
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::membership_reconciler::{Change, Pending, Wait};
 use holdfast_inventory::{
-    Addresses, Ask, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord, Millis,
-    NodeId, RecordChange, Stamp, Standing, Who,
+    Addresses, BuyerRequest, ClusterTime, Command, CommandOutcome, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecord,
+    Millis, NodeId, RecordChange, Stamp, Standing, Who,
 };
 use holdfast_raft::backup::LogSource;
 use holdfast_raft::{Cleanliness, MemberError, RecordList, RecordStatus};
@@ -20,7 +20,7 @@ use crate::port::{Answered, ClusterView, Condition, Heard, MemberView, Port, Rai
 use crate::throttle::Meter;
 
 impl Port for Arc<Fake> {
-    async fn submit(&self, ask: Ask) -> Answered {
+    async fn submit(&self, ask: BuyerRequest) -> Answered {
         self.judge(ask)
     }
 
@@ -29,7 +29,7 @@ impl Port for Arc<Fake> {
         Ok("/bin/false".into())
     }
 
-    async fn submit_many(&self, asks: Vec<Ask>) -> Vec<Answered> {
+    async fn submit_many(&self, asks: Vec<BuyerRequest>) -> Vec<Answered> {
         asks.into_iter().map(|ask| self.judge(ask)).collect()
     }
 

@@ -9,7 +9,7 @@ use crate::{
 
 /// A buyer's request, with the hashes by which the Desk and the state identify it.
 #[derive(Clone, Debug)]
-pub struct Ask {
+pub struct BuyerRequest {
     /// The request. Never [`Request::Return`]: only the Desk itself creates returns.
     pub request: Request<'static>,
     /// Hash of the idempotency key of an order or a partial return. Other requests have no such key.
@@ -20,7 +20,7 @@ pub struct Ask {
     pub buyer: Option<BuyerHash>,
 }
 
-impl Ask {
+impl BuyerRequest {
     /// Wraps `request` and computes its hashes.
     pub fn new(request: Request<'static>, hashes: &Hashes) -> Self {
         let known = match request.bare() {

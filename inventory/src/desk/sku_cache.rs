@@ -11,13 +11,13 @@ use crate::desk::limits::{LOW_WATER, POOL_SHARE, REFILL_LASTS};
 use crate::desk::pending::Pending;
 use crate::desk::rate::Rate;
 use crate::planted::{self, Planted};
-use crate::{LogIndex, Mode, Moment, SkuId, SkuView, Stamp};
+use crate::{LogIndex, Mode, MonotonicTime, SkuId, SkuView, Stamp};
 
 /// A generation that no Desk ever reaches. It marks a cached view as invalid.
 const OUTDATED: u64 = u64::MAX;
 
 /// The Desk's cached view, provisional units and waiting requests for one SKU.
-pub(super) struct Shelf<W> {
+pub(super) struct CachedSku<W> {
     /// The SKU's numbers after the last applied entry that changed them.
     pub(super) view: SkuView,
     /// An applied index, and its stamp, at which `view` is true.
@@ -28,7 +28,7 @@ pub(super) struct Shelf<W> {
     pub(super) provisional: u64,
     pub(super) rate: Rate,
     /// When the last refill was requested, until its units arrive.
-    pub(super) refill_asked: Option<Moment>,
+    pub(super) refill_asked: Option<MonotonicTime>,
     /// Units that this node has told the leader it needs, and that have not arrived yet.
     pub(super) reported_need: u64,
     /// Requests that wait for units of this SKU, or for a read index to confirm that there are none, in order of arrival.
@@ -37,7 +37,7 @@ pub(super) struct Shelf<W> {
     pub(super) active: bool,
 }
 
-impl<W> Shelf<W> {
+impl<W> CachedSku<W> {
     fn new(view: SkuView, read_at: (LogIndex, Stamp), generation: u64) -> Self {
         Self {
             view,
@@ -105,25 +105,25 @@ impl<W> Shelf<W> {
 }
 
 /// The Desk's data for all SKUs, indexed by SKU id. A vector suffices, because ids have no gaps.
-pub(super) struct Shelves<W>(Vec<Option<Box<Shelf<W>>>>);
+pub(super) struct SkuCache<W>(Vec<Option<Box<CachedSku<W>>>>);
 
-impl<W> Shelves<W> {
+impl<W> SkuCache<W> {
     pub(super) fn new() -> Self {
         Self(Vec::new())
     }
 
-    pub(super) fn get(&self, sku: SkuId) -> Option<&Shelf<W>> {
+    pub(super) fn get(&self, sku: SkuId) -> Option<&CachedSku<W>> {
         self.0.get(sku.0 as usize)?.as_deref()
     }
 
-    pub(super) fn get_mut(&mut self, sku: SkuId) -> Option<&mut Shelf<W>> {
+    pub(super) fn get_mut(&mut self, sku: SkuId) -> Option<&mut CachedSku<W>> {
         self.0.get_mut(sku.0 as usize)?.as_deref_mut()
     }
 
     /// Returns the data of `sku`, after reading its view from `records` if that is missing or outdated. `None` if there is no such SKU.
-    pub(super) fn load(&mut self, sku: SkuId, generation: u64, records: &impl Records) -> Option<&mut Shelf<W>> {
+    pub(super) fn load(&mut self, sku: SkuId, generation: u64, records: &impl Records) -> Option<&mut CachedSku<W>> {
         let at = sku.0 as usize;
-        let is_current = self.get(sku).is_some_and(|shelf| shelf.generation == generation);
+        let is_current = self.get(sku).is_some_and(|cached| cached.generation == generation);
         if !is_current {
             // Grow the vector only for a SKU that exists, so that an arbitrary id in a request cannot allocate memory.
             let view = records.view(sku)?;
@@ -132,15 +132,15 @@ impl<W> Shelves<W> {
                 self.0.resize_with(at + 1, || None);
             }
             match &mut self.0[at] {
-                Some(shelf) => shelf.refresh(view, read_at, generation),
-                empty => *empty = Some(Box::new(Shelf::new(view, read_at, generation))),
+                Some(cached) => cached.refresh(view, read_at, generation),
+                empty => *empty = Some(Box::new(CachedSku::new(view, read_at, generation))),
             }
         }
         self.get_mut(sku)
     }
 
     /// Iterates over the data of all cached SKUs, in order of id.
-    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Shelf<W>> {
+    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut CachedSku<W>> {
         self.0.iter_mut().filter_map(Option::as_deref_mut)
     }
 }
