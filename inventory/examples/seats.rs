@@ -15,7 +15,8 @@ use holdfast_inventory::{
     APART_SEATS, Attempt, Author, Batch, BatchApplied, BatchResult, Block, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry,
     Event, EventKind, FirstMember, Former, Incarnation, Inventory, Journey, Level, Line, LogIndex, MAX_BLOCK_SEATS, MAX_CHANGES, MAX_PARTY,
     MAX_PLAN_SEATS, MAX_SCAN_WORDS, Millis, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRequest, Outcome, Params,
-    Plan, Request, Row, Seat, SeatList, Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions, Stamp, Who, Wish, seats_behind,
+    Plan, Request, Row, Seat, SeatList, SeatPreference, Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions, Stamp, Who,
+    seats_behind,
 };
 use measure::{LONGEST, Times};
 
@@ -124,12 +125,12 @@ impl Venue {
             }
             self.times.report(&format!("worst batches, {place}"));
             for (units, apart, kind) in [(2, false, "pairs"), (MAX_PARTY, true, "apart")] {
-                let wish = [Wish { sku, journey, seats: SeatList::new(), apart }];
+                let preference = [SeatPreference { sku, journey, seats: SeatList::new(), apart }];
                 let most = MAX_SCAN_WORDS / (words + APART_SEATS * usize::from(apart));
-                let mut sold = self.sell(vec![(wish.to_vec(), OrderOptions::NONE); most], units);
+                let mut sold = self.sell(vec![(preference.to_vec(), OrderOptions::NONE); most], units);
                 self.times.report(&format!("orders {kind}, {place}"));
                 for _ in 0..ROUNDS {
-                    sold = self.sell(sold.into_iter().take(MAX_CHANGES).map(|old| (wish.to_vec(), old)).collect(), units);
+                    sold = self.sell(sold.into_iter().take(MAX_CHANGES).map(|old| (preference.to_vec(), old)).collect(), units);
                 }
                 self.times.report(&format!("changes {kind}, {place}"));
             }
@@ -142,8 +143,8 @@ impl Venue {
         let halls: Vec<SkuId> = (0..ROUNDS).map(|_| self.create(&plan, 0)).collect();
         self.times.report("small halls");
         for sku in halls {
-            let wish = Wish { sku, journey: None, seats: SeatList::new(), apart: true };
-            self.sell(vec![(vec![wish], OrderOptions::NONE); MAX_SCAN_WORDS / (plan.word_count() + APART_SEATS)], 2);
+            let preference = SeatPreference { sku, journey: None, seats: SeatList::new(), apart: true };
+            self.sell(vec![(vec![preference], OrderOptions::NONE); MAX_SCAN_WORDS / (plan.word_count() + APART_SEATS)], 2);
         }
         self.times.report("orders apart, small hall");
     }
@@ -156,30 +157,33 @@ impl Venue {
         let halls: Vec<SkuId> = (0..lines).map(|_| self.create(&plan, 0)).collect();
         let seats: Vec<Seat> = (0..).map(Seat).take(2 * MAX_CHANGES * MAX_PARTY as usize).collect();
         let halves = <[&[Seat]; 2]>::from(seats.split_at(seats.len() / 2));
-        let wishes = |half: usize| {
-            let party = |seats: &[Seat]| halls.iter().map(|&sku| Wish { sku, journey: None, seats: seats.into(), apart: false }).collect();
-            halves[half].chunks(MAX_PARTY as usize).map(party).collect::<Vec<Vec<Wish>>>()
+        let preferences = |half: usize| {
+            let party = |seats: &[Seat]| {
+                halls.iter().map(|&sku| SeatPreference { sku, journey: None, seats: seats.into(), apart: false }).collect()
+            };
+            halves[half].chunks(MAX_PARTY as usize).map(party).collect::<Vec<Vec<SeatPreference>>>()
         };
         for hall in &halls {
             self.block(*hall, halves[1]);
         }
-        let mut sold = self.sell(wishes(0).into_iter().map(|wishes| (wishes, OrderOptions::NONE)).collect(), MAX_PARTY);
+        let mut sold = self.sell(preferences(0).into_iter().map(|preferences| (preferences, OrderOptions::NONE)).collect(), MAX_PARTY);
         self.times.report("orders in 16 halls");
         for round in 1..=ROUNDS {
             for old in &mut sold {
                 old.extend([OrderOption::House, OrderOption::WriteOff, OrderOption::By(Author::Operator(Who::anyone()))]);
             }
-            sold = self.sell(wishes(round % 2).into_iter().zip(sold).collect(), MAX_PARTY);
+            sold = self.sell(preferences(round % 2).into_iter().zip(sold).collect(), MAX_PARTY);
         }
         self.times.report("changes in 16 halls");
     }
 
     /// Sells all these orders in one entry, with a line of `units` for each wish. Returns the options that replace each of them.
-    fn sell(&mut self, orders: Vec<(Vec<Wish>, OrderOptions)>, units: u32) -> Vec<OrderOptions> {
-        let request = |(wishes, mut options): (Vec<Wish>, OrderOptions)| {
+    fn sell(&mut self, orders: Vec<(Vec<SeatPreference>, OrderOptions)>, units: u32) -> Vec<OrderOptions> {
+        let request = |(preferences, mut options): (Vec<SeatPreference>, OrderOptions)| {
             self.buyers += 1;
-            let (buyer, lines) = (self.buyers.to_string().into(), wishes.iter().map(|wish| Line { sku: wish.sku, units }).collect());
-            options.set_wishes(wishes);
+            let (buyer, lines) =
+                (self.buyers.to_string().into(), preferences.iter().map(|preference| Line { sku: preference.sku, units }).collect());
+            options.set_seat_preferences(preferences);
             Request::Order(OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) })
                 .with(options)
         };
@@ -242,7 +246,7 @@ impl Venue {
     fn order(&mut self, sku: SkuId, units: u32, journey: Option<Journey>) -> Request<'static> {
         self.buyers += 1;
         let (buyer, lines, mut options) = (self.buyers.to_string().into(), [Line { sku, units }][..].into(), OrderOptions::NONE);
-        options.set_wishes(journey.map(|_| Wish { sku, journey, seats: SeatList::new(), apart: false }));
+        options.set_seat_preferences(journey.map(|_| SeatPreference { sku, journey, seats: SeatList::new(), apart: false }));
         Request::Order(OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: false, apply_before: Stamp(u64::MAX) })
             .with(options)
     }

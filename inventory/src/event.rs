@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Act, Level, Lines, Optional, Order, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status};
+use crate::{
+    AuditEntry, Level, Lines, Optional, Order, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status,
+};
 
 /// One event of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +96,7 @@ pub enum EventKind {
     },
     /// An audit entry: an operator's command was applied, or an operator returned units of an order. It comes after the events that the
     /// command caused.
-    Acted(Box<Act>),
+    Acted(Box<AuditEntry>),
     /// A place in a waiting line got its order. This comes directly after that order's acceptance event, or after the event with its
     /// seats.
     Served {

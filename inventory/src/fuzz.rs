@@ -8,12 +8,12 @@ use std::borrow::Cow;
 pub use target::Target;
 
 use crate::{
-    Addresses, AdjustStock, Admission, Attempt, Batch, Block, Bootstrap, Command, Content, CreateSku, Deed, DiskId, DrawSecret, Entry,
-    Epoch, Erasure, FirstMember, Incarnation, Inventory, Join, Journey, Level, Line, LineCommand, LineOrder, LineTerms, Lines, LogIndex,
-    MemberCommand, Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest, Params,
-    ParamsPatch, Part, PatchSku, PlaceRef, Plan, RecordChange, Request, Row, Seat, Seated, Secret, Seq, SessionId, SetPolicy,
-    SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotError, SnapshotReader, Stamp, Status, TOKEN_CHARS, Ticket,
-    Transition, Version, Who, Wish, codec, seal, unseal,
+    Addresses, AdjustStock, Admission, Attempt, AuditAction, Batch, Block, Bootstrap, Command, Content, CreateSku, DiskId, DrawSecret,
+    Entry, Epoch, Erasure, FirstMember, Incarnation, Inventory, Join, Journey, Level, Line, LineCommand, LineOrder, LineTerms, Lines,
+    LogIndex, MemberCommand, Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest,
+    Params, ParamsPatch, Part, PatchSku, PlaceRef, Plan, RecordChange, Request, Row, Seat, SeatPreference, Seated, Secret, Seq, SessionId,
+    SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotError, SnapshotReader, Stamp, Status, TOKEN_CHARS,
+    Ticket, Transition, Version, Who, codec, seal, unseal,
 };
 
 /// One target for each format that this crate reads.
@@ -173,7 +173,7 @@ fn with_members() -> Inventory {
 }
 
 fn acts() -> [Command<'static>; 6] {
-    let set = SetPolicy { if_version: 0, bytes: b"{}".to_vec(), deed: Deed::new("key create", "shop.1", "role=shop") };
+    let set = SetPolicy { if_version: 0, bytes: b"{}".to_vec(), action: AuditAction::new("key create", "shop.1", "role=shop") };
     let settings = SettingsPatch { title: Some(Some("Tee".into())), opens_at: Some(Some(Stamp(5))), ..SettingsPatch::default() };
     let patch = PatchSku { sku: SkuId(0), if_version: Version(1), settings };
     let adjust = AdjustStock { sku: SkuId(0), delta: -1, reason: "broken".into(), reference: None, key: "less".into() };
@@ -275,7 +275,9 @@ fn seat_commands() -> [Command<'static>; 6] {
     let options: SkuOptions = [SkuOption::Plan(plan.id()), SkuOption::Stops(["a", "b", "c"].map(Into::into).into())].into_iter().collect();
     let block = Block { sku, seats: vec![Seat(3)], blocked: true, reason: "guard".into(), reference: None, key: "block".into() };
     let (lines, apply_before) = (|units| Lines::from_slice(&[Line { sku, units }]), Stamp(u64::MAX));
-    let wish = |seats: &[Seat]| OrderOption::SeatWish(vec![Wish { sku, journey: Some(journey), seats: seats.into(), apart: false }]);
+    let preference = |seats: &[Seat]| {
+        OrderOption::SeatPreferences(vec![SeatPreference { sku, journey: Some(journey), seats: seats.into(), apart: false }])
+    };
     let order = OrderRequest { caller: "".into(), key: "seats".into(), buyer: "ann".into(), lines: lines(3), confirm: false, apply_before };
     let content = Content { buyer: "ann".into(), lines: lines(3), created: Stamp(1_000), node: NodeId(1) };
     let step = Transition { order: OrderRef { index: LogIndex(10), position: 0 }, content: Some(content), apply_before };
@@ -290,8 +292,8 @@ fn seat_commands() -> [Command<'static>; 6] {
         plan.command(),
         Command::create_sku(create, options),
         Command::Operate(Box::new(OperatorCommand::Block(block))),
-        batch(2, Request::Order(order).with(wish(&[]).into())),
-        batch(3, part.with([wish(&[Seat(1)]), seats].into_iter().collect())),
+        batch(2, Request::Order(order).with(preference(&[]).into())),
+        batch(3, part.with([preference(&[Seat(1)]), seats].into_iter().collect())),
     ]
 }
 

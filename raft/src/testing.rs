@@ -111,10 +111,10 @@ impl Seller {
     /// Holds these seats.
     pub(crate) fn order(&mut self, sku: SkuId, (from, to): (u8, u8), seats: &[u32]) -> Sold {
         let seats = Seated { sku, map: sku, journey: Journey { from, to }, seats: seats.iter().copied().map(Seat).collect() };
-        let wish = Wish { sku, journey: (sku == TRAIN).then_some(seats.journey), seats: seats.seats.clone(), apart: false };
+        let preference = SeatPreference { sku, journey: (sku == TRAIN).then_some(seats.journey), seats: seats.seats.clone(), apart: false };
         let (key, lines) = (format!("seats-{}", self.seq).into(), lines_of(&seats));
         let order = OrderRequest { caller: "".into(), key, buyer: "bob".into(), lines, confirm: false, apply_before: Stamp(u64::MAX) };
-        let index = self.ask(Request::Order(order).with(OrderOption::SeatWish(vec![wish]).into()));
+        let index = self.ask(Request::Order(order).with(OrderOption::SeatPreferences(vec![preference]).into()));
         Sold { order: OrderRef { index, position: 0 }, seats }
     }
 
@@ -128,7 +128,7 @@ impl Seller {
         back.seats.retain(|other| other.0 == seat);
         left.seats.retain(|other| other.0 != seat);
         let part = Part { step: sold.transition(), caller: "".into(), key: format!("seat-{seat}").into(), lines: lines_of(&back) };
-        options.set_wishes([Wish { sku: back.sku, journey: None, seats: back.seats, apart: false }]);
+        options.set_seat_preferences([SeatPreference { sku: back.sku, journey: None, seats: back.seats, apart: false }]);
         self.ask(Request::CancelPart(Box::new(part)).with(options));
         Sold { order: sold.order, seats: left }
     }

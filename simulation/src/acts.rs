@@ -15,7 +15,7 @@ const STREAM: u64 = 0x6d65_6d62_6572_7300;
 
 /// What an operator does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Act {
+pub(crate) enum MemberAction {
     /// Lets a new node join, with a vote or without.
     Join { vote: bool },
     /// Lets a new node take the place of a member.
@@ -123,10 +123,10 @@ pub(crate) struct Doom {
 
 /// An act and its circumstances.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct PlannedAct {
+pub(crate) struct PlannedAction {
     /// Pause after the act before.
     pub(crate) pause: Duration,
-    pub(crate) act: Act,
+    pub(crate) act: MemberAction,
     pub(crate) whom: Whom,
     /// Whether the operator waits until the change is complete.
     pub(crate) waits: bool,
@@ -147,17 +147,19 @@ pub(crate) fn founding_level(seed: u64) -> Level {
 }
 
 /// The acts of a seed, in order.
-pub(crate) fn draw(seed: u64) -> Vec<PlannedAct> {
+pub(crate) fn draw(seed: u64) -> Vec<PlannedAction> {
     let mut random = SmallRng::seed_from_u64(seed ^ STREAM);
     // The first change may raise the level, which a silent member delays by 15 seconds. So mostly it happens before the faults.
-    let raise = PlannedAct { pause: Duration::ZERO, act: Act::Weight(2), whom: Whom::Any(0), waits: false, strike: None, loss: None };
+    let raise =
+        PlannedAction { pause: Duration::ZERO, act: MemberAction::Weight(2), whom: Whom::Any(0), waits: false, strike: None, loss: None };
     let first = (random.random_range(0..4) > 0).then_some(raise);
     let count = random.random_range(3..=12);
-    let mut acts: Vec<PlannedAct> = first.into_iter().chain((0..count).map(|_| planned(&mut random))).collect();
+    let mut acts: Vec<PlannedAction> = first.into_iter().chain((0..count).map(|_| planned(&mut random))).collect();
     if random.random() {
         // A run has time for few acts, so one that loses machines begins with a new node.
         let fate = [Fate::Well, Fate::Dead, Fate::Wiped, Fate::Wiped][random.random_range(0..4)];
-        acts[usize::from(first.is_some())].act = if random.random_range(0..4) == 0 { Act::Join { vote: true } } else { Act::Replace(fate) };
+        acts[usize::from(first.is_some())].act =
+            if random.random_range(0..4) == 0 { MemberAction::Join { vote: true } } else { MemberAction::Replace(fate) };
         for planned in &mut acts {
             planned.loss = loss(planned.act, &mut random);
         }
@@ -166,27 +168,44 @@ pub(crate) fn draw(seed: u64) -> Vec<PlannedAct> {
 }
 
 /// The acts that make this new node a standby. It can be drained once it is a member, so the operator tries that several times.
-pub(crate) fn for_standby(node: u64) -> Vec<PlannedAct> {
-    let join =
-        PlannedAct { pause: Duration::ZERO, act: Act::Join { vote: false }, whom: Whom::Leader, waits: false, strike: None, loss: None };
-    let drain = PlannedAct { pause: Duration::from_millis(600), act: Act::Drain, whom: Whom::Node(node), ..join };
+pub(crate) fn for_standby(node: u64) -> Vec<PlannedAction> {
+    let join = PlannedAction {
+        pause: Duration::ZERO,
+        act: MemberAction::Join { vote: false },
+        whom: Whom::Leader,
+        waits: false,
+        strike: None,
+        loss: None,
+    };
+    let drain = PlannedAction { pause: Duration::from_millis(600), act: MemberAction::Drain, whom: Whom::Node(node), ..join };
     vec![join, drain, drain, drain, drain]
 }
 
 /// The act that adds one voter.
-pub(crate) fn for_new_voter() -> Vec<PlannedAct> {
-    vec![PlannedAct { pause: JOIN_AFTER, act: Act::Join { vote: true }, whom: Whom::Leader, waits: false, strike: None, loss: None }]
+pub(crate) fn for_new_voter() -> Vec<PlannedAction> {
+    vec![PlannedAction {
+        pause: JOIN_AFTER,
+        act: MemberAction::Join { vote: true },
+        whom: Whom::Leader,
+        waits: false,
+        strike: None,
+        loss: None,
+    }]
 }
 
-fn loss(act: Act, random: &mut SmallRng) -> Option<Loss> {
+fn loss(act: MemberAction, random: &mut SmallRng) -> Option<Loss> {
     let steps = [Step::Logged, Step::Serving, Step::Joint, Step::Voted];
     let steps = match act {
-        Act::Join { vote: true } | Act::Replace(_) | Act::Promote | Act::Demote | Act::Remove => &steps[..],
-        Act::Join { vote: false } | Act::Drain => &steps[..2],
-        Act::Resume | Act::Weight(_) | Act::Transfer { .. } => return None,
+        MemberAction::Join { vote: true }
+        | MemberAction::Replace(_)
+        | MemberAction::Promote
+        | MemberAction::Demote
+        | MemberAction::Remove => &steps[..],
+        MemberAction::Join { vote: false } | MemberAction::Drain => &steps[..2],
+        MemberAction::Resume | MemberAction::Weight(_) | MemberAction::Transfer { .. } => return None,
     };
     let victim = match (act, random.random_range(0..4)) {
-        (Act::Replace(Fate::Dead | Fate::Wiped), _) | (_, 0..2) => Victim::Subject,
+        (MemberAction::Replace(Fate::Dead | Fate::Wiped), _) | (_, 0..2) => Victim::Subject,
         (_, 2) => Victim::Leader,
         _ => Victim::Any(random.random_range(0..8)),
     };
@@ -194,24 +213,24 @@ fn loss(act: Act, random: &mut SmallRng) -> Option<Loss> {
     (random.random_range(0..4) > 0).then_some(loss)
 }
 
-fn planned(random: &mut SmallRng) -> PlannedAct {
+fn planned(random: &mut SmallRng) -> PlannedAction {
     let act = match random.random_range(0..100) {
-        0..10 => Act::Join { vote: false },
-        10..20 => Act::Join { vote: true },
-        20..25 => Act::Replace(Fate::Well),
-        25..30 => Act::Replace(Fate::Dead),
-        30..35 => Act::Replace(Fate::Wiped),
-        35..45 => Act::Drain,
-        45..53 => Act::Resume,
-        53..62 => Act::Promote,
-        62..73 => Act::Demote,
-        73..77 => Act::Weight(random.random_range(1..5)),
-        77..90 => Act::Remove,
-        _ => Act::Transfer { names: random.random() },
+        0..10 => MemberAction::Join { vote: false },
+        10..20 => MemberAction::Join { vote: true },
+        20..25 => MemberAction::Replace(Fate::Well),
+        25..30 => MemberAction::Replace(Fate::Dead),
+        30..35 => MemberAction::Replace(Fate::Wiped),
+        35..45 => MemberAction::Drain,
+        45..53 => MemberAction::Resume,
+        53..62 => MemberAction::Promote,
+        62..73 => MemberAction::Demote,
+        73..77 => MemberAction::Weight(random.random_range(1..5)),
+        77..90 => MemberAction::Remove,
+        _ => MemberAction::Transfer { names: random.random() },
     };
     let whom = if random.random_range(0..3) == 0 { Whom::Leader } else { Whom::Any(random.random_range(0..8)) };
     let pause = Duration::from_millis(random.random_range(0..400));
-    PlannedAct { pause, act, whom, waits: random.random_range(0..3) == 0, strike: strike(random), loss: None }
+    PlannedAction { pause, act, whom, waits: random.random_range(0..3) == 0, strike: strike(random), loss: None }
 }
 
 fn strike(random: &mut SmallRng) -> Option<Strike> {
@@ -228,7 +247,7 @@ fn strike(random: &mut SmallRng) -> Option<Strike> {
     Some(Strike { after, fault, lasts: Duration::from_millis(random.random_range(20..1_500)) })
 }
 
-impl PlannedAct {
+impl PlannedAction {
     /// The member for this act; none if it suits none.
     pub(crate) fn target(&self, list: &MemberList) -> Option<u64> {
         let suited: Vec<u64> = list.members.iter().filter(|member| self.act.suits(member, list)).map(|member| member.id).collect();
@@ -241,7 +260,7 @@ impl PlannedAct {
     }
 }
 
-impl Act {
+impl MemberAction {
     fn suits(self, member: &MemberSeat, list: &MemberList) -> bool {
         let sells = |other: &MemberSeat| other.id != member.id && other.standing == Standing::Member && !other.drained;
         let suits = match self {

@@ -16,7 +16,7 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::acts::{Act, Doom, Fate, PlannedAct};
+use crate::acts::{Doom, Fate, MemberAction, PlannedAction};
 use crate::call;
 use crate::cluster::Cluster;
 use crate::directory::Directory;
@@ -65,7 +65,7 @@ impl Operator {
     }
 
     /// Does one act after the other until `until`.
-    pub(crate) async fn work(mut self, acts: &[PlannedAct], until: Instant) {
+    pub(crate) async fn work(mut self, acts: &[PlannedAction], until: Instant) {
         for planned in acts {
             tokio::time::sleep(planned.pause).await;
             if Instant::now() >= until {
@@ -75,7 +75,7 @@ impl Operator {
         }
     }
 
-    async fn act(&mut self, planned: &PlannedAct) {
+    async fn act(&mut self, planned: &PlannedAction) {
         let Some(list) = self.list().await else { return };
         let Some(node) = planned.target(&list) else { return };
         trace::log(format_args!("the operator: {:?} of node {node}", planned.act));
@@ -84,15 +84,15 @@ impl Operator {
         }
         self.progress.wishes.borrow_mut().doom = self.doom(planned, node);
         let outcome = match planned.act {
-            Act::Join { vote } => self.join(Join { vote, replaces: None }),
-            Act::Replace(fate) => self.replace(node, fate).await,
-            Act::Drain => self.set(node, Part::Drained, json!({ "drained": true })).await,
-            Act::Resume => self.set(node, Part::Drained, json!({ "drained": false })).await,
-            Act::Promote => self.set(node, Part::Vote, json!({ "vote": true })).await,
-            Act::Demote => self.set(node, Part::Vote, json!({ "vote": false, "no_spare": true })).await,
-            Act::Weight(weight) => self.set(node, Part::Weight, json!({ "weight": weight })).await,
-            Act::Remove => self.remove(node, true).await,
-            Act::Transfer { names } => {
+            MemberAction::Join { vote } => self.join(Join { vote, replaces: None }),
+            MemberAction::Replace(fate) => self.replace(node, fate).await,
+            MemberAction::Drain => self.set(node, Part::Drained, json!({ "drained": true })).await,
+            MemberAction::Resume => self.set(node, Part::Drained, json!({ "drained": false })).await,
+            MemberAction::Promote => self.set(node, Part::Vote, json!({ "vote": true })).await,
+            MemberAction::Demote => self.set(node, Part::Vote, json!({ "vote": false, "no_spare": true })).await,
+            MemberAction::Weight(weight) => self.set(node, Part::Weight, json!({ "weight": weight })).await,
+            MemberAction::Remove => self.remove(node, true).await,
+            MemberAction::Transfer { names } => {
                 let body = if names { json!({ "to": node }) } else { json!({}) };
                 self.ask(&Request::post(paths::LEADER, &body).admin()).await.0
             }
@@ -175,9 +175,12 @@ impl Operator {
     }
 
     /// The loss that belongs to an act on this member. None while an earlier call about a vote may still arrive.
-    fn doom(&self, planned: &PlannedAct, node: u64) -> Option<Doom> {
-        let is_new = matches!(planned.act, Act::Join { .. } | Act::Replace(_));
-        let (subject, goes) = (if is_new { self.next } else { node }, matches!(planned.act, Act::Demote | Act::Remove | Act::Drain));
+    fn doom(&self, planned: &PlannedAction, node: u64) -> Option<Doom> {
+        let is_new = matches!(planned.act, MemberAction::Join { .. } | MemberAction::Replace(_));
+        let (subject, goes) = (
+            if is_new { self.next } else { node },
+            matches!(planned.act, MemberAction::Demote | MemberAction::Remove | MemberAction::Drain),
+        );
         planned.loss.filter(|_| !self.may_lose_votes && subject <= self.cluster.last_node()).map(|loss| Doom {
             loss,
             subject,

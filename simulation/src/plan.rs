@@ -5,7 +5,7 @@ use std::time::Duration;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
-use crate::acts::{self, PlannedAct, SPARES};
+use crate::acts::{self, PlannedAction, SPARES};
 use crate::climate::{HalfBroken, Slowness, WrongClocks};
 use crate::limits::{ROTATION_LOAD, SCENARIO_LOAD};
 use crate::scenario::Scenario;
@@ -165,7 +165,7 @@ pub(crate) struct RunPlan {
     pub(crate) selling: Selling,
     pub(crate) faults: Vec<Planned>,
     /// Changes of members, one after the other.
-    pub(crate) acts: Vec<PlannedAct>,
+    pub(crate) acts: Vec<PlannedAction>,
     pub(crate) slowness: Option<Slowness>,
     pub(crate) half_broken: Option<HalfBroken>,
     pub(crate) scenario: Option<Scenario>,

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use holdfast_inventory::{
-    Act, ActResult, Addresses, BuyerHash, Deed, Event, EventKind, FirstMember, Incarnation, KeyHash, Line, LogIndex, MemberRecords, NodeId,
-    Order, OrderRef, SkuId, Stamp, Status, Who, codec,
+    Addresses, AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, FirstMember, Incarnation, KeyHash, Line, LogIndex,
+    MemberRecords, NodeId, Order, OrderRef, SkuId, Stamp, Status, Who, codec,
 };
 
 use crate::directory::identity::IdentityV1;
@@ -97,9 +97,9 @@ fn events_of_shops() -> Vec<Event> {
 
 /// The audit entries that a cluster writes when its operators have names.
 fn events_of_operators() -> Vec<Event> {
-    let deed = Deed::new("sku adjust", "tee", "-5, broken");
-    let act = Act { who: Who::new("anna.1"), deed, result: ActResult::Done };
-    vec![Event { position: 0, kind: EventKind::Acted(Box::new(act)) }]
+    let action = AuditAction::new("sku adjust", "tee", "-5, broken");
+    let audit_entry = AuditEntry { who: Who::new("anna.1"), action, result: AuditResult::Done };
+    vec![Event { position: 0, kind: EventKind::Acted(Box::new(audit_entry)) }]
 }
 
 /// Enough marks of one region to be stored as a list.

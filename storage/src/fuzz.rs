@@ -9,7 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use holdfast_inventory::{
-    Act, ActResult, Deed, Event, EventKind, Incarnation, LogIndex, NodeId, OrderRef, SkuId, Stamp, Status, StatusAt, Who, codec,
+    AuditAction, AuditEntry, AuditResult, Event, EventKind, Incarnation, LogIndex, NodeId, OrderRef, SkuId, Stamp, Status, StatusAt, Who,
+    codec,
 };
 
 pub use target::Target;
@@ -110,8 +111,9 @@ fn order_page(body: &[u8]) {
 
 fn order_pages() -> Vec<Vec<u8>> {
     let adjusted = EventKind::Adjusted { sku: SkuId(1), delta: -2, stock: 9, reason: "delivery".into(), reference: Some("note 7".into()) };
-    let act = Act { who: Who::anyone(), deed: Deed::new("sku adjust", "tee", "-2, delivery"), result: ActResult::Done };
-    let kinds = [adjusted, EventKind::Acted(Box::new(act)), EventKind::SoldOut { sku: SkuId(1) }];
+    let audit_entry =
+        AuditEntry { who: Who::anyone(), action: AuditAction::new("sku adjust", "tee", "-2, delivery"), result: AuditResult::Done };
+    let kinds = [adjusted, EventKind::Acted(Box::new(audit_entry)), EventKind::SoldOut { sku: SkuId(1) }];
     let events = (0..).zip(kinds).map(|(position, kind)| Event { position, kind });
     let mut body = Stamp(1_000).0.to_le_bytes().to_vec();
     for event in events {

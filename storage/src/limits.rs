@@ -198,7 +198,7 @@ pub const LIST_SCAN_MARKS: usize = 512;
 
 /// Most pages that one call searches, from each end, for overwritten changes of an order's status. This is the number of full pages in the
 /// writer's largest round.
-pub const BIOGRAPHY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
+pub const ORDER_HISTORY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
 
 /// Most orders that one listing call returns.
 pub const LIST_MAX: usize = 1_000;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::words::{of_member, of_params, of_terms, settings};
-use super::{Deed, SetPolicy, Who};
+use super::{AuditAction, SetPolicy, Who};
 use crate::{
     AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Label, Level, LineCommand, LogIndex, MemberCommand,
     MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Version,
@@ -165,60 +165,64 @@ impl OperatorCommand {
 
     /// Describes the command for the audit log. `name` looks up a SKU's name in the state. All replicas must write the same text, so
     /// changing any word requires a new level.
-    pub(crate) fn deed(&self, name: impl Fn(SkuId) -> String) -> Deed {
+    pub(crate) fn action(&self, name: impl Fn(SkuId) -> String) -> AuditAction {
         let created = |create: &CreateSku, options: &SkuOptions| {
             let stock = (options.plan().is_none() || create.stock > 0).then(|| format!("stock={}", create.stock));
             let said = [Vec::from_iter(stock), settings(&create.settings, options, &name)].concat();
-            Deed::new("sku create", create.name.as_str(), &said.join(", "))
+            AuditAction::new("sku create", create.name.as_str(), &said.join(", "))
         };
         let patched = |patch: &PatchSku, options: &SkuOptions| {
-            Deed::new("sku change", &name(patch.sku), &settings(&patch.settings, options, &name).join(", "))
+            AuditAction::new("sku change", &name(patch.sku), &settings(&patch.settings, options, &name).join(", "))
         };
         let added = |rows: &[Row], labels: &[Label]| {
             let seats: usize = rows.iter().map(|row| row.seats.len()).sum();
-            Deed::new("plan add", &PlanId::of(&crate::seat::written(rows, labels)).to_string(), &format!("seats={seats}"))
+            AuditAction::new("plan add", &PlanId::of(&crate::seat::written(rows, labels)).to_string(), &format!("seats={seats}"))
         };
         match self {
             Self::CreateSku { create, more } => created(create, &(*more).into()),
             Self::CreateSkuWith { create, options } => created(create, options),
             Self::PatchSku { patch, more } => patched(patch, &(*more).into()),
             Self::PatchSkuWith { patch, options } => patched(patch, options),
-            Self::AdjustStock(adjust) => Deed::new("sku adjust", &name(adjust.sku), &format!("{:+}, {}", adjust.delta, adjust.reason)),
-            Self::SetSale { sku, open } => Deed::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
-            Self::RemoveSku { sku, .. } => Deed::new("sku remove", &name(*sku), ""),
-            Self::RaiseLevel { to } => Deed::new("level raise", &to.to_string(), ""),
+            Self::AdjustStock(adjust) => {
+                AuditAction::new("sku adjust", &name(adjust.sku), &format!("{:+}, {}", adjust.delta, adjust.reason))
+            }
+            Self::SetSale { sku, open } => AuditAction::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
+            Self::RemoveSku { sku, .. } => AuditAction::new("sku remove", &name(*sku), ""),
+            Self::RaiseLevel { to } => AuditAction::new("level raise", &to.to_string(), ""),
             Self::Member(command) => {
                 let (what, detail) = of_member(command);
-                Deed::new(what, &command.node().to_string(), &detail)
+                AuditAction::new(what, &command.node().to_string(), &detail)
             }
-            Self::SetPolicy(set) => Deed::new(&set.deed.what, &set.deed.on, &set.deed.detail),
-            Self::Line(LineCommand::Set { sku, terms, secret: _ }) => Deed::new("line set", &name(*sku), &of_terms(terms)),
-            Self::Line(LineCommand::Draw { sku, number }) => Deed::new("line draw", &name(*sku), number),
-            Self::Line(LineCommand::End { sku }) => Deed::new("line end", &name(*sku), ""),
+            Self::SetPolicy(set) => AuditAction::new(&set.action.what, &set.action.on, &set.action.detail),
+            Self::Line(LineCommand::Set { sku, terms, secret: _ }) => AuditAction::new("line set", &name(*sku), &of_terms(terms)),
+            Self::Line(LineCommand::Draw { sku, number }) => AuditAction::new("line draw", &name(*sku), number),
+            Self::Line(LineCommand::End { sku }) => AuditAction::new("line end", &name(*sku), ""),
             Self::AcceptGaps(gaps) => {
                 let gaps: Vec<String> = gaps.iter().map(|gap| format!("index {} to {}", gap.from.0, gap.through.0)).collect();
-                Deed::new("history accept", "", &gaps.join(", "))
+                AuditAction::new("history accept", "", &gaps.join(", "))
             }
-            Self::SetParams(patch) => Deed::new("settings set", "", &of_params(patch, &MoreParamsPatch::default())),
-            Self::SetParamsWith { patch, more } => Deed::new("settings set", "", &of_params(patch, more)),
-            Self::RetireSku { sku, .. } => Deed::new("sku retire", &name(*sku), ""),
+            Self::SetParams(patch) => AuditAction::new("settings set", "", &of_params(patch, &MoreParamsPatch::default())),
+            Self::SetParamsWith { patch, more } => AuditAction::new("settings set", "", &of_params(patch, more)),
+            Self::RetireSku { sku, .. } => AuditAction::new("sku retire", &name(*sku), ""),
             Self::Erase(Erasure { orders, places }) | Self::EraseBuyer(BuyerErasure { erasure: Erasure { orders, places }, .. }) => {
-                Deed::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
+                AuditAction::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
             }
-            Self::NoteBackup { index } => Deed::new("backup", "", &format!("index={}", index.0)),
-            Self::DropHistory { index, .. } => Deed::new("history drop", "", &format!("before index {}", index.0)),
+            Self::NoteBackup { index } => AuditAction::new("backup", "", &format!("index={}", index.0)),
+            Self::DropHistory { index, .. } => AuditAction::new("history drop", "", &format!("before index {}", index.0)),
             Self::AddPlan(rows) => added(rows, &[]),
             Self::AddLabelledPlan { rows, labels } => added(rows, labels),
             Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {
                 let closing = if *close_if_short { ", close_if_short=true" } else { "" };
-                Deed::new("sku set", &name(*sku), &format!("stock={stock}{closing}, {reason}"))
+                AuditAction::new("sku set", &name(*sku), &format!("stock={stock}{closing}, {reason}"))
             }
             Self::RemovePlan { plan, forget_names } => {
-                Deed::new("plan remove", &plan.to_string(), if *forget_names { "forget_names=true" } else { "" })
+                AuditAction::new("plan remove", &plan.to_string(), if *forget_names { "forget_names=true" } else { "" })
             }
-            Self::Block(Block { sku, seats, blocked, reason, .. }) => {
-                Deed::new(if *blocked { "sku block" } else { "sku unblock" }, &name(*sku), &format!("seats={}, {reason}", seats.len()))
-            }
+            Self::Block(Block { sku, seats, blocked, reason, .. }) => AuditAction::new(
+                if *blocked { "sku block" } else { "sku unblock" },
+                &name(*sku),
+                &format!("seats={}, {reason}", seats.len()),
+            ),
         }
     }
 }

@@ -15,14 +15,14 @@
 //! |---|---|
 //! | `policy` | the policy, and the command that replaces it |
 //! | `command` | the operators' commands, with their levels and their descriptions in the audit log |
-//! | `act` | an audit entry |
+//! | `audit_entry` | an audit entry |
 //! | `words` | the text of a command's arguments in an audit entry |
 
-mod act;
+mod audit_entry;
 mod command;
 mod policy;
 mod words;
 
-pub use act::*;
+pub use audit_entry::*;
 pub use command::*;
 pub use policy::*;

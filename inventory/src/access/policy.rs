@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::{Deed, OperatorCommand, Who};
+use super::{AuditAction, OperatorCommand, Who};
 use crate::Command;
 use crate::codec::written_as;
 
@@ -52,7 +52,7 @@ pub struct SetPolicy {
     /// The new policy, 1 to [`MAX_POLICY_BYTES`].
     pub bytes: Vec<u8>,
     /// A description of the change for the audit log. The command must carry it, because the state does not interpret the bytes.
-    pub deed: Deed,
+    pub action: AuditAction,
 }
 
 impl SetPolicy {

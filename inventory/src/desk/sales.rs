@@ -119,7 +119,7 @@ pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -
 /// above.
 pub(super) fn scan_words(all: &[Line], request: &Request<'_>, records: &impl Records) -> usize {
     let words: usize = all.iter().map(|line| records.state().words_of_map(line.sku)).sum();
-    let apart = request.options().wishes().iter().filter(|wish| wish.apart && words > 0).count();
+    let apart = request.options().seat_preferences().iter().filter(|preference| preference.apart && words > 0).count();
     words + apart * APART_SEATS
 }
 

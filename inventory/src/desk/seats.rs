@@ -52,7 +52,7 @@ impl<W> Desk<W> {
             return by_lines;
         }
         let state = records.state();
-        let by_seats: Vec<Refusal> = match state.parties(&order.lines, pending.ask.request.options().wishes()) {
+        let by_seats: Vec<Refusal> = match state.parties(&order.lines, pending.ask.request.options().seat_preferences()) {
             Ok(parties) => parties.iter().filter_map(|party| self.rooms.refusal(party, state)).collect(),
             Err(wrong) => vec![wrong],
         };

@@ -132,7 +132,7 @@ mod tests {
         {
             assert_eq!(codec::encode(&option)[0], option.rank());
         }
-        for option in [OrderOption::SeatWish(Vec::new()), OrderOption::Seats([].into()), OrderOption::SeatsBack([].into())] {
+        for option in [OrderOption::SeatPreferences(Vec::new()), OrderOption::Seats([].into()), OrderOption::SeatsBack([].into())] {
             assert_eq!(codec::encode(&option)[0], option.rank());
         }
         let of_seats = [SkuOption::Plan(crate::PlanId([0; 16])), SkuOption::Stops([].into())];

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
 use crate::{
-    Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request, Seated, Seats,
-    SkuId, Stamp, Status, Who, Wish, is_presale_name,
+    Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request, SeatPreference,
+    Seated, Seats, SkuId, Stamp, Status, Who, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -48,7 +48,7 @@ pub enum OrderOption {
         status: Status,
     },
     /// The seats or journeys that an order's lines ask for, or the seats that a partial return gives back. Never empty.
-    SeatWish(Vec<Wish>),
+    SeatPreferences(Vec<SeatPreference>),
     /// The seats of an order. A request that carries the order's content must carry its seats too.
     ///
     /// Each event of an order with seats is followed by an annotation with this option, which replaces the earlier one. The list is
@@ -120,7 +120,7 @@ impl OrderOption {
             Self::Presale(_) => Traits { rank: 5, level: Level::L7_SALES, is_kept: false, is_personal: false },
             Self::Choices(_) => Traits { rank: 6, level: Level::L7_SALES, is_kept: false, is_personal: false },
             Self::Forgotten { read_at: _, status: _ } => Traits { rank: 7, level: Level::L9_YEARS, is_kept: false, is_personal: false },
-            Self::SeatWish(_) => Traits { rank: 8, level: Level::L10_SEATS, is_kept: false, is_personal: false },
+            Self::SeatPreferences(_) => Traits { rank: 8, level: Level::L10_SEATS, is_kept: false, is_personal: false },
             Self::Seats(_) => Traits { rank: 9, level: Level::L10_SEATS, is_kept: true, is_personal: false },
             Self::SeatsBack(_) => Traits { rank: 10, level: Level::L10_SEATS, is_kept: false, is_personal: false },
             Self::PaymentHash(_) => Traits { rank: 11, level: Level::L11_CHANGES, is_kept: false, is_personal: true },
@@ -155,7 +155,7 @@ impl Optional for OrderOption {
             Self::Choices(goods) => {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
-            Self::SeatWish(wishes) => !wishes.is_empty(),
+            Self::SeatPreferences(preferences) => !preferences.is_empty(),
             Self::HoldTtl(_)
             | Self::By(_)
             | Self::Forgotten { .. }
@@ -203,7 +203,7 @@ impl OrderOption {
             Self::Choices(_) => matches!(request, Request::Join(_)),
             Self::Payment(_) | Self::PaymentHash(_) | Self::NewestOrder(_) => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
-            Self::SeatWish(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
+            Self::SeatPreferences(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
             Self::Seats(_) => matches!(
                 request,
                 Request::Confirm(_)
@@ -275,10 +275,10 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::Forgotten { read_at, status } = *option { Some((read_at, status)) } else { None })
     }
 
-    /// See [`OrderOption::SeatWish`]. Empty without that option.
+    /// See [`OrderOption::SeatPreferences`]. Empty without that option.
     #[inline]
-    pub fn wishes(&self) -> &[Wish] {
-        self.iter().find_map(|option| if let OrderOption::SeatWish(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    pub fn seat_preferences(&self) -> &[SeatPreference] {
+        self.iter().find_map(|option| if let OrderOption::SeatPreferences(all) = option { Some(&**all) } else { None }).unwrap_or_default()
     }
 
     /// See [`OrderOption::Seats`]. Empty without that option.
@@ -292,12 +292,12 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::SeatsBack(all) = option { Some(&**all) } else { None }).unwrap_or_default()
     }
 
-    /// Sets [`OrderOption::SeatWish`], unless `wishes` is empty. They are sorted by SKU, so the caller's order does not matter.
-    pub fn set_wishes(&mut self, wishes: impl IntoIterator<Item = Wish>) {
-        let mut wishes: Vec<Wish> = wishes.into_iter().collect();
-        wishes.sort_by_key(|wish| wish.sku);
-        if !wishes.is_empty() {
-            self.set(OrderOption::SeatWish(wishes));
+    /// Sets [`OrderOption::SeatPreferences`], unless `preferences` is empty. They are sorted by SKU, so the caller's order does not matter.
+    pub fn set_seat_preferences(&mut self, preferences: impl IntoIterator<Item = SeatPreference>) {
+        let mut preferences: Vec<SeatPreference> = preferences.into_iter().collect();
+        preferences.sort_by_key(|preference| preference.sku);
+        if !preferences.is_empty() {
+            self.set(OrderOption::SeatPreferences(preferences));
         }
     }
 

@@ -17,7 +17,7 @@ pub type Seats = Arc<[Seated]>;
 /// An order line's seat preferences, where they differ from the default: the best seats side by side, for the whole route. The
 /// serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Wish {
+pub struct SeatPreference {
     /// The SKU of the order line.
     pub sku: SkuId,
     /// The legs to travel; `None` for the whole route.

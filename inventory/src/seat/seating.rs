@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use thiserror::Error;
 
-use super::{Journey, Plan, Seat, Wish, repeated};
+use super::{Journey, Plan, Seat, SeatPreference, repeated};
 use crate::SkuId;
 
 /// The names of a train's stops, in their order.
@@ -23,7 +23,7 @@ pub struct Seating {
 
 /// Why the seat and stop names in a request are invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum WishError {
+pub enum SeatPreferenceError {
     /// The plan has no seat of this name.
     #[error("the plan has no seat {0:?}")]
     UnknownSeat(String),
@@ -53,42 +53,42 @@ impl Seating {
     }
 
     /// The journey between two stops; by default the ends of the route.
-    pub fn journey(&self, from: Option<&str>, to: Option<&str>) -> Result<Journey, WishError> {
+    pub fn journey(&self, from: Option<&str>, to: Option<&str>) -> Result<Journey, SeatPreferenceError> {
         let stop = |name: &str| {
             let found = (0..=u8::MAX).zip(self.stops.iter()).find(|(_, stop)| ***stop == *name);
-            found.map(|(number, _)| number).ok_or_else(|| WishError::UnknownStop(name.into()))
+            found.map(|(number, _)| number).ok_or_else(|| SeatPreferenceError::UnknownStop(name.into()))
         };
         let (from, to) = (from.map_or(Ok(0), stop)?, to.map_or(Ok(self.route().to), stop)?);
-        if from < to { Ok(Journey { from, to }) } else { Err(WishError::Backwards) }
+        if from < to { Ok(Journey { from, to }) } else { Err(SeatPreferenceError::Backwards) }
     }
 
     /// The seats with these full names, ascending.
-    pub fn seats(&self, names: &[impl AsRef<str>]) -> Result<Vec<Seat>, WishError> {
-        let find = |name: &str| self.plan.find(name).ok_or_else(|| WishError::UnknownSeat(name.into()));
+    pub fn seats(&self, names: &[impl AsRef<str>]) -> Result<Vec<Seat>, SeatPreferenceError> {
+        let find = |name: &str| self.plan.find(name).ok_or_else(|| SeatPreferenceError::UnknownSeat(name.into()));
         let mut seats = names.iter().map(|name| find(name.as_ref())).collect::<Result<Vec<_>, _>>()?;
         seats.sort_unstable();
         match repeated(&seats).and_then(|seat| self.plan.name(seat)) {
-            Some(name) => Err(WishError::SameSeat(name)),
+            Some(name) => Err(SeatPreferenceError::SameSeat(name)),
             None => Ok(seats),
         }
     }
 
     /// Builds the seat preferences for an order line of `sku`; `None` if they are all defaults. Equivalent requests get equal results,
     /// and so equal fingerprints.
-    pub fn wish(
+    pub fn preference(
         &self,
         sku: SkuId,
         from: Option<&str>,
         to: Option<&str>,
         names: &[impl AsRef<str>],
         apart: bool,
-    ) -> Result<Option<Wish>, WishError> {
+    ) -> Result<Option<SeatPreference>, SeatPreferenceError> {
         let journey = Some(self.journey(from, to)?).filter(|journey| *journey != self.route());
         if apart && !names.is_empty() {
-            return Err(WishError::ApartWithSeats);
+            return Err(SeatPreferenceError::ApartWithSeats);
         }
         let seats = self.seats(names)?;
-        Ok((journey.is_some() || apart || !seats.is_empty()).then(|| Wish { sku, journey, seats: seats.into(), apart }))
+        Ok((journey.is_some() || apart || !seats.is_empty()).then(|| SeatPreference { sku, journey, seats: seats.into(), apart }))
     }
 
     /// The full names of seats of this plan.

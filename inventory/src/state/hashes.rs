@@ -80,8 +80,8 @@ impl Hashes {
         sorted.sort_unstable();
         let mut hash = Keyed::new(&self.0, Domain::Part);
         hash.u64(order.index.0).u64(order.position.into()).u64(cancels.into()).lines(&sorted);
-        for wish in options.wishes() {
-            hash.bytes(&codec::encode(wish));
+        for preference in options.seat_preferences() {
+            hash.bytes(&codec::encode(preference));
         }
         if options.writes_off() {
             hash.bytes(&[]);

@@ -146,7 +146,7 @@ impl Cluster {
 }
 
 #[derive(Clone, Debug)]
-enum Act {
+enum MemberAction {
     Admit { vote: bool, replaces: Option<u64> },
     Set { node: u64, change: RecordChange },
     Remove { node: u64 },
@@ -169,31 +169,31 @@ fn peer() -> impl Strategy<Value = Peer> {
     ]
 }
 
-fn act() -> impl Strategy<Value = Act> {
+fn act() -> impl Strategy<Value = MemberAction> {
     prop_oneof![
-        2 => (any::<bool>(), prop::option::of(1_u64..9)).prop_map(|(vote, replaces)| Act::Admit { vote, replaces }),
-        3 => (1_u64..9, change()).prop_map(|(node, change)| Act::Set { node, change }),
-        2 => (1_u64..9).prop_map(|node| Act::Remove { node }),
-        4 => (1_usize..4).prop_map(Act::Steps),
-        2 => (1_u64..9, peer()).prop_map(|(node, peer)| Act::Trouble { node, peer }),
-        1 => (0_usize..9).prop_map(|at| Act::Elect { at }),
+        2 => (any::<bool>(), prop::option::of(1_u64..9)).prop_map(|(vote, replaces)| MemberAction::Admit { vote, replaces }),
+        3 => (1_u64..9, change()).prop_map(|(node, change)| MemberAction::Set { node, change }),
+        2 => (1_u64..9).prop_map(|node| MemberAction::Remove { node }),
+        4 => (1_usize..4).prop_map(MemberAction::Steps),
+        2 => (1_u64..9, peer()).prop_map(|(node, peer)| MemberAction::Trouble { node, peer }),
+        1 => (0_usize..9).prop_map(|at| MemberAction::Elect { at }),
     ]
 }
 
-fn run(cluster: &mut Cluster, act: Act) {
+fn run(cluster: &mut Cluster, act: MemberAction) {
     match act {
-        Act::Admit { vote, replaces } => cluster.join(cluster.state.member_records().next_free().0, vote, replaces),
-        Act::Set { node, change } => drop(cluster.command(Command::Member(MemberCommand::Set { node: NodeId(node), change }))),
-        Act::Remove { node } => drop(cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(node) }))),
-        Act::Steps(count) => {
+        MemberAction::Admit { vote, replaces } => cluster.join(cluster.state.member_records().next_free().0, vote, replaces),
+        MemberAction::Set { node, change } => drop(cluster.command(Command::Member(MemberCommand::Set { node: NodeId(node), change }))),
+        MemberAction::Remove { node } => drop(cluster.command(Command::Member(MemberCommand::Remove { node: NodeId(node) }))),
+        MemberAction::Steps(count) => {
             for _ in 0..count {
                 if let Some(step) = cluster.look().step {
                     cluster.take(step);
                 }
             }
         }
-        Act::Trouble { node, peer } => drop(cluster.troubled.insert(NodeId(node), peer)),
-        Act::Elect { at } => {
+        MemberAction::Trouble { node, peer } => drop(cluster.troubled.insert(NodeId(node), peer)),
+        MemberAction::Elect { at } => {
             // Of a joint membership any voter may lead, also one that loses its vote.
             let voters: Vec<NodeId> = cluster.state.member_records().membership().voters.concat();
             cluster.lead(voters[at % voters.len()]);

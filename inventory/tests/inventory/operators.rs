@@ -24,8 +24,8 @@ fn anna() -> Who {
     Who::new("anna.1")
 }
 
-fn act(applied: &Applied) -> Option<&Act> {
-    let acts: Vec<&Act> =
+fn act(applied: &Applied) -> Option<&AuditEntry> {
+    let acts: Vec<&AuditEntry> =
         applied.events.iter().filter_map(|event| if let EventKind::Acted(act) = &event.kind { Some(&**act) } else { None }).collect();
     assert!(acts.len() <= 1, "an entry has one author");
     acts.first().copied()
@@ -34,17 +34,17 @@ fn act(applied: &Applied) -> Option<&Act> {
 /// Applies a command of anna's, and gives what history says of it.
 fn told(world: &mut World, command: Command<'static>) -> String {
     let applied = world.apply(command.by(Some(anna())));
-    let Act { who, deed, result } = act(&applied).expect("it is recorded");
+    let AuditEntry { who, action, result } = act(&applied).expect("it is recorded");
     let result = match result {
-        ActResult::Done => "done".to_owned(),
-        ActResult::Unchanged => "unchanged".to_owned(),
-        ActResult::Refused(refusal) => refusal.to_string(),
+        AuditResult::Done => "done".to_owned(),
+        AuditResult::Unchanged => "unchanged".to_owned(),
+        AuditResult::Refused(refusal) => refusal.to_string(),
     };
-    format!("{who}: {deed} ({result})")
+    format!("{who}: {action} ({result})")
 }
 
 fn set(if_version: u64, bytes: &[u8]) -> SetPolicy {
-    SetPolicy { if_version, bytes: bytes.to_vec(), deed: Deed::new("key create", "shop.1", "role=shop") }
+    SetPolicy { if_version, bytes: bytes.to_vec(), action: AuditAction::new("key create", "shop.1", "role=shop") }
 }
 
 /// The outcome, and whether history has it as a change.
@@ -53,8 +53,8 @@ fn set_by_anna(world: &mut World, set: SetPolicy) -> (Result<PolicySet, PolicyRe
     let result = act(&applied).expect("it is recorded").result;
     match applied.outcome {
         CommandOutcome::Policy(outcome) => {
-            assert_eq!(outcome.err().map(ActRefusal::Policy), result.refusal());
-            (outcome, result == ActResult::Done)
+            assert_eq!(outcome.err().map(AuditRefusal::Policy), result.refusal());
+            (outcome, result == AuditResult::Done)
         }
         other => panic!("{other:?}"),
     }
@@ -211,8 +211,10 @@ fn long_texts_are_cut_so_that_an_act_fits_a_page() {
     let (mut world, sku) = raised();
     let long = "é".repeat(100_000);
     let adjust = AdjustStock { sku, delta: 1, reason: long.as_str().into(), reference: None, key: "k".into() };
-    let named =
-        SetPolicy { deed: Deed { what: long.as_str().into(), on: long.as_str().into(), detail: long.as_str().into() }, ..set(0, b"{}") };
+    let named = SetPolicy {
+        action: AuditAction { what: long.as_str().into(), on: long.as_str().into(), detail: long.as_str().into() },
+        ..set(0, b"{}")
+    };
     for command in [Command::AdjustStock(adjust).by(Some(Who::new(&long))), named.by(Who::new(&long))] {
         let applied = world.apply(command);
         let event = applied.events.last().expect("it is recorded");

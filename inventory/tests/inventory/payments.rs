@@ -115,10 +115,10 @@ fn the_returns_of_operators_are_acts_and_those_of_others_are_not() {
         (Request::Release(world.step(own, true)), Author::Buyer),
     ];
     events.extend(events_of(&mut world, requests.map(|(request, by)| request.with(OrderOption::By(by).into())).into()));
-    let told = |kind| if let EventKind::Acted(act) = kind { Some(format!("{} {}", act.who, act.deed)) } else { None };
+    let told = |kind| if let EventKind::Acted(act) = kind { Some(format!("{} {}", act.who, act.action)) } else { None };
     let [held, bought] = [held, bought].map(|order| seal(world.state.secret(), world.state.epoch(), order));
     let expected = [format!("release {held}: tee:1"), format!("release {held}: tee:2"), format!("cancel {bought}: tee:3")];
-    assert_eq!(events.into_iter().filter_map(told).collect::<Vec<_>>(), expected.map(|deed| format!("ops.1 order {deed}")));
+    assert_eq!(events.into_iter().filter_map(told).collect::<Vec<_>>(), expected.map(|action| format!("ops.1 order {action}")));
 }
 
 #[test]

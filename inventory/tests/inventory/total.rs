@@ -190,7 +190,7 @@ fn terms() -> impl Strategy<Value = LineTerms> {
 /// Some have an author, and a few set the policy.
 fn command() -> impl Strategy<Value = Command<'static>> {
     let set = (number(), 0_usize..9, ".{0,9}").prop_map(|(if_version, length, text)| {
-        SetPolicy { if_version, bytes: vec![7; length], deed: Deed::new(&text, "", "") }.by(Who::new(&text))
+        SetPolicy { if_version, bytes: vec![7; length], action: AuditAction::new(&text, "", "") }.by(Who::new(&text))
     });
     let authored = (plain_command(), prop::option::of(".{0,9}"));
     prop_oneof![9 => authored.prop_map(|(command, who)| command.by(who.as_deref().map(Who::new))), 1 => set]

@@ -49,8 +49,9 @@ async fn history_names_the_operator_of_a_change() {
         assert!(change.is_ok_and(|done| done.changed));
     }
     cluster.node(1).set_member(NodeId(1), RecordChange::Weight(8), false, None).await.expect("the change is taken");
-    let acts = cluster.node(leader.0).orders().acts(None, 9, &[]).expect("a healthy disk").expect("no page is missing");
-    let told: Vec<String> = acts.iter().map(|stored| format!("{}: {}", stored.act.who, stored.act.deed)).collect();
+    let audit_entries = cluster.node(leader.0).orders().audit_entries(None, 9, &[]).expect("a healthy disk").expect("no page is missing");
+    let told: Vec<String> =
+        audit_entries.iter().map(|stored| format!("{}: {}", stored.audit_entry.who, stored.audit_entry.action)).collect();
     assert_eq!(told, ["anna.3: member weight 3: 7", "anna.2: member weight 2: 7", "anna.1: member weight 1: 7"]);
 }
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{AdjustStock, Command, Deed, LogIndex, Mode, NodeId, SetPolicy, SkuId, Who, codec};
+use holdfast_inventory::{AdjustStock, AuditAction, Command, LogIndex, Mode, NodeId, SetPolicy, SkuId, Who, codec};
 use holdfast_raft::{SnapshotPolicy, StartError};
 
 use crate::harness::{self, Cluster, eventually};
@@ -167,7 +167,7 @@ async fn pages_that_a_snapshot_skipped_are_fetched_from_a_peer_with_the_acts_of_
     let mut cluster = started(3).await;
     cluster.raise_to_newest().await;
     cluster.stop(NodeId(3)).await;
-    let policy = SetPolicy { if_version: 0, bytes: b"{}".to_vec(), deed: Deed::new("access keys", "", "") };
+    let policy = SetPolicy { if_version: 0, bytes: b"{}".to_vec(), action: AuditAction::new("access keys", "", "") };
     let leader = cluster.leader().await;
     cluster.running[&leader].node.propose(codec::encode(&policy.by(Who::anyone())).into()).await.unwrap();
     create_skus(&cluster, 0..60).await;
@@ -184,8 +184,8 @@ async fn pages_that_a_snapshot_skipped_are_fetched_from_a_peer_with_the_acts_of_
     eventually("no missing page", || cluster.node(3).orders().missing().is_empty().then_some(())).await;
     assert!(events(3).iter().any(|(index, ..)| *index == adjusted));
     assert_eq!(events(3), events(leader.0));
-    let acts = |id: u64| cluster.node(id).orders().acts(None, 9, &[]).unwrap().expect("no page is missing");
-    assert_eq!(acts(3).iter().map(|stored| stored.act.who.as_str()).collect::<Vec<_>>(), ["anna.1", "anyone"]);
-    assert_eq!(acts(3), acts(leader.0));
+    let audit_entries = |id: u64| cluster.node(id).orders().audit_entries(None, 9, &[]).unwrap().expect("no page is missing");
+    assert_eq!(audit_entries(3).iter().map(|stored| stored.audit_entry.who.as_str()).collect::<Vec<_>>(), ["anna.1", "anyone"]);
+    assert_eq!(audit_entries(3), audit_entries(leader.0));
     assert_eq!(cluster.node(3).inventory().read().unwrap().policy().version, 1);
 }

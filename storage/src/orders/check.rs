@@ -8,7 +8,7 @@ use super::catalog::layer_name;
 use super::core::OrderCore;
 use super::items::Items;
 use super::keys::{
-    ALL_ACTS, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
+    ALL_AUDIT_ENTRIES, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
     mark_lists_from, page_begins, page_key, place_of, sku_key, sku_of,
 };
 use super::log_position::{LogPosition, Span, after};
@@ -20,7 +20,7 @@ use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
 
 /// The key ranges of the indexes of partial returns, options, references and audit entries.
-const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_ACTS];
+const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_AUDIT_ENTRIES];
 
 /// The check of one database.
 struct Check<'a> {
@@ -177,7 +177,8 @@ mod tests {
     use std::path::Path;
 
     use holdfast_inventory::{
-        Act, ActResult, Deed, Event, EventKind, KeyHash, Line, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp, Status, Who,
+        AuditAction, AuditEntry, AuditResult, Event, EventKind, KeyHash, Line, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp, Status,
+        Who,
     };
 
     use super::*;
@@ -252,7 +253,11 @@ mod tests {
             EventKind::Noted { order, reference: Some("A-1".into()), metadata: None },
             EventKind::Reduced { order, returned: lines(), left: lines(), status: Status::Confirmed, content: None },
             EventKind::annotated(order, OrderOption::Payment("pi_1".into()).into()),
-            EventKind::Acted(Box::new(Act { who: Who::anyone(), deed: Deed::new("sku close", "tee", ""), result: ActResult::Done })),
+            EventKind::Acted(Box::new(AuditEntry {
+                who: Who::anyone(),
+                action: AuditAction::new("sku close", "tee", ""),
+                result: AuditResult::Done,
+            })),
         ];
         let events: Vec<Event> = (0..).zip(events).map(|(position, kind)| Event { position, kind }).collect();
         let items = |index: u64| puts_of(LogIndex(index), Stamp(7), &events).items();

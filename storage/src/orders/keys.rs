@@ -179,7 +179,7 @@ pub(crate) const ALL_OPTIONS: (&[u8], &[u8]) = (b"N", b"O");
 pub(crate) const ALL_REFERENCES: (&[u8], &[u8]) = (b"R", b"S");
 
 /// The key range of the index of audit entries.
-pub(crate) const ALL_ACTS: (&[u8], &[u8]) = (b"O", b"P");
+pub(crate) const ALL_AUDIT_ENTRIES: (&[u8], &[u8]) = (b"O", b"P");
 
 /// Decodes the key of a plain status item, and returns the first order of its group.
 pub(crate) fn group_in(key: &[u8]) -> std::io::Result<OrderRef> {
@@ -239,8 +239,8 @@ pub(crate) fn of_reference(text: &str) -> Key {
 }
 
 /// The index key of the audit entry at the log position `at`.
-pub(crate) fn act_key(at: LogPosition) -> Key {
-    with_place(ALL_ACTS.0, at)
+pub(crate) fn audit_key(at: LogPosition) -> Key {
+    with_place(ALL_AUDIT_ENTRIES.0, at)
 }
 
 pub(crate) fn sku_key(sku: SkuId, place: LogPosition) -> Vec<u8> {

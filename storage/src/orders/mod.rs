@@ -11,12 +11,12 @@
 //! | `sealer`, `seal`, `health` | the thread that moves history into volumes; copying pages into one volume; tracking damage |
 //! | `packs`, `open_keys`, `runs`, `filter` | from level 11 on: many items in one value; unpacked keys; hashed keys; Bloom filters |
 //! | `pages`, `statuses`, `marks` | the stored items: events, current statuses, and which pages have orders of a SKU |
-//! | `order_reader`, `biography` | an order, put together from all that the log has of it; its events |
+//! | `order_reader`, `order_history` | an order, put together from all that the log has of it; its events |
 //! | `status_reader`, `later`, `options`, `marked_pages` | looking up statuses, partial returns, options, and a SKU's pages |
 //! | `seats` | which events have the seats of an order |
 //! | `page_writer`, `packer`, `worker` | the thread that writes |
 //! | `history` | events in order |
-//! | `listing`, `references`, `acts` | lists of orders; audit entries |
+//! | `listing`, `references`, `audit_log` | lists of orders; audit entries |
 //! | `backfill`, `sku_counts` | pages fetched from a peer; which SKUs a missing range cannot have |
 //! | `erased`, `scrub_live`, `scrub` | masking erased orders; removing their texts while the node runs, and while it is stopped |
 //! | `retention` | dropping the oldest history |
@@ -27,10 +27,9 @@
 //! only if the caller names that gap. An *item* is a key with its value. The writer stores the items of many entries together, in one
 //! *round*. A *layer* is one database or one volume.
 
-pub(crate) mod acts;
 pub(crate) mod aside;
+pub(crate) mod audit_log;
 pub(crate) mod backfill;
-pub(crate) mod biography;
 pub(crate) mod catalog;
 pub(crate) mod changes;
 pub(crate) mod check;
@@ -53,6 +52,7 @@ pub(crate) mod marks;
 pub(crate) mod memtable;
 mod open_keys;
 pub(crate) mod options;
+pub(crate) mod order_history;
 pub(crate) mod order_log;
 pub(crate) mod order_reader;
 pub(crate) mod packer;

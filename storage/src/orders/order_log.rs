@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use holdfast_inventory::{ErasedOrders, Event, LogIndex, OrderRef, Stamp};
 
-use super::acts::StoredAct;
+use super::audit_log::StoredAuditEntry;
 use super::backfill::PageBlock;
 use super::catalog::layer_name;
 use super::core::OrderCore;
@@ -141,8 +141,8 @@ impl OrderLog {
     /// Lists the audit entries before the Raft entry `before`, newest first. More may follow even if fewer than `limit` are returned; only
     /// an empty result marks the end. None if the history directly before `before` is missing, because it could hold audit entries. The
     /// ranges in `lost` are skipped.
-    pub fn acts(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAct>>> {
-        self.read(|core| core.acts(before, limit, lost))
+    pub fn audit_entries(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAuditEntry>>> {
+        self.read(|core| core.audit_entries(before, limit, lost))
     }
 
     /// Events from the log position `from` on, in order, up to `max_bytes` of pages, but at least one page if there is one. Stops before a

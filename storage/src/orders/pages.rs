@@ -8,7 +8,7 @@ use std::io;
 use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, StatusAt, codec};
 
 use super::key_set::{Key, KeyList};
-use super::keys::{Later, Put, act_key, later_key, of_buyer, of_reference, page_key, place_of, status_key, with_place};
+use super::keys::{Later, Put, audit_key, later_key, of_buyer, of_reference, page_key, place_of, status_key, with_place};
 use super::log_position::LogPosition;
 use super::options::follows_acceptance;
 use super::seats::are_only_seats;
@@ -175,7 +175,7 @@ pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &
             EventKind::Reduced { order, .. } => {
                 puts.keys.push(later_key(Later::Reduction, *order, (first.0, event.position)));
             }
-            EventKind::Acted(_) => puts.keys.push(act_key((first.0, event.position))),
+            EventKind::Acted(_) => puts.keys.push(audit_key((first.0, event.position))),
             EventKind::Adjusted { .. }
             | EventKind::Restocked { .. }
             | EventKind::SoldOut { .. }

@@ -1,8 +1,8 @@
 //! A history of orders for tests of the order log.
 
 use holdfast_inventory::{
-    Act, ActResult, BuyerHash, Deed, Event, EventKind, KeyHash, Level, Line, Lines, LogIndex, NodeId, Order, OrderRef, SkuId, Stamp,
-    Status, Who,
+    AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, KeyHash, Level, Line, Lines, LogIndex, NodeId, Order, OrderRef,
+    SkuId, Stamp, Status, Who,
 };
 use holdfast_storage::OrderLog;
 
@@ -71,6 +71,6 @@ pub fn is_sold(log: &OrderLog, index: u64, last: u64) -> bool {
 
 /// An operator closed a SKU.
 pub fn acted(position: u16, who: &str) -> Event {
-    let act = Act { who: Who::new(who), deed: Deed::new("sku close", "tee", ""), result: ActResult::Done };
-    Event { position, kind: EventKind::Acted(Box::new(act)) }
+    let audit_entry = AuditEntry { who: Who::new(who), action: AuditAction::new("sku close", "tee", ""), result: AuditResult::Done };
+    Event { position, kind: EventKind::Acted(Box::new(audit_entry)) }
 }

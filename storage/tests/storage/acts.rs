@@ -23,15 +23,15 @@ fn append(log: &OrderLog, entries: std::ops::RangeInclusive<u64>) {
 fn all(log: &OrderLog, limit: usize) -> Vec<Option<u64>> {
     let (mut all, mut before) = (Vec::new(), None);
     loop {
-        let Some(acts) = log.acts(before, limit, &[]).unwrap() else {
+        let Some(audit_entries) = log.audit_entries(before, limit, &[]).unwrap() else {
             all.push(None);
             return all;
         };
-        assert!(acts.len() <= limit);
-        let Some(last) = acts.last() else { return all };
+        assert!(audit_entries.len() <= limit);
+        let Some(last) = audit_entries.last() else { return all };
         before = Some(last.index);
-        for stored in acts {
-            assert_eq!((stored.act.who.as_str(), stored.stamp), (&*format!("anna.{}", stored.index), stamp(stored.index.0)));
+        for stored in audit_entries {
+            assert_eq!((stored.audit_entry.who.as_str(), stored.stamp), (&*format!("anna.{}", stored.index), stamp(stored.index.0)));
             all.push(Some(stored.index.0));
         }
     }
@@ -41,13 +41,13 @@ fn all(log: &OrderLog, limit: usize) -> Vec<Option<u64>> {
 fn acts_are_listed_newest_first_before_and_after_a_restart() {
     let root = tempfile::tempdir().unwrap();
     let mut log = open(root.path());
-    assert_eq!(log.acts(None, 9, &[]).unwrap(), Some(vec![]));
+    assert_eq!(log.audit_entries(None, 9, &[]).unwrap(), Some(vec![]));
     append(&log, 1..=95);
     for _ in 0..2 {
         for limit in [1, 4, 9, 100] {
             assert_eq!(all(&log, limit), (1..=9).rev().map(|n| Some(10 * n)).collect::<Vec<_>>());
         }
-        assert_eq!(log.acts(Some(LogIndex(50)), 1, &[]).unwrap().unwrap()[0].index, LogIndex(40));
+        assert_eq!(log.audit_entries(Some(LogIndex(50)), 1, &[]).unwrap().unwrap()[0].index, LogIndex(40));
         drop(log);
         log = open(root.path());
         log.check().unwrap();
@@ -63,8 +63,8 @@ fn a_missing_range_ends_the_list_until_a_peer_has_sent_its_pages() {
     late.jump_to(LogIndex(45)).unwrap();
     append(&late, 46..=70);
     assert_eq!(all(&late, 9), [Some(70), Some(60), Some(50), None]);
-    assert_eq!(late.acts(Some(LogIndex(30)), 9, &[]).unwrap(), None, "it begins within the range");
-    assert_eq!(late.acts(Some(LogIndex(26)), 9, &[]).unwrap().unwrap().len(), 2, "it begins before the range");
+    assert_eq!(late.audit_entries(Some(LogIndex(30)), 9, &[]).unwrap(), None, "it begins within the range");
+    assert_eq!(late.audit_entries(Some(LogIndex(26)), 9, &[]).unwrap().unwrap().len(), 2, "it begins before the range");
     while let Some(gap) = late.missing().first().copied() {
         late.install(&full.pages(gap.from, gap.through, 1).unwrap().unwrap()).unwrap();
         assert!(all(&late, 9).starts_with(&[Some(70), Some(60), Some(50)]));
@@ -83,6 +83,7 @@ fn a_page_ends_with_all_acts_of_its_last_entry() {
     for index in 1..=2 {
         log.append(LogIndex(index), stamp(index), &[0, 1, 2].map(|position| acted(position, "anna.1"))).unwrap();
     }
-    let indexes = |before| log.acts(before, 2, &[]).unwrap().unwrap().iter().map(|act| act.index.0).collect::<Vec<_>>();
+    let indexes =
+        |before| log.audit_entries(before, 2, &[]).unwrap().unwrap().iter().map(|audit_entry| audit_entry.index.0).collect::<Vec<_>>();
     assert_eq!([indexes(None), indexes(Some(LogIndex(2)))], [[2; 3], [1; 3]]);
 }

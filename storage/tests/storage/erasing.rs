@@ -50,7 +50,7 @@ fn ann(head: OrderRef) -> BuyerChain {
 /// All that the log tells of that history, as text.
 fn reads(log: &OrderLog) -> String {
     let by_reference = |text: &str| log.list(&Query { reference: Some(text.into()), limit: 9, ..Query::default() }).unwrap();
-    let of_orders = [at(1, 0), at(1, 2), at(4, 0)].map(|order| (log.order(order).unwrap(), log.biography(order).unwrap()));
+    let of_orders = [at(1, 0), at(1, 2), at(4, 0)].map(|order| (log.order(order).unwrap(), log.order_history(order).unwrap()));
     let lists = [log.list(&Query { limit: 9, ..Query::default() }).unwrap(), by_reference("ref-secret"), by_reference("bob's")];
     let (events, options) = (log.events((LogIndex(1), 0), usize::MAX).unwrap(), log.annotations().behind((LogIndex(2), 0)).unwrap());
     let pages = log.pages((LogIndex(1), 0), LAST, usize::MAX).unwrap();
@@ -239,19 +239,19 @@ fn a_renewed_log_has_no_byte_of_its_purged_records() {
 
 /// The confirm arrives from a peer in the writer's round that has the cancel, so its status is overwritten.
 #[test]
-fn the_biography_of_an_order_that_is_cancelled_a_year_later_is_complete() {
+fn the_history_of_an_order_that_is_cancelled_a_year_later_is_complete() {
     let (root, of_peer) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (log, peer) = (open(root.path()), open(of_peer.path()));
     write_history(&peer);
     log.jump_to(LAST).unwrap();
-    let late = LAST.0 + holdfast_storage::limits::BIOGRAPHY_SCAN as u64 + 9;
+    let late = LAST.0 + holdfast_storage::limits::ORDER_HISTORY_SCAN as u64 + 9;
     (LAST.0 + 1..late).for_each(|index| append(&log, index, &[forgotten(0, 1, at(6, 0))]));
     log.sync_through(LogIndex(late - 1)).unwrap();
     append(&log, late, &[changed(0, at(1, 0), Status::Cancelled)]);
     log.install(&peer.pages((LogIndex(0), 0), LAST, usize::MAX).unwrap().unwrap()).unwrap();
-    let biography = log.biography(at(1, 0)).unwrap().unwrap();
-    let changes: Vec<_> = biography.events.iter().skip(1).map(|event| event.change).collect();
-    assert_eq!((biography.is_complete, changes), (true, [Status::Confirmed, Status::Cancelled].map(OrderChange::Status).into()));
+    let order_history = log.order_history(at(1, 0)).unwrap().unwrap();
+    let changes: Vec<_> = order_history.events.iter().skip(1).map(|event| event.change).collect();
+    assert_eq!((order_history.is_complete, changes), (true, [Status::Confirmed, Status::Cancelled].map(OrderChange::Status).into()));
     let cancelled = log.list(&Query { statuses: vec!["cancelled"], before: Some(at(2, 0)), limit: 9, ..Query::default() }).unwrap();
     assert_eq!(cancelled.unwrap().orders.iter().map(|stored| stored.order.at).collect::<Vec<_>>(), [at(1, 0)]);
 }

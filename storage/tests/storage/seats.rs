@@ -46,11 +46,11 @@ fn assert_has_the_seats(log: &OrderLog) {
     for skus in [vec![], vec![SkuId(1)]] {
         assert_eq!(log.list(&Query { skus, limit: 9, ..Query::default() }).unwrap().unwrap().orders, std::slice::from_ref(&stored));
     }
-    let events = log.biography(ANN).unwrap().unwrap().events;
+    let events = log.order_history(ANN).unwrap().unwrap().events;
     let of = |change| events.iter().find(|event| event.change == change).unwrap();
     let (returned, cancelled) = (of(OrderChange::Reduced), of(OrderChange::Status(Status::Cancelled)));
     assert_eq!([&events[0].seats, &returned.seats, &cancelled.seats].map(|seats| numbers(seats)), [vec![7, 8, 9], vec![8], vec![7, 9]]);
-    assert!(cancelled.act.is_some() && returned.act.is_none());
+    assert!(cancelled.audit_entry.is_some() && returned.audit_entry.is_none());
     log.sync_through(LogIndex(5)).unwrap();
     log.check().unwrap();
 }

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use holdfast_inventory::{
-    Act, ActRefusal, ActResult, Applied, Author, Command, CommandOutcome, Deed, EventKind, Inventory, Level, OperatorCommand, Outcome,
-    PolicyRefusal, PolicySet, SetPolicy, Who,
+    Applied, AuditAction, AuditEntry, AuditRefusal, AuditResult, Author, Command, CommandOutcome, EventKind, Inventory, Level,
+    OperatorCommand, Outcome, PolicyRefusal, PolicySet, SetPolicy, Who,
 };
 
 use super::World;
@@ -32,16 +32,16 @@ impl World {
         let at = self.random.place(self.nodes.len());
         let policy = self.nodes[at].inventory.policy().clone();
         let mut keys = keys_in(&policy.bytes);
-        let deed = if operation == Operation::CreateKey {
+        let action = if operation == Operation::CreateKey {
             let key = format!("shop.{}", self.tally.operations(Operation::CreateKey));
             keys.push(key.clone());
-            Deed::new("key create", &key, "")
+            AuditAction::new("key create", &key, "")
         } else if keys.is_empty() {
             return;
         } else {
-            Deed::new(REVOKE, &keys.remove(self.random.place(keys.len())), "")
+            AuditAction::new(REVOKE, &keys.remove(self.random.place(keys.len())), "")
         };
-        let set = SetPolicy { if_version: policy.version, bytes: format!("{}\n", keys.join(" ")).into_bytes(), deed };
+        let set = SetPolicy { if_version: policy.version, bytes: format!("{}\n", keys.join(" ")).into_bytes(), action };
         let command = set.by(self.author());
         self.command(operation, &command);
     }
@@ -90,15 +90,15 @@ pub(super) struct Authors {
 impl Authors {
     /// Takes an entry that was applied to the state `head`.
     pub(super) fn note(&mut self, command: Option<&Command<'_>>, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
-        let act_of = |kind: &EventKind| if let EventKind::Acted(act) = kind { Some(Act::clone(act)) } else { None };
-        let acts: Vec<Act> = applied.events.iter().filter_map(|event| act_of(&event.kind)).collect();
+        let act_of = |kind: &EventKind| if let EventKind::Acted(act) = kind { Some(AuditEntry::clone(act)) } else { None };
+        let acts: Vec<AuditEntry> = applied.events.iter().filter_map(|event| act_of(&event.kind)).collect();
         let Some(Command::By { who, command }) = command else {
             let returns = judged(command, applied).filter_map(|(request, outcome)| match (request.options().author(), outcome) {
                 (Author::Operator(who), Outcome::Transitioned(step)) if step.changed => Some(who),
                 (Author::Operator(who), Outcome::Accepted { .. }) if request.options().replaces().is_some() => Some(who),
                 _ => None,
             });
-            let is_true = returns.eq(acts.iter().map(|act| &act.who)) && acts.iter().all(|act| act.deed.what.starts_with("order "));
+            let is_true = returns.eq(acts.iter().map(|act| &act.who)) && acts.iter().all(|act| act.action.what.starts_with("order "));
             hold!(ActsRecorded, is_true, "entry {} is {command:?}, and history has {acts:?}", applied.index);
             if !acts.is_empty() {
                 tally.saw(Seen::ReturnRecorded);
@@ -106,12 +106,12 @@ impl Authors {
             return Ok(());
         };
         let refusal = refusal_in(&applied.outcome);
-        let is_true = |act: &Act| act.who == *who && act.result.refusal() == refusal && act.deed.what.starts_with(topic(command));
+        let is_true = |act: &AuditEntry| act.who == *who && act.result.refusal() == refusal && act.action.what.starts_with(topic(command));
         hold!(ActsRecorded, matches!(&acts[..], [act] if is_true(act)), "{who} gave {command:?}, and history has {acts:?}");
         tally.saw(match acts[0].result {
-            ActResult::Done => Seen::ActDone,
-            ActResult::Unchanged => Seen::ActUnchanged,
-            ActResult::Refused(_) => Seen::ActRefused,
+            AuditResult::Done => Seen::ActDone,
+            AuditResult::Unchanged => Seen::ActUnchanged,
+            AuditResult::Refused(_) => Seen::ActRefused,
         });
         match &**command {
             OperatorCommand::SetPolicy(set) => self.note_policy(set, &applied.outcome, head, tally)?,
@@ -123,12 +123,12 @@ impl Authors {
 
     fn note_policy(&mut self, set: &SetPolicy, outcome: &CommandOutcome, head: &Inventory, tally: &mut Tally) -> Checked {
         let back = keys_in(&head.policy().bytes).into_iter().find(|key| self.revoked.contains(key));
-        hold!(RevokedStays, back.is_none(), "{back:?} was revoked, and is valid again after {:?}", set.deed);
+        hold!(RevokedStays, back.is_none(), "{back:?} was revoked, and is valid again after {:?}", set.action);
         let is_repeated = set.if_version + 1 == self.version && set.bytes == self.policy;
         let expected = if set.if_version == self.version {
             (self.version, self.policy) = (self.version + 1, set.bytes.clone());
-            if *set.deed.what == *REVOKE {
-                self.revoked.insert(set.deed.on.to_string());
+            if *set.action.what == *REVOKE {
+                self.revoked.insert(set.action.on.to_string());
                 tally.saw(Seen::KeyRevoked);
             }
             Ok(PolicySet { version: self.version })
@@ -144,12 +144,12 @@ impl Authors {
     }
 }
 
-fn refusal_in(outcome: &CommandOutcome) -> Option<ActRefusal> {
+fn refusal_in(outcome: &CommandOutcome) -> Option<AuditRefusal> {
     match outcome {
-        CommandOutcome::Sku(Err(refusal)) => Some(ActRefusal::Sku(*refusal)),
-        CommandOutcome::Member(Err(refusal)) => Some(ActRefusal::Member(*refusal)),
-        CommandOutcome::Policy(Err(refusal)) => Some(ActRefusal::Policy(*refusal)),
-        CommandOutcome::Upkeep(Err(refusal)) => Some(ActRefusal::Upkeep(*refusal)),
+        CommandOutcome::Sku(Err(refusal)) => Some(AuditRefusal::Sku(*refusal)),
+        CommandOutcome::Member(Err(refusal)) => Some(AuditRefusal::Member(*refusal)),
+        CommandOutcome::Policy(Err(refusal)) => Some(AuditRefusal::Policy(*refusal)),
+        CommandOutcome::Upkeep(Err(refusal)) => Some(AuditRefusal::Upkeep(*refusal)),
         _ => None,
     }
 }
@@ -157,7 +157,7 @@ fn refusal_in(outcome: &CommandOutcome) -> Option<ActRefusal> {
 /// How history begins to call a command that is drawn here.
 fn topic(command: &OperatorCommand) -> &str {
     match command {
-        OperatorCommand::SetPolicy(set) => &set.deed.what,
+        OperatorCommand::SetPolicy(set) => &set.action.what,
         OperatorCommand::CreateSku { .. } | OperatorCommand::CreateSkuWith { .. } => "sku create",
         OperatorCommand::AdjustStock(_) => "sku adjust",
         OperatorCommand::SetSale { open: true, .. } => "sku open",

@@ -97,7 +97,7 @@ impl World {
         } else {
             Terms { confirm: self.random.chance(if self.plan.has_years() { 800 } else { 300 }), ..Terms::default() }
         };
-        terms.options.set_wishes(self.seat_wishes(&lines));
+        terms.options.set_seat_preferences(self.draw_seat_preferences(&lines));
         self.intents.push(Intent { wish: Wish::Order { key, buyer, lines, terms }, tries: 0 });
         let intent = self.intents.len() - 1;
         self.tally.did(operation);
@@ -127,8 +127,8 @@ impl World {
         let wish = match self.intents[intent].wish.clone() {
             Wish::Order { key, buyer, lines, mut terms } => {
                 let lines = if self.plan.has_seats() && self.random.chance(500) { lines } else { self.some_lines() };
-                terms.options = terms.options.only(|option| !matches!(option, OrderOption::SeatWish(_)));
-                terms.options.set_wishes(self.seat_wishes(&lines));
+                terms.options = terms.options.only(|option| !matches!(option, OrderOption::SeatPreferences(_)));
+                terms.options.set_seat_preferences(self.draw_seat_preferences(&lines));
                 Wish::Order { key, buyer, lines, terms }
             }
             Wish::Part { key, order, cancels: true, lines, seats, writes_off } if self.plan.has_changes() && self.random.chance(500) => {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use holdfast_inventory::{
     Answer, Author, BuyerRequest, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis,
-    MonotonicTime, OrderOption, OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SkuId, Stamp,
-    Transition, Wish as SeatWish,
+    MonotonicTime, OrderOption, OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SeatPreference, SkuId,
+    Stamp, Transition,
 };
 
 use super::tally::Operation;
@@ -19,7 +19,7 @@ pub(super) enum Wish {
     /// A step in the life of an order that a buyer knows of.
     Step { step: Operation, order: OrderRef },
     /// Some units of an order go back, under a key of their own. The lines are sorted, so that equal returns are equal wishes.
-    Part { key: String, order: OrderRef, cancels: bool, lines: Lines, seats: Vec<SeatWish>, writes_off: bool },
+    Part { key: String, order: OrderRef, cancels: bool, lines: Lines, seats: Vec<SeatPreference>, writes_off: bool },
     /// A place in a line, or no longer.
     Line(LineWish),
 }
@@ -90,9 +90,9 @@ impl Wish {
     }
 
     /// What it says of seats.
-    pub(super) fn seats(&self) -> &[SeatWish] {
+    pub(super) fn seats(&self) -> &[SeatPreference] {
         match self {
-            Wish::Order { terms, .. } => terms.options.wishes(),
+            Wish::Order { terms, .. } => terms.options.seat_preferences(),
             Wish::Part { seats, .. } => seats,
             Wish::Step { .. } | Wish::Line(_) => &[],
         }
@@ -261,7 +261,7 @@ impl History {
             }
         };
         let mut options: OrderOptions = request.options().iter().chain(options.iter()).cloned().collect();
-        options.set_wishes(wish.seats().to_vec());
+        options.set_seat_preferences(wish.seats().to_vec());
         options.extend(self.attempts[attempt].writes_off().then_some(OrderOption::WriteOff));
         // A replacement has all that its node has read in one option.
         if let (Wish::Order { .. }, Some(Content { buyer, lines, created, node })) = (wish, content.clone()) {

@@ -92,7 +92,7 @@ use plan::RunPlan;
 pub use planting::plant;
 use random::Random;
 pub use seeds::{CHANGES_FROM, LINES_FROM, SALES_FROM, SEATS_FROM, YEARS_FROM};
-pub use tally::{Act, Fault, Operation, Seen, Tally};
+pub use tally::{Fault, MemberAction, Operation, Seen, Tally};
 pub use trace::Trace;
 pub use violation::{Invariant, Violation};
 use world::World;

@@ -2,8 +2,8 @@
 //! them. With the safeguards also: remove and lower places, refuse buyers, and give a beacon a format.
 
 use holdfast_inventory::{
-    BeaconFormat, Command, Deed, DrawSecret, LineCommand, LineOrder, LineTerms, Millis, PlaceChange, PlaceRef, PlaceStatus, SetPolicy,
-    SkuId, Ticket, Who, codec,
+    AuditAction, BeaconFormat, Command, DrawSecret, LineCommand, LineOrder, LineTerms, Millis, PlaceChange, PlaceRef, PlaceStatus,
+    SetPolicy, SkuId, Ticket, Who, codec,
 };
 
 use super::World;
@@ -100,7 +100,7 @@ impl World {
     pub(super) fn refuse_buyers(&mut self) {
         let [one, other] = [(); 2].map(|()| self.random.below(self.plan.buyers + MORE_BUYERS));
         let bytes = format!(r#"{{"refused_buyers":["buyer-{one}","buyer-{other}"]}}"#).into_bytes();
-        let set = SetPolicy { if_version: self.head.policy().version, bytes, deed: Deed::new("access refuse", "", "") };
+        let set = SetPolicy { if_version: self.head.policy().version, bytes, action: AuditAction::new("access refuse", "", "") };
         self.command(Operation::RefuseBuyers, &set.by(Who::anyone()));
     }
 

@@ -16,7 +16,7 @@ use super::founding::clock_speed;
 use super::log::Slot;
 use super::losses::MOST_REPLACED;
 use super::node::{Node, Stage};
-use super::tally::{Act, Seen};
+use super::tally::{MemberAction, Seen};
 use super::world::Event;
 
 /// Most nodes that join in one run.
@@ -35,7 +35,7 @@ impl World {
         if self.nodes[leader].inventory.level() < Level::L2_MEMBERS {
             return self.raise_for(leader, self.plan.first_level);
         }
-        if act == Act::Transfer {
+        if act == MemberAction::Transfer {
             self.tally.asked(act);
             return self.transfer(leader);
         }
@@ -75,29 +75,29 @@ impl World {
         raising(to, self.nodes.iter().map(|node| (node.id, node.disk)))
     }
 
-    fn member_command(&mut self, act: Act, leader: usize) -> Option<MemberCommand> {
+    fn member_command(&mut self, act: MemberAction, leader: usize) -> Option<MemberCommand> {
         let records = Arc::clone(self.nodes[leader].inventory.member_records());
         let those = |is: &dyn Fn(&MemberRecord) -> bool| -> Vec<NodeId> {
             records.iter().filter(|record| record.stay == Stay::Here && is(record)).map(|record| record.node).collect()
         };
         let (among, change) = match act {
-            Act::Join | Act::Replace if self.nodes.len() >= self.plan.nodes + MOST_JOINED => return None,
-            Act::Join => return Some(self.admission(None)),
-            Act::Replace => {
+            MemberAction::Join | MemberAction::Replace if self.nodes.len() >= self.plan.nodes + MOST_JOINED => return None,
+            MemberAction::Join => return Some(self.admission(None)),
+            MemberAction::Replace => {
                 let (dead, all) = (those(&|record| !self.nodes[place(record.node)].is_up), those(&|_| true));
                 let old = self.random.pick(if dead.is_empty() { &all } else { &dead })?;
                 return Some(self.admission(Some(old)));
             }
-            Act::Remove => {
+            MemberAction::Remove => {
                 let node = self.random.pick(&those(&|_| true))?;
                 return Some(MemberCommand::Remove { node });
             }
-            Act::Promote => (those(&|record| !record.vote), RecordChange::Vote(true)),
-            Act::Demote => (those(&|record| record.vote), RecordChange::Vote(false)),
-            Act::DrainNode => (those(&|record| !record.drained), RecordChange::Drained(true)),
-            Act::Resume => (those(&|record| record.drained), RecordChange::Drained(false)),
-            Act::Weight => (those(&|_| true), RecordChange::Weight(self.random.one([1, 2, 5]))),
-            Act::Transfer => return None,
+            MemberAction::Promote => (those(&|record| !record.vote), RecordChange::Vote(true)),
+            MemberAction::Demote => (those(&|record| record.vote), RecordChange::Vote(false)),
+            MemberAction::DrainNode => (those(&|record| !record.drained), RecordChange::Drained(true)),
+            MemberAction::Resume => (those(&|record| record.drained), RecordChange::Drained(false)),
+            MemberAction::Weight => (those(&|_| true), RecordChange::Weight(self.random.one([1, 2, 5]))),
+            MemberAction::Transfer => return None,
         };
         self.random.pick(&among).map(|node| MemberCommand::Set { node, change })
     }

@@ -8,7 +8,7 @@ use holdfast_inventory::{
 };
 
 use super::random::Random;
-use super::tally::{Act, Fault, Operation};
+use super::tally::{Fault, MemberAction, Operation};
 
 /// Cluster time when a run begins.
 pub(super) const BEGIN: Stamp = Stamp(1_700_000_000_000);
@@ -69,7 +69,7 @@ pub(super) struct RunPlan {
     /// Nodes clocks may run at other speeds, in parts per thousand off.
     pub(super) drift: bool,
     /// What operators do with the members. If empty, the founders stay.
-    pub(super) acts: Vec<Act>,
+    pub(super) acts: Vec<MemberAction>,
     /// Pause between two of these acts, on average.
     pub(super) act_every: Millis,
     /// Whether nodes are lost for good in the middle of these acts.

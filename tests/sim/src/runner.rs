@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{Act, Fault, Operation, Run, Seen, Tally, run};
+use super::{Fault, MemberAction, Operation, Run, Seen, Tally, run};
 
 /// Lines of the trace that a report shows.
 const LAST_LINES: usize = 60;
@@ -108,7 +108,7 @@ impl Summary {
             line(format!("  {:>10}  {}", tally.operations(it), it.words()));
         }
         line("changes of members asked for".into());
-        for &it in Act::ALL {
+        for &it in MemberAction::ALL {
             line(format!("  {:>10}  {}", tally.acts(it), it.words()));
         }
         line("faults".into());

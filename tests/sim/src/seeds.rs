@@ -4,7 +4,7 @@ use holdfast_inventory::{Level, Millis};
 
 use super::plan::{RunPlan, SHOPS, half_of};
 use super::random::Random;
-use super::tally::{Act, Operation};
+use super::tally::{MemberAction, Operation};
 
 /// The million seeds from this one on all have lines. Of the others one in eight has.
 pub const LINES_FROM: u64 = 1_000_000_000;
@@ -38,7 +38,7 @@ impl RunPlan {
             plan.most_units = plan.most_units.max(random.one([1, 2, 4]));
         }
         if matches!(seed % 8, 1 | 6) {
-            plan.acts = half_of(random, Act::ALL);
+            plan.acts = half_of(random, MemberAction::ALL);
             plan.act_every = Millis(random.one([10, 25, 60]));
             plan.loses_nodes = is_new && seed % 32 >= 16;
             plan.first_level = if is_new && seed % 16 >= 8 { Level::NEWEST } else { Level::L2_MEMBERS };

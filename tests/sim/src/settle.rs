@@ -1,8 +1,8 @@
 //! The end of a run: faults are over, every request gets an answer, and all remaining units can be sold at any node.
 
 use holdfast_inventory::{
-    Answer, Command, Line, Lines, MAX_PARTY, Millis, MonotonicTime, PatchSku, Refusal, SeatList, SettingsPatch, Sku, SkuId, SkuOption,
-    SkuOptions, Wish as SeatWish, codec,
+    Answer, Command, Line, Lines, MAX_PARTY, Millis, MonotonicTime, PatchSku, Refusal, SeatList, SeatPreference, SettingsPatch, Sku, SkuId,
+    SkuOption, SkuOptions, codec,
 };
 
 use super::World;
@@ -220,7 +220,7 @@ impl World {
     /// One order, bought at once, and its answer; none if it was given none in time.
     pub(super) fn buy_at(&mut self, at: usize, sku: SkuId, units: u64, key: &str) -> Option<Answer> {
         let (leg, mut terms) = (self.emptiest_leg(sku).map(|(leg, _)| leg), Terms::at_once());
-        terms.options.set_wishes(leg.map(|leg| SeatWish { sku, journey: Some(leg), seats: SeatList::new(), apart: true }));
+        terms.options.set_seat_preferences(leg.map(|leg| SeatPreference { sku, journey: Some(leg), seats: SeatList::new(), apart: true }));
         let most = if leg.is_some() { MAX_PARTY } else { self.plan.params.max_line_units };
         let units = u32::try_from(units.min(u64::from(most))).unwrap_or(u32::MAX);
         let lines = Lines::from_slice(&[Line { sku, units }]);

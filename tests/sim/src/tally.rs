@@ -66,7 +66,7 @@ counted! {
 
 counted! {
     /// What operators do with the members.
-    Act {
+    MemberAction {
         Join = "nodes that join",
         Replace = "nodes that replace another",
         Remove = "removals of a node",
@@ -301,7 +301,7 @@ pub struct Tally {
     /// Attempts whose fate their buyer never heard.
     pub unknown: u64,
     operations: [u64; Operation::ALL.len()],
-    acts: [u64; Act::ALL.len()],
+    acts: [u64; MemberAction::ALL.len()],
     faults: [u64; Fault::ALL.len()],
     seen: [u64; Seen::ALL.len()],
 }
@@ -315,7 +315,7 @@ impl Default for Tally {
             refused: 0,
             unknown: 0,
             operations: [0; Operation::ALL.len()],
-            acts: [0; Act::ALL.len()],
+            acts: [0; MemberAction::ALL.len()],
             faults: [0; Fault::ALL.len()],
             seen: [0; Seen::ALL.len()],
         }
@@ -327,7 +327,7 @@ impl Tally {
         self.operations[operation as usize] += 1;
     }
 
-    pub(super) fn asked(&mut self, act: Act) {
+    pub(super) fn asked(&mut self, act: MemberAction) {
         self.acts[act as usize] += 1;
     }
 
@@ -346,7 +346,7 @@ impl Tally {
     }
 
     /// How often a change of members was asked for.
-    pub fn acts(&self, act: Act) -> u64 {
+    pub fn acts(&self, act: MemberAction) -> u64 {
         self.acts[act as usize]
     }
 
@@ -378,7 +378,7 @@ impl Tally {
         let faults = Fault::ALL.iter().filter(|&&fault| self.faults(fault) == 0).map(|fault| fault.words());
         let seen = Seen::ALL.iter().filter(|&&seen| self.runs_with(seen) == 0).map(|seen| seen.words());
         let operations = Operation::ALL.iter().filter(|&&operation| self.operations(operation) == 0).map(|operation| operation.words());
-        let acts = Act::ALL.iter().filter(|&&act| self.acts(act) == 0).map(|act| act.words());
+        let acts = MemberAction::ALL.iter().filter(|&&act| self.acts(act) == 0).map(|act| act.words());
         operations.chain(acts).chain(faults).chain(seen).collect()
     }
 }

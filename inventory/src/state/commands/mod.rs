@@ -31,8 +31,8 @@ pub(super) mod set_stock;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{
-    Act, ActResult, CommandOutcome, EventKind, Level, MemberRefusal, MoreParamsPatch, OperatorCommand, PolicyRefusal, SkuId, SkuRefusal,
-    UpkeepRefusal, Who,
+    AuditEntry, AuditResult, CommandOutcome, EventKind, Level, MemberRefusal, MoreParamsPatch, OperatorCommand, PolicyRefusal, SkuId,
+    SkuRefusal, UpkeepRefusal, Who,
 };
 
 impl Inventory {
@@ -55,8 +55,8 @@ impl Inventory {
         }
         let is_so = self.is_so(command);
         let outcome = self.operate(cx, command);
-        let (deed, result) = (command.deed(|sku| self.name_of(sku)), ActResult::of(&outcome, is_so));
-        cx.record(EventKind::Acted(Box::new(Act { who: Who::new(who.as_str()), deed, result })));
+        let (action, result) = (command.action(|sku| self.name_of(sku)), AuditResult::of(&outcome, is_so));
+        cx.record(EventKind::Acted(Box::new(AuditEntry { who: Who::new(who.as_str()), action, result })));
         outcome
     }
 

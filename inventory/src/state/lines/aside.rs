@@ -16,12 +16,12 @@ use crate::{Rank, Secret};
 pub(super) type Chunk = Arc<VecDeque<Rank>>;
 
 /// The key of a queue: the number of a choice, and the requested quantity.
-pub(super) type Wish = (u8, u8);
+pub(super) type QueueKey = (u8, u8);
 
 #[derive(Clone)]
 pub(super) struct Aside {
     /// One queue for each choice and quantity. Empty queues are removed.
-    queues: BTreeMap<Wish, VecDeque<Chunk>>,
+    queues: BTreeMap<QueueKey, VecDeque<Chunk>>,
     /// Sum of the hashes of all entries.
     sum: u128,
     secret: Secret,
@@ -36,9 +36,9 @@ impl Aside {
         self.sum
     }
 
-    pub(super) fn push(&mut self, wish: Wish, rank: Rank) {
-        self.sum = self.sum.wrapping_add(self.hash(wish, rank));
-        let queue = self.queues.entry(wish).or_default();
+    pub(super) fn push(&mut self, queue_key: QueueKey, rank: Rank) {
+        self.sum = self.sum.wrapping_add(self.hash(queue_key, rank));
+        let queue = self.queues.entry(queue_key).or_default();
         match queue.back_mut() {
             Some(chunk) if chunk.len() < PAGE_PLACES => Arc::make_mut(chunk).push_back(rank),
             _ => queue.push_back(Arc::new([rank].into())),
@@ -46,11 +46,11 @@ impl Aside {
     }
 
     /// Inserts a rank at its sorted position. Unlike `push`, this accepts a rank that is earlier than others in the queue.
-    pub(super) fn insert(&mut self, wish: Wish, rank: Rank) {
-        let hash = self.hash(wish, rank);
-        let queue = self.queues.entry(wish).or_default();
+    pub(super) fn insert(&mut self, queue_key: QueueKey, rank: Rank) {
+        let hash = self.hash(queue_key, rank);
+        let queue = self.queues.entry(queue_key).or_default();
         let at = queue.partition_point(|chunk| chunk.back() < Some(&rank));
-        let Some(chunk) = queue.get_mut(at).map(Arc::make_mut) else { return self.push(wish, rank) };
+        let Some(chunk) = queue.get_mut(at).map(Arc::make_mut) else { return self.push(queue_key, rank) };
         chunk.insert(chunk.partition_point(|earlier| *earlier < rank), rank);
         if chunk.len() > PAGE_PLACES {
             let later = chunk.split_off(PAGE_PLACES / 2);
@@ -62,35 +62,35 @@ impl Aside {
     /// Removes and returns the earliest rank whose choice has enough free units for its quantity.
     pub(super) fn pop(&mut self, rooms: &Rooms) -> Option<Rank> {
         let fitting = self.queues.iter().filter(|((choice, quantity), _)| rooms.fits(*choice, *quantity));
-        let (rank, wish) = fitting.filter_map(|(wish, queue)| Some((*queue.front()?.front()?, *wish))).min()?;
-        let queue = self.queues.get_mut(&wish)?;
+        let (rank, queue_key) = fitting.filter_map(|(queue_key, queue)| Some((*queue.front()?.front()?, *queue_key))).min()?;
+        let queue = self.queues.get_mut(&queue_key)?;
         let chunk = Arc::make_mut(queue.front_mut()?);
         chunk.pop_front();
         if chunk.is_empty() {
             queue.pop_front();
         }
         if queue.is_empty() {
-            self.queues.remove(&wish);
+            self.queues.remove(&queue_key);
         }
-        self.sum = self.sum.wrapping_sub(self.hash(wish, rank));
+        self.sum = self.sum.wrapping_sub(self.hash(queue_key, rank));
         Some(rank)
     }
 
     /// All chunks in order.
-    pub(super) fn chunks(&self) -> impl Iterator<Item = (Wish, &Chunk)> {
-        self.queues.iter().flat_map(|(wish, queue)| queue.iter().map(|chunk| (*wish, chunk)))
+    pub(super) fn chunks(&self) -> impl Iterator<Item = (QueueKey, &Chunk)> {
+        self.queues.iter().flat_map(|(queue_key, queue)| queue.iter().map(|chunk| (*queue_key, chunk)))
     }
 
     /// Appends a chunk of a snapshot; false if it is empty or out of order.
-    pub(super) fn push_chunk(&mut self, wish: Wish, chunk: Chunk) -> bool {
-        self.sum = chunk.iter().fold(self.sum, |sum, rank| sum.wrapping_add(self.hash(wish, *rank)));
-        let queue = self.queues.entry(wish).or_default();
+    pub(super) fn push_chunk(&mut self, queue_key: QueueKey, chunk: Chunk) -> bool {
+        self.sum = chunk.iter().fold(self.sum, |sum, rank| sum.wrapping_add(self.hash(queue_key, *rank)));
+        let queue = self.queues.entry(queue_key).or_default();
         let follows = queue.back().and_then(|last| last.back()) < chunk.front() && chunk.iter().is_sorted();
         queue.push_back(chunk);
         follows
     }
 
-    fn hash(&self, (choice, quantity): Wish, rank: Rank) -> u128 {
+    fn hash(&self, (choice, quantity): QueueKey, rank: Rank) -> u128 {
         Keyed::new(&self.secret, Domain::Record).u64(u64::from(choice) << 40 | u64::from(rank.0) << 8 | u64::from(quantity)).wide()
     }
 }

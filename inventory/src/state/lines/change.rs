@@ -4,7 +4,9 @@ use super::places::Claim;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Act, ActResult, Author, ChangePlace, Deed, EventKind, Fate, Outcome, PlaceChange, PlaceRef, PlaceStatus, Refusal, Stamp};
+use crate::{
+    AuditAction, AuditEntry, AuditResult, Author, ChangePlace, EventKind, Fate, Outcome, PlaceChange, PlaceRef, PlaceStatus, Refusal, Stamp,
+};
 
 impl Inventory {
     pub(in crate::state) fn leave(&mut self, cx: &mut EntryContext, place: PlaceRef, apply_before: Stamp, by: &Author) -> Outcome {
@@ -73,8 +75,9 @@ impl Inventory {
                 Some(_) => "line remove",
                 None => "line lower",
             };
-            let deed = Deed::new(what, &self.name_of(place.sku), &format!("ticket={}, quantity={}", place.ticket.0, claim.quantity));
-            cx.record(EventKind::Acted(Box::new(Act { who: who.clone(), deed, result: ActResult::Done })));
+            let action =
+                AuditAction::new(what, &self.name_of(place.sku), &format!("ticket={}, quantity={}", place.ticket.0, claim.quantity));
+            cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));
         }
         Outcome::Placed { place, changed: true }
     }

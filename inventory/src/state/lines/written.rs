@@ -50,7 +50,7 @@ impl LineTable {
                 Some(picks) => LinePart::PlacesWith(sku, page, Arc::clone(picks)),
             });
             let aside = line.aside.chunks().filter(|_| !planted::is(Planted::ForgetAside));
-            let aside = aside.map(move |(wish, chunk)| match wish {
+            let aside = aside.map(move |(queue_key, chunk)| match queue_key {
                 (0, quantity) => LinePart::Aside(sku, quantity, Arc::clone(chunk)),
                 (choice, quantity) => LinePart::AsideFor(sku, choice, quantity, Arc::clone(chunk)),
             });

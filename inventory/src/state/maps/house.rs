@@ -3,7 +3,7 @@
 use super::map::Use;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{EventKind, Line, Refusal, SeatList, SeatRefusal, Seated, Wish};
+use crate::{EventKind, Line, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
 
 /// The reason recorded in the adjustment that unblocks house seats. All replicas must write the same text, so changing it requires a new
 /// level.
@@ -12,11 +12,16 @@ const REASON: &str = "house seats sold";
 impl Inventory {
     /// Validates an order for house seats, and returns the blocked seats that it names, grouped by map. Every other named seat must be in
     /// `own`, the seats of the order that it replaces.
-    pub(in crate::state) fn judge_house(&self, lines: &[Line], wishes: &[Wish], own: &[Seated]) -> Result<Vec<Seated>, Refusal> {
+    pub(in crate::state) fn judge_house(
+        &self,
+        lines: &[Line],
+        preferences: &[SeatPreference],
+        own: &[Seated],
+    ) -> Result<Vec<Seated>, Refusal> {
         if let Some(unknown) = lines.iter().find(|line| self.skus.get(line.sku).is_none()) {
             return Err(Refusal::UnknownSku { sku: unknown.sku });
         }
-        let parties = self.parties(lines, wishes)?;
+        let parties = self.parties(lines, preferences)?;
         if let Some(line) = lines.first().filter(|_| parties.is_empty()) {
             return Err(Refusal::Seats { sku: line.sku, why: SeatRefusal::NoPlan });
         }

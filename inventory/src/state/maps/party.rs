@@ -1,8 +1,9 @@
-//! Assigns the seats of a new order. The order's lines that share a seat map form one *party*, which has one journey. A *wish* is the
-//! seating that a line asks for.
+//! Assigns the seats of a new order. The order's lines that share a seat map form one *party*, which has one journey. A *seat preference*
+//! is the seating that a line asks for.
 //!
-//! An invalid wish has the precedence of an unknown SKU, so it is refused before opening hours and limits. The map is checked after the
-//! unit counts. "Sold out" and "insufficient stock" refer to the requested journey, and take precedence over "taken" and "not together".
+//! An invalid seat preference has the precedence of an unknown SKU, so it is refused before opening hours and limits. The map is checked
+//! after the unit counts. "Sold out" and "insufficient stock" refer to the requested journey, and take precedence over "taken" and "not
+//! together".
 
 use std::borrow::Cow;
 
@@ -14,7 +15,9 @@ use crate::planted::{self, Planted};
 use crate::seat::repeated;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{APART_SEATS, Journey, Level, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatRefusal, Seated, Seats, SkuId, Wish};
+use crate::{
+    APART_SEATS, Journey, Level, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatPreference, SeatRefusal, Seated, Seats, SkuId,
+};
 
 /// What an order asks of one map.
 pub(crate) struct SeatParty {
@@ -33,11 +36,12 @@ impl Inventory {
     pub(in crate::state) fn judge_seats<'a>(
         &self,
         scanned: &mut usize,
-        (lines, wishes): (&[Line], &[Wish]),
+        (lines, preferences): (&[Line], &[SeatPreference]),
         by_lines: Result<Cow<'a, [Line]>, Refusal>,
     ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
-        let parties =
-            self.parties(lines, wishes).map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| self.stricter(*first, [wrong])))?;
+        let parties = self
+            .parties(lines, preferences)
+            .map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| self.stricter(*first, [wrong])))?;
         let words: usize =
             parties.iter().map(|party| self.words_of_map(party.map) + APART_SEATS * usize::from(self.sits_close(party))).sum();
         let is_affordable = *scanned + words <= MAX_SCAN_WORDS;
@@ -47,7 +51,7 @@ impl Inventory {
             (Ok(all), _) => {
                 *scanned += words;
                 let seats = parties.iter().map(|party| self.pick(party)).collect::<Result<_, _>>()?;
-                Ok((all, Some(self.hand_out(lines, wishes, &parties, seats))))
+                Ok((all, Some(self.hand_out(lines, preferences, &parties, seats))))
             }
             (Err(first @ (Refusal::InsufficientStock { .. } | Refusal::PresaleFull { .. })), _) if is_affordable => {
                 *scanned += words;
@@ -81,19 +85,19 @@ impl Inventory {
         Some([Seated { sku, map: id, journey: map.route, seats }].into())
     }
 
-    /// Validates an order's seating wishes, and groups its lines into one party per seat map.
-    pub(crate) fn parties(&self, lines: &[Line], wishes: &[Wish]) -> Result<Parties, Refusal> {
-        judge_named(lines, wishes)?;
+    /// Validates an order's seat preferences, and groups its lines into one party per seat map.
+    pub(crate) fn parties(&self, lines: &[Line], preferences: &[SeatPreference]) -> Result<Parties, Refusal> {
+        judge_named(lines, preferences)?;
         let mut parties = Parties::new();
         for line in lines {
-            let wish = wishes.iter().find(|wish| wish.sku == line.sku);
+            let preference = preferences.iter().find(|preference| preference.sku == line.sku);
             let Some((sku, map)) = self.map_of(line.sku) else {
-                match wish {
+                match preference {
                     Some(_) => return Err(Refusal::Seats { sku: line.sku, why: SeatRefusal::NoPlan }),
                     None => continue,
                 }
             };
-            let joined = SeatParty::of(sku, map, *line, wish).and_then(|new| {
+            let joined = SeatParty::of(sku, map, *line, preference).and_then(|new| {
                 if let Some(party) = parties.iter_mut().find(|party| party.map == sku) {
                     return party.join(&new);
                 }
@@ -151,12 +155,12 @@ impl Inventory {
     }
 
     /// Distributes each party's seats over its order lines. A line gets the seats that it named, or else the party's next seats.
-    fn hand_out(&self, lines: &[Line], wishes: &[Wish], parties: &[SeatParty], mut seats: SmallVec<[SeatList; 1]>) -> Seats {
+    fn hand_out(&self, lines: &[Line], preferences: &[SeatPreference], parties: &[SeatParty], mut seats: SmallVec<[SeatList; 1]>) -> Seats {
         let seated = lines.iter().filter_map(|&Line { sku, units }| {
             let map = self.with_plan(sku)?.id;
             let (party, left) = parties.iter().zip(&mut seats).find(|(party, _)| party.map == map)?;
-            let seats = match wishes.iter().find(|wish| wish.sku == sku && !wish.seats.is_empty()) {
-                Some(wish) => left.iter().copied().filter(|seat| wish.seats.contains(seat)).collect(),
+            let seats = match preferences.iter().find(|preference| preference.sku == sku && !preference.seats.is_empty()) {
+                Some(preference) => left.iter().copied().filter(|seat| preference.seats.contains(seat)).collect(),
                 None => left.drain(..units as usize).collect(),
             };
             Some(Seated { sku, map, journey: party.journey, seats })
@@ -166,15 +170,17 @@ impl Inventory {
 }
 
 impl SeatParty {
-    fn of(sku: SkuId, map: &Map, Line { units, .. }: Line, wish: Option<&Wish>) -> Result<Self, SeatRefusal> {
-        let Some(wish) = wish else { return Ok(Self { map: sku, journey: map.route, units, apart: false, chosen: SeatList::new() }) };
+    fn of(sku: SkuId, map: &Map, Line { units, .. }: Line, preference: Option<&SeatPreference>) -> Result<Self, SeatRefusal> {
+        let Some(preference) = preference else {
+            return Ok(Self { map: sku, journey: map.route, units, apart: false, chosen: SeatList::new() });
+        };
         let journey =
-            Some(wish.journey.unwrap_or(map.route)).filter(|journey| map.has_journey(*journey)).ok_or(SeatRefusal::UnknownJourney)?;
-        match map.unknown(&wish.seats) {
+            Some(preference.journey.unwrap_or(map.route)).filter(|journey| map.has_journey(*journey)).ok_or(SeatRefusal::UnknownJourney)?;
+        match map.unknown(&preference.seats) {
             Some(seat) => Err(SeatRefusal::UnknownSeat(seat)),
-            None if !wish.seats.is_empty() && wish.seats.len() != units as usize => Err(SeatRefusal::Count),
-            None if !wish.seats.is_empty() && wish.apart => Err(SeatRefusal::PartyDiffers),
-            None => Ok(Self { map: sku, journey, units, apart: wish.apart, chosen: wish.seats.clone() }),
+            None if !preference.seats.is_empty() && preference.seats.len() != units as usize => Err(SeatRefusal::Count),
+            None if !preference.seats.is_empty() && preference.apart => Err(SeatRefusal::PartyDiffers),
+            None => Ok(Self { map: sku, journey, units, apart: preference.apart, chosen: preference.seats.clone() }),
         }
     }
 
@@ -196,12 +202,12 @@ impl SeatParty {
     }
 }
 
-/// Checks that each wish refers to a line of the order, and that no line has two wishes.
-pub(super) fn judge_named(lines: &[Line], wishes: &[Wish]) -> Result<(), Refusal> {
-    let is_stray = |at: usize, sku| lines.iter().all(|line| line.sku != sku) || wishes[..at].iter().any(|earlier| earlier.sku == sku);
-    wishes
+/// Checks that each seat preference refers to a line of the order, and that no line has two seat preferences.
+pub(super) fn judge_named(lines: &[Line], preferences: &[SeatPreference]) -> Result<(), Refusal> {
+    let is_stray = |at: usize, sku| lines.iter().all(|line| line.sku != sku) || preferences[..at].iter().any(|earlier| earlier.sku == sku);
+    preferences
         .iter()
         .enumerate()
-        .find(|(at, wish)| is_stray(*at, wish.sku))
-        .map_or(Ok(()), |(_, wish)| Err(Refusal::UnknownSku { sku: wish.sku }))
+        .find(|(at, preference)| is_stray(*at, preference.sku))
+        .map_or(Ok(()), |(_, preference)| Err(Refusal::UnknownSku { sku: preference.sku }))
 }

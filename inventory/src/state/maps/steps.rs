@@ -8,7 +8,7 @@ use super::map::Use;
 use super::party::judge_named;
 use crate::seat::repeated;
 use crate::state::Inventory;
-use crate::{Line, Refusal, SeatList, SeatRefusal, Seated, Wish};
+use crate::{Line, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
 
 /// The seats of an order, divided by a partial return.
 #[derive(Default)]
@@ -57,16 +57,16 @@ impl Inventory {
 
 /// Splits an order's seats into those that it keeps and those that go back with the `returned` units. The caller has checked that the seats
 /// are valid, and that the order has those units.
-pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], wishes: &[Wish]) -> Result<Divided, Refusal> {
-    judge_named(returned, wishes)?;
-    if let Some(wish) = wishes.iter().find(|wish| seats.iter().all(|seated| seated.sku != wish.sku)) {
-        return Err(Refusal::Seats { sku: wish.sku, why: SeatRefusal::NoPlan });
+pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], preferences: &[SeatPreference]) -> Result<Divided, Refusal> {
+    judge_named(returned, preferences)?;
+    if let Some(preference) = preferences.iter().find(|preference| seats.iter().all(|seated| seated.sku != preference.sku)) {
+        return Err(Refusal::Seats { sku: preference.sku, why: SeatRefusal::NoPlan });
     }
     let mut divided = Divided::default();
     for seated in seats {
         let units = returned.iter().find(|line| line.sku == seated.sku).map_or(0, |line| line.units as usize);
-        let wish = wishes.iter().find(|wish| wish.sku == seated.sku);
-        let back = going_back(seated, units, wish).map_err(|why| Refusal::Seats { sku: seated.map, why })?;
+        let preference = preferences.iter().find(|preference| preference.sku == seated.sku);
+        let back = going_back(seated, units, preference).map_err(|why| Refusal::Seats { sku: seated.map, why })?;
         let kept: SeatList = seated.seats.iter().copied().filter(|seat| !back.contains(seat)).collect();
         let part = |seats: SeatList| (!seats.is_empty()).then_some(Seated { seats, ..*seated });
         divided.kept.extend(part(kept));
@@ -75,13 +75,13 @@ pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], wishes: &[Wi
     Ok(divided)
 }
 
-/// The seats that one order line returns: those named in the wish, or else the line's last `units` seats.
-fn going_back(seated: &Seated, units: usize, wish: Option<&Wish>) -> Result<SeatList, SeatRefusal> {
-    let mut named = match wish {
-        Some(wish) if wish.journey.is_some_and(|journey| journey != seated.journey) => return Err(SeatRefusal::UnknownJourney),
-        Some(wish) if wish.apart => return Err(SeatRefusal::PartyDiffers),
-        Some(wish) if wish.seats.len() == units => wish.seats.clone(),
-        Some(wish) if !wish.seats.is_empty() => return Err(SeatRefusal::Count),
+/// The seats that one order line returns: those named in the seat preference, or else the line's last `units` seats.
+fn going_back(seated: &Seated, units: usize, preference: Option<&SeatPreference>) -> Result<SeatList, SeatRefusal> {
+    let mut named = match preference {
+        Some(preference) if preference.journey.is_some_and(|journey| journey != seated.journey) => return Err(SeatRefusal::UnknownJourney),
+        Some(preference) if preference.apart => return Err(SeatRefusal::PartyDiffers),
+        Some(preference) if preference.seats.len() == units => preference.seats.clone(),
+        Some(preference) if !preference.seats.is_empty() => return Err(SeatRefusal::Count),
         _ => return Ok(seated.seats[seated.seats.len().saturating_sub(units)..].into()),
     };
     named.sort_unstable();

@@ -130,10 +130,10 @@ impl Inventory {
         let buyer = self.judge_request(clock, ask, do_fit, hashes)?;
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
         let by_lines = self.judge_lines(basket, &ask.lines);
-        let (all, seats) = if self.maps.is_empty() && options.wishes().is_empty() {
+        let (all, seats) = if self.maps.is_empty() && options.seat_preferences().is_empty() {
             (by_lines.map_err(Outcome::Refused)?, None)
         } else {
-            self.judge_seats(&mut cx.scanned, (&ask.lines, options.wishes()), by_lines).map_err(Outcome::Refused)?
+            self.judge_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines).map_err(Outcome::Refused)?
         };
         let hold = match options.hold_ttl() {
             Some(ttl) => self.judge_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,

@@ -156,7 +156,7 @@ impl Inventory {
         if !self.could_have(lines, options.seats()) {
             return Err(Refusal::OrderChanged);
         }
-        let seats = divide(options.seats(), &part.lines, options.wishes())?;
+        let seats = divide(options.seats(), &part.lines, options.seat_preferences())?;
         self.judge_use(&seats.back, if phase == Phase::Held { Use::Held } else { Use::Confirmed })?;
         Ok(seats)
     }

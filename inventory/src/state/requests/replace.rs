@@ -93,7 +93,7 @@ impl Inventory {
     ) -> Result<Change<'a>, Refusal> {
         let old = options.replaces().map(|order| self.judge_old(cx, order, ask, options)).transpose()?;
         let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));
-        let house = if options.is_house() { self.judge_house(&ask.lines, options.wishes(), old_seats)? } else { Vec::new() };
+        let house = if options.is_house() { self.judge_house(&ask.lines, options.seat_preferences(), old_seats)? } else { Vec::new() };
         let credit = self.credit(&ask.lines, old_lines, &house, old.as_ref().is_some_and(|old| *old.former.buyer == *ask.buyer));
         let buyer = self.buyers.get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
@@ -155,7 +155,7 @@ impl Inventory {
         for (seats, used) in freed {
             self.flip_seats(seats, used, Use::Free);
         }
-        let judged = self.judge_seats(&mut cx.scanned, (&ask.lines, options.wishes()), by_lines);
+        let judged = self.judge_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines);
         for (seats, used) in freed.into_iter().filter(|_| judged.is_ok() || !planted::is(Planted::SeatsStayFree)) {
             self.flip_seats(seats, Use::Free, used);
         }
@@ -193,7 +193,7 @@ impl Inventory {
         self.orders.update(found.at, |record| record.replaced = !planted::is(Planted::RefundReplaced));
         cx.annotate(order, &OrderOption::ReplacedBy(order).into());
         let link = cx.events.len().saturating_sub(1);
-        self.record_act(cx, options.author(), "order replace", order, &former.lines);
+        self.record_audit_entry(cx, options.author(), "order replace", order, &former.lines);
         link
     }
 }

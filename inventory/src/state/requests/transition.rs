@@ -13,8 +13,8 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, Hold, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::{
-    Act, ActResult, Author, Content, Deed, EventKind, Level, Line, Order, OrderOptions, OrderRef, Outcome, Refusal, Seated, Seats, Stamp,
-    Status, Transition, Transitioned, Who, seal,
+    AuditAction, AuditEntry, AuditResult, Author, Content, EventKind, Level, Line, Order, OrderOptions, OrderRef, Outcome, Refusal, Seated,
+    Seats, Stamp, Status, Transition, Transitioned, Who, seal,
 };
 
 /// The order that a request refers to, as found in the state.
@@ -200,14 +200,14 @@ impl Inventory {
     /// Records who returned these units of an order that was in the phase `from`. A waiting line needs this for its offers, and a return by
     /// an operator gets an audit entry. All replicas must write the same text, so changing it requires a new level.
     pub(in crate::state) fn record_return(&mut self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
-        self.record_act(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
+        self.record_audit_entry(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
     }
 
     /// Like [`record_return`](Self::record_return), but `what` names the action in the audit entry.
-    pub(super) fn record_act(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
+    pub(super) fn record_audit_entry(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
         self.note_return_of_offer(order, lines, by);
         if let Author::Operator(who) = by {
-            self.write_act(cx, who, what, order, lines);
+            self.write_audit_entry(cx, who, what, order, lines);
         }
     }
 
@@ -222,14 +222,14 @@ impl Inventory {
     ) {
         let units: Vec<Line> = units.collect();
         if let Some(who) = options.audited().filter(|_| !units.is_empty()) {
-            self.write_act(cx, who, what, order, &units);
+            self.write_audit_entry(cx, who, what, order, &units);
         }
     }
 
-    fn write_act(&self, cx: &mut EntryContext, who: &Who, what: &str, order: OrderRef, lines: &[Line]) {
+    fn write_audit_entry(&self, cx: &mut EntryContext, who: &Who, what: &str, order: OrderRef, lines: &[Line]) {
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
-        let deed = Deed::new(what, &seal(self.secret(), self.epoch, order), &units.join(", "));
-        cx.record(EventKind::Acted(Box::new(Act { who: who.clone(), deed, result: ActResult::Done })));
+        let action = AuditAction::new(what, &seal(self.secret(), self.epoch, order), &units.join(", "));
+        cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));
     }
 
     fn status_of(&self, at: Packed) -> Option<Status> {

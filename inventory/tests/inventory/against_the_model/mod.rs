@@ -260,7 +260,7 @@ impl Run {
             Op::Author { has_one } => self.author = has_one.then(Who::anyone),
             Op::Policy { behind, bytes } => {
                 let if_version = self.model.policy.version.saturating_sub(behind.into());
-                let set = SetPolicy { if_version, bytes: vec![bytes; bytes.into()], deed: Deed::new("key create", "shop.1", "") };
+                let set = SetPolicy { if_version, bytes: vec![bytes; bytes.into()], action: AuditAction::new("key create", "shop.1", "") };
                 self.apply(set.by(Who::anyone()));
             }
         }

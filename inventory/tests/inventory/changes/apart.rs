@@ -10,7 +10,7 @@ fn seats_among(venue: &mut Venue, hall: SkuId, free: &[u32], units: u32) -> Vec<
     let before = venue.state().clone();
     let others: Vec<u32> = (0..before.seating(hall).unwrap().plan.seat_count()).filter(|seat| free.binary_search(seat).is_err()).collect();
     others.chunks(MAX_BLOCK_SEATS).for_each(|seats| venue.block(hall, seats, true).unwrap());
-    let order = venue.ask(venue.request(paid("ann", &[(hall, units)]).wishing(Wish { apart: true, ..best(hall) }))).unwrap();
+    let order = venue.ask(venue.request(paid("ann", &[(hall, units)]).preferring(SeatPreference { apart: true, ..best(hall) }))).unwrap();
     venue.world.state = before;
     venue.seats_of(order)
 }
@@ -62,7 +62,8 @@ fn from_the_level_on_its_search_counts_as_more_words() {
     for (level, expected) in [(Level::L10_SEATS, 600), (Level::L11_CHANGES, MAX_SCAN_WORDS / (10 + APART_SEATS))] {
         let (mut venue, hall) = Venue::with(&[64; 10], &[]);
         venue.apply(Command::RaiseLevel { to: level });
-        let party = |buyer: usize| venue.request(paid(&buyer.to_string(), &[(hall, 1)]).wishing(Wish { apart: true, ..best(hall) }));
+        let party =
+            |buyer: usize| venue.request(paid(&buyer.to_string(), &[(hall, 1)]).preferring(SeatPreference { apart: true, ..best(hall) }));
         let outcomes = venue.batch((0..600).map(party).collect());
         assert!(outcomes[..expected].iter().all(|outcome| matches!(outcome, Outcome::Accepted { .. })));
         assert!(outcomes[expected..].iter().all(|outcome| *outcome == Outcome::Refused(Refusal::Refilling { sku: hall })));

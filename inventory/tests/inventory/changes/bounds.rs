@@ -20,7 +20,7 @@ fn largest_changes(venue: &mut Venue, count: u32) -> Vec<Request<'static>> {
     }
     let from = |first: u32| {
         let seats: Vec<u32> = (first..first + MAX_PARTY).collect();
-        halls.iter().fold(paid("ann", &lines), |draft, hall| draft.wishing(chosen(*hall, &seats)))
+        halls.iter().fold(paid("ann", &lines), |draft, hall| draft.preferring(chosen(*hall, &seats)))
     };
     let change = |party| {
         let old = venue.ask(venue.request(from(party * MAX_PARTY))).unwrap();

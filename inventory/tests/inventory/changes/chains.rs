@@ -117,7 +117,7 @@ fn the_audit_log_names_who_sold_directly_or_wrote_a_unit_off() {
     let (mut venue, by) = (venue.with_chains(), OrderOption::Audited(Who::new("web.1")));
     let acts = |venue: &Venue| -> Vec<String> {
         let act =
-            |event: &Event| if let EventKind::Acted(act) = &event.kind { Some(format!("{} {}", act.who, act.deed.what)) } else { None };
+            |event: &Event| if let EventKind::Acted(act) = &event.kind { Some(format!("{} {}", act.who, act.action.what)) } else { None };
         venue.events.iter().filter_map(act).collect()
     };
     venue.block(hall, &[0], true).unwrap();

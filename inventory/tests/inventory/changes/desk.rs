@@ -122,7 +122,7 @@ fn a_batch_is_cut_at_the_bound_on_changes() {
 #[test]
 fn a_batch_is_cut_where_the_searches_of_orders_or_changes_would_stop() {
     let (mut bench, most) = (raised(with(&[64; 64], &[stops(64)])), MAX_SCAN_WORDS / (MAX_MAP_WORDS + APART_SEATS));
-    let party = |buyer| cart(buyer, &[(SEATED, 1)]).wishing(Wish { apart: true, ..best(SEATED) });
+    let party = |buyer| cart(buyer, &[(SEATED, 1)]).preferring(SeatPreference { apart: true, ..best(SEATED) });
     (0..200).for_each(|key| send(&mut bench, key.to_string().leak(), party("ann")));
     assert_eq!((accepted(&mut bench), largest_batch(&bench.proposed)), (200, most));
     let before = bench.proposed.len();

@@ -52,7 +52,7 @@ fn each_top_sale_and_each_sku_outside_sales_is_judged_by_itself() {
 pub(super) fn a_new_seat_is_free_or_in_the_old_order() {
     for confirm in [false, true] {
         let (mut venue, hall) = Venue::hall(&[5], &[]);
-        let draft = |seats: &[u32]| if confirm { paid } else { cart }("ann", &[(hall, 2)]).wishing(chosen(hall, seats));
+        let draft = |seats: &[u32]| if confirm { paid } else { cart }("ann", &[(hall, 2)]).preferring(chosen(hall, seats));
         let old = venue.buy(draft(&[1, 2])).unwrap();
         venue.buy(seated("bob", hall, &[3])).unwrap();
         venue.block(hall, &[4], true).unwrap();
@@ -80,7 +80,7 @@ fn the_search_counts_the_old_seats_as_free() {
 #[test]
 fn a_journey_may_overlap_the_old_one() {
     let (mut venue, train) = Venue::hall(&[1], &[stops(4)]);
-    let trip = |buyer, from, to| paid(buyer, &[(train, 1)]).wishing(riding(train, from, to));
+    let trip = |buyer, from, to| paid(buyer, &[(train, 1)]).preferring(riding(train, from, to));
     let old = venue.buy(trip("ann", 0, 2)).unwrap();
     venue.buy(trip("bob", 3, 4)).unwrap();
     assert_eq!(venue.replace(old, trip("ann", 1, 4)), Err(Refusal::SoldOut { sku: train, is_final: true }));

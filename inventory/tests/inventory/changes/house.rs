@@ -59,7 +59,7 @@ fn only_the_stock_of_the_sku_with_the_plan_grows() {
         [("adult", 9), ("child", 1)].map(|(name, stock)| venue.create(name, stock, &[SkuOption::InSale(Some(night))]).unwrap());
     venue.block(night, &[0, 1, 2], true).unwrap();
     assert_eq!(venue.buy(house("ann", child, &[0, 1])), Err(Refusal::InsufficientStock { sku: child, available: 1 }));
-    let family = paid("ann", &[(adult, 1), (child, 1)]).wishing(chosen(adult, &[0])).wishing(chosen(child, &[1]));
+    let family = paid("ann", &[(adult, 1), (child, 1)]).preferring(chosen(adult, &[0])).preferring(chosen(child, &[1]));
     venue.buy(family.with(OrderOption::House)).unwrap();
     assert_eq!(venue.deltas(), [(night, 2)]);
     assert_eq!([tour, night, adult, child].map(|sku| venue.numbers(sku)), [[2, 0, 0, 2], [2, 0, 0, 2], [9, 8, 0, 1], [1, 0, 0, 1]]);
@@ -87,6 +87,6 @@ fn other_goods_beside_house_seats_are_judged_as_usual() {
     let cap = venue.create("cap", 9, &[]).unwrap();
     venue.block(hall, &[0], true).unwrap();
     venue.close(cap);
-    let both = paid("ann", &[(hall, 1), (cap, 1)]).wishing(chosen(hall, &[0])).with(OrderOption::House);
+    let both = paid("ann", &[(hall, 1), (cap, 1)]).preferring(chosen(hall, &[0])).with(OrderOption::House);
     assert_eq!(venue.buy(both), Err(Refusal::Closed { sku: cap }));
 }

@@ -41,7 +41,7 @@ pub(crate) fn paid(buyer: &str, lines: &[(SkuId, u32)]) -> Draft {
 
 /// A paid order of these seats.
 pub(crate) fn seated(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
-    paid(buyer, &[(sku, seats.len().try_into().unwrap())]).wishing(chosen(sku, seats))
+    paid(buyer, &[(sku, seats.len().try_into().unwrap())]).preferring(chosen(sku, seats))
 }
 
 fn house(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
@@ -69,9 +69,9 @@ impl Draft {
         self
     }
 
-    pub(crate) fn wishing(mut self, wish: Wish) -> Self {
-        let wishes = [self.options.wishes(), &[wish]].concat();
-        self.options.set_wishes(wishes);
+    pub(crate) fn preferring(mut self, preference: SeatPreference) -> Self {
+        let preferences = [self.options.seat_preferences(), &[preference]].concat();
+        self.options.set_seat_preferences(preferences);
         self
     }
 

@@ -31,7 +31,7 @@ fn only_labels_change_the_id_and_the_level_of_a_plan() {
     assert!(venue.create("gala", 9, &[SkuOption::Picture(Some(id))]).is_err());
     let mut venue = venue.raised();
     venue.keep_up(picture().addition()).unwrap();
-    assert_eq!(venue.deed(), format!("plan add {}: seats=5", picture().id()));
+    assert_eq!(venue.action(), format!("plan add {}: seats=5", picture().id()));
     venue.restart();
     assert_eq!(venue.state().plan(picture().id()).unwrap().labels(), picture().labels());
 }
@@ -57,7 +57,7 @@ fn a_picture_covers_the_skus_under_its_sale_and_is_kept_while_one_has_it() {
     assert_eq!(venue.change(gala, hung.clone()), Err(MapRefusal::UnknownPlan.into()));
     venue.keep_up(picture().addition()).unwrap();
     venue.change(gala, hung.clone()).unwrap();
-    assert_eq!(venue.deed(), format!("sku change gala: picture={id}"));
+    assert_eq!(venue.action(), format!("sku change gala: picture={id}"));
     let other = venue.create("other", 9, &[hung]).unwrap();
     venue.restart();
     assert_eq!((venue.state().picture(adult), venue.state().seating(adult).is_some()), (Some(id), false));

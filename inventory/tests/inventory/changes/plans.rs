@@ -17,7 +17,7 @@ fn a_plan_that_no_sku_ever_had_leaves_nothing_and_frees_its_room() {
     let (plan, other) = (venue.add_plan(&[64]), OperatorCommand::AddPlan(rows(&[63]).into()));
     assert_eq!(venue.keep_up(other.clone()), Err(UpkeepRefusal::PlansFull));
     venue.remove_plan(id(&[64]), false).unwrap();
-    assert_eq!(venue.deed(), format!("plan remove {}", id(&[64])));
+    assert_eq!(venue.action(), format!("plan remove {}", id(&[64])));
     assert!(!crate::world::bytes(venue.state()).windows(16).any(|bytes| bytes == id(&[64]).0));
     assert_eq!(venue.remove_plan(id(&[64]), true), Err(UpkeepRefusal::UnknownPlan));
     assert_eq!(venue.create("hall", 0, &[plan]), Err(MapRefusal::UnknownPlan.into()));
@@ -48,7 +48,7 @@ fn a_live_sku_keeps_its_plan_and_a_former_one_its_names() {
 pub(super) fn the_orders_of_a_removed_plan_can_still_be_cancelled() {
     let (mut venue, train) = Venue::hall(&[8], &[stops(3)]);
     let cap = venue.create("cap", 9, &[]).unwrap();
-    let [young, replaced, old] = [(); 3].map(|()| venue.buy(paid("ann", &[(train, 2)]).wishing(riding(train, 1, 3))).unwrap());
+    let [young, replaced, old] = [(); 3].map(|()| venue.buy(paid("ann", &[(train, 2)]).preferring(riding(train, 1, 3))).unwrap());
     venue.retire(train);
     venue.remove_plan(id(&[8]), true).unwrap();
     venue.restart();

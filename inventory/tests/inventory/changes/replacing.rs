@@ -83,7 +83,7 @@ fn the_log_of_acts_has_an_operators_replacement() {
     venue.replace(old, paid("bob", &[(cap, 1)]).with(OrderOption::By(Author::Operator(Who::anyone())))).unwrap();
     assert_eq!(venue.story(), "Changed Annotated Acted Accepted Annotated");
     let EventKind::Acted(act) = &venue.events[2].kind else { panic!("no act") };
-    assert_eq!(act.deed.to_string(), format!("order replace {}: cap:2", seal(venue.state().secret(), venue.state().epoch(), old)));
+    assert_eq!(act.action.to_string(), format!("order replace {}: cap:2", seal(venue.state().secret(), venue.state().epoch(), old)));
 }
 
 #[test]

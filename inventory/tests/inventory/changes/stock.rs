@@ -5,7 +5,7 @@ use holdfast_inventory::*;
 use super::{cart, paid};
 use crate::seats::{HOUR, Venue};
 
-fn result(venue: &Venue) -> ActResult {
+fn result(venue: &Venue) -> AuditResult {
     let Some(EventKind::Acted(act)) = venue.events.last().map(|event| &event.kind) else { panic!("no act") };
     act.result
 }
@@ -19,7 +19,7 @@ fn it_is_an_ordinary_adjustment_and_selling_does_not_make_it_stale() {
     venue.set_stock(set).unwrap();
     let adjusted = EventKind::Adjusted { sku: cap, delta: -2, stock: 33, reason: "count".into(), reference: Some("sync-7".into()) };
     assert_eq!((&venue.events[0].kind, venue.numbers(cap)), (&adjusted, [33, 15, 5, 13]));
-    assert_eq!((venue.deed(), result(&venue)), ("sku set cap: stock=33, count".into(), ActResult::Done));
+    assert_eq!((venue.action(), result(&venue)), ("sku set cap: stock=33, count".into(), AuditResult::Done));
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn a_call_that_changes_nothing_keeps_no_key() {
     venue.set_stock(same.clone()).unwrap();
     assert_eq!(
         (venue.story(), result(&venue), venue.state().has_adjustment(&same.key, now)),
-        ("Acted".into(), ActResult::Unchanged, false)
+        ("Acted".into(), AuditResult::Unchanged, false)
     );
     venue.set_stock(SetStock { stock: 51, ..same.clone() }).unwrap();
     assert_eq!([now, now + Millis(2 * HOUR)].map(|at| venue.state().has_adjustment(&same.key, at)), [true, false]);
@@ -102,7 +102,7 @@ pub(super) fn a_shortfall_is_refused_or_closes_the_sku() {
 fn a_sold_out_sku_closes_too_but_not_at_exactly_what_orders_have() {
     let (mut venue, cap) = Venue::caps(9);
     venue.buy(cart("ann", &[(cap, 4)])).unwrap();
-    for (stock, is_stopped, expected) in [(4, false, ActResult::Done), (3, true, ActResult::Done), (3, true, ActResult::Unchanged)] {
+    for (stock, is_stopped, expected) in [(4, false, AuditResult::Done), (3, true, AuditResult::Done), (3, true, AuditResult::Unchanged)] {
         venue.set_stock(SetStock { close_if_short: true, ..venue.count(cap, stock) }).unwrap();
         assert_eq!((venue.numbers(cap), venue.state().sku(cap).unwrap().stopped.is_some()), ([4, 0, 4, 0], is_stopped));
         assert_eq!(

@@ -63,7 +63,7 @@ impl World {
     /// Sets a policy that refuses these buyers and no others.
     fn refuse(&mut self, buyers: &[String]) {
         let bytes = format!(r#"{{"mode":"keys","refused_buyers":{buyers:?}}}"#).into_bytes();
-        let set = SetPolicy { if_version: self.state.policy().version, bytes, deed: Deed::new("access refuse", "", "") };
+        let set = SetPolicy { if_version: self.state.policy().version, bytes, action: AuditAction::new("access refuse", "", "") };
         assert!(matches!(self.apply(set.by(Who::anyone())).outcome, CommandOutcome::Policy(Ok(_))));
     }
 

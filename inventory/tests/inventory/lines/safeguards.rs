@@ -244,7 +244,7 @@ fn the_log_of_acts_has_what_an_operator_does_to_a_place() {
     let session = world.state.session_of(NodeId(1)).expect("open");
     let requests = requests.map(|request| signed(request, Party::Operator)).into();
     let applied = world.apply(Command::Batch(Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests }));
-    let deeds =
-        applied.events.iter().filter_map(|event| if let EventKind::Acted(act) = &event.kind { Some(&*act.deed.what) } else { None });
-    assert_eq!(deeds.collect::<Vec<_>>(), ["line lower", "line leave", "line remove"]);
+    let actions =
+        applied.events.iter().filter_map(|event| if let EventKind::Acted(act) = &event.kind { Some(&*act.action.what) } else { None });
+    assert_eq!(actions.collect::<Vec<_>>(), ["line lower", "line leave", "line remove"]);
 }

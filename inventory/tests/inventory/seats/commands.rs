@@ -34,7 +34,7 @@ fn a_plan_is_added_once() {
     for changed in [true, false] {
         let outcome = venue.apply(plan.command().by(Some(Who::anyone())));
         assert_eq!(outcome, CommandOutcome::Upkeep(Ok(UpkeepDone { changed, ..UpkeepDone::default() })));
-        assert_eq!(venue.deed(), format!("plan add {}: seats=5", plan.id()));
+        assert_eq!(venue.action(), format!("plan add {}: seats=5", plan.id()));
     }
     let wrong = Command::Operate(Box::new(OperatorCommand::AddPlan(rows(&[0]).into())));
     assert_eq!(venue.apply(wrong), CommandOutcome::Upkeep(Err(UpkeepRefusal::BadPlan)));
@@ -56,7 +56,11 @@ fn plan_and_stops_are_fixed_and_a_path_has_one_map() {
         assert_eq!(venue.create("a", 0, &[plan.clone(), wrong]), Err(SkuRefusal::OutOfBounds));
     }
     let train = venue.create("train", 0, &[plan.clone(), stops(2)]).unwrap();
-    assert!(venue.deed().ends_with(", stops=[s0; s1; s2], late_confirm=reacquire") && !venue.deed().contains("stock"), "{}", venue.deed());
+    assert!(
+        venue.action().ends_with(", stops=[s0; s1; s2], late_confirm=reacquire") && !venue.action().contains("stock"),
+        "{}",
+        venue.action()
+    );
     assert_eq!([venue.change(train, stops(3)), venue.change(sale, plan)], [breaks(MapRefusal::Fixed); 2]);
     assert_eq!(venue.change(train, in_sale), breaks(MapRefusal::TwoMaps));
     let adjust = AdjustStock { sku: sale, delta: 1, reason: "more".into(), reference: None, key: "k".into() };
@@ -73,7 +77,7 @@ pub(super) fn blocked_seats_leave_the_stock_and_come_back() {
     let adjusted = EventKind::Adjusted { sku: hall, delta: -2, stock: 3, reason: "camera".into(), reference: None };
     let blocked = EventKind::Blocked { sku: hall, seats: vec![Seat(1), Seat(3)], blocked: true };
     assert_eq!((&venue.events[0].kind, &venue.events[1].kind), (&adjusted, &blocked));
-    assert_eq!(venue.deed(), "sku block seated: seats=2, camera");
+    assert_eq!(venue.action(), "sku block seated: seats=2, camera");
     venue.world.state = crate::world::read(&crate::world::bytes(venue.state())).unwrap();
     assert_eq!((venue.picture(hall, 0).as_str(), venue.state().blocked_seats(hall)), (".x.x.", 2), "after a restart");
     assert_eq!(venue.block_as("k", hall, &[1, 3], true), Ok(SkuDone { replayed: true, ..done }));

@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use super::{best, chosen, riding, rows, stops, wishing};
+use super::{best, chosen, preferring, riding, rows, stops};
 use crate::bench::Bench;
 use crate::world::order;
 
@@ -18,8 +18,8 @@ pub(crate) fn with(lengths: &[usize], more: &[SkuOption]) -> Bench {
     bench
 }
 
-fn buy(bench: &mut Bench, key: &'static str, units: u32, wish: Wish) {
-    let request = wishing(Request::Order(order(key, key, &[(SEATED, units)])), &[wish]);
+fn buy(bench: &mut Bench, key: &'static str, units: u32, preference: SeatPreference) {
+    let request = preferring(Request::Order(order(key, key, &[(SEATED, units)])), &[preference]);
     bench.admit(key, BuyerRequest::new(request, &Hashes::new(*bench.inventory.secret())));
 }
 

@@ -41,16 +41,16 @@ pub(crate) fn stops(legs: u8) -> SkuOption {
     SkuOption::Stops((0..=legs).map(|stop| format!("s{stop}").into()).collect())
 }
 
-pub(crate) fn best(sku: SkuId) -> Wish {
-    Wish { sku, journey: None, seats: SeatList::new(), apart: false }
+pub(crate) fn best(sku: SkuId) -> SeatPreference {
+    SeatPreference { sku, journey: None, seats: SeatList::new(), apart: false }
 }
 
-pub(crate) fn chosen(sku: SkuId, seats: &[u32]) -> Wish {
-    Wish { seats: seats.iter().copied().map(Seat).collect(), ..best(sku) }
+pub(crate) fn chosen(sku: SkuId, seats: &[u32]) -> SeatPreference {
+    SeatPreference { seats: seats.iter().copied().map(Seat).collect(), ..best(sku) }
 }
 
-pub(crate) fn riding(sku: SkuId, from: u8, to: u8) -> Wish {
-    Wish { journey: Some(Journey { from, to }), ..best(sku) }
+pub(crate) fn riding(sku: SkuId, from: u8, to: u8) -> SeatPreference {
+    SeatPreference { journey: Some(Journey { from, to }), ..best(sku) }
 }
 
 pub(crate) fn refused<T>(sku: SkuId, why: SeatRefusal) -> Result<T, Refusal> {
@@ -61,9 +61,9 @@ fn numbers(seats: &[Seated]) -> Vec<u32> {
     seats.iter().flat_map(|seated| &seated.seats).map(|seat| seat.0).collect()
 }
 
-fn wishing(request: Request<'static>, wishes: &[Wish]) -> Request<'static> {
+fn preferring(request: Request<'static>, preferences: &[SeatPreference]) -> Request<'static> {
     let mut options = request.options().clone();
-    options.set_wishes(wishes.iter().cloned());
+    options.set_seat_preferences(preferences.iter().cloned());
     request.with(options)
 }
 
@@ -189,17 +189,17 @@ impl Venue {
         }
     }
 
-    fn hold(&mut self, lines: &[(SkuId, u32)], wishes: &[Wish]) -> Result<OrderRef, Refusal> {
-        self.ask(wishing(Request::Order(order("ann", &self.key(), lines)), wishes))
+    fn hold(&mut self, lines: &[(SkuId, u32)], preferences: &[SeatPreference]) -> Result<OrderRef, Refusal> {
+        self.ask(preferring(Request::Order(order("ann", &self.key(), lines)), preferences))
     }
 
-    fn sell(&mut self, lines: &[(SkuId, u32)], wishes: &[Wish]) -> Result<OrderRef, Refusal> {
-        self.ask(wishing(Request::Order(OrderRequest { confirm: true, ..order("ann", &self.key(), lines) }), wishes))
+    fn sell(&mut self, lines: &[(SkuId, u32)], preferences: &[SeatPreference]) -> Result<OrderRef, Refusal> {
+        self.ask(preferring(Request::Order(OrderRequest { confirm: true, ..order("ann", &self.key(), lines) }), preferences))
     }
 
     /// The seats that a held order of one line gets.
-    fn get(&mut self, units: u32, wish: Wish) -> Result<Vec<u32>, Refusal> {
-        let order = self.hold(&[(wish.sku, units)], &[wish])?;
+    fn get(&mut self, units: u32, preference: SeatPreference) -> Result<Vec<u32>, Refusal> {
+        let order = self.hold(&[(preference.sku, units)], &[preference])?;
         Ok(self.seats_of(order))
     }
 
@@ -221,16 +221,16 @@ impl Venue {
         self.ask(self.step(order, kind)).map(drop)
     }
 
-    pub(crate) fn part(&self, order: OrderRef, units: u32, wish: Wish) -> Request<'static> {
+    pub(crate) fn part(&self, order: OrderRef, units: u32, preference: SeatPreference) -> Request<'static> {
         let is_held = self.state().order(order).is_some_and(|now| now.content.is_some());
-        let lines = [Line { sku: wish.sku, units }].into_iter().collect();
+        let lines = [Line { sku: preference.sku, units }].into_iter().collect();
         let part = |step| Box::new(Part { step, caller: "shop".into(), key: self.key().into(), lines });
         let request = self.step(order, |step| if is_held { Request::ReleasePart(part(step)) } else { Request::CancelPart(part(step)) });
-        if wish.seats.is_empty() { request } else { wishing(request, &[wish]) }
+        if preference.seats.is_empty() { request } else { preferring(request, &[preference]) }
     }
 
-    pub(crate) fn give_back(&mut self, order: OrderRef, units: u32, wish: Wish) -> Result<(), Refusal> {
-        self.ask(self.part(order, units, wish)).map(drop)
+    pub(crate) fn give_back(&mut self, order: OrderRef, units: u32, preference: SeatPreference) -> Result<(), Refusal> {
+        self.ask(self.part(order, units, preference)).map(drop)
     }
 
     pub(crate) fn pass(&mut self, millis: u64) {
@@ -266,9 +266,9 @@ impl Venue {
     }
 
     /// The words of the last entry's act.
-    pub(crate) fn deed(&self) -> String {
+    pub(crate) fn action(&self) -> String {
         let Some(EventKind::Acted(act)) = self.events.last().map(|event| &event.kind) else { panic!("no act") };
-        act.deed.to_string()
+        act.action.to_string()
     }
 }
 

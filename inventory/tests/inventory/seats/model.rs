@@ -191,9 +191,9 @@ impl Run {
     }
 
     /// The lines of a party and their wishes.
-    pub(super) fn wanted(&self, units: [u32; 2], journey: Journey, named: &[u32], apart: bool) -> (Vec<(SkuId, u32)>, Vec<Wish>) {
+    pub(super) fn wanted(&self, units: [u32; 2], journey: Journey, named: &[u32], apart: bool) -> (Vec<(SkuId, u32)>, Vec<SeatPreference>) {
         let lines = self.goods.into_iter().zip(units).zip(by_line(named, units[0])).filter(|((_, units), _)| *units > 0);
-        lines.map(|(line, seats)| (line, Wish { journey: Some(journey), apart, ..chosen(line.0, &seats) })).unzip()
+        lines.map(|(line, seats)| (line, SeatPreference { journey: Some(journey), apart, ..chosen(line.0, &seats) })).unzip()
     }
 
     fn buy(&mut self, units: [u32; 2], ends: [Index; 2], how: &How, confirm: bool) {
@@ -203,8 +203,8 @@ impl Run {
             How::Together | How::Apart => Vec::new(),
         };
         let (named, apart) = (if named.len() == all as usize { named } else { Vec::new() }, matches!(how, How::Apart));
-        let (lines, wishes) = self.wanted(units, journey, &named, apart);
-        let order = if confirm { self.venue.sell(&lines, &wishes) } else { self.venue.hold(&lines, &wishes) };
+        let (lines, preferences) = self.wanted(units, journey, &named, apart);
+        let order = if confirm { self.venue.sell(&lines, &preferences) } else { self.venue.hold(&lines, &preferences) };
         let expected = if self.model.waiting.is_empty() { self.model.seat(journey, all, &named, apart) } else { Err(self.model.in_line()) };
         assert_eq!(order.map(|order| self.venue.seats_of(order)), expected);
         if let Ok(order) = order {

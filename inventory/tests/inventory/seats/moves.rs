@@ -191,13 +191,13 @@ impl Run {
     }
 
     fn request(&self, asked: &Asked, transfers: bool) -> Request<'static> {
-        let (old, (lines, wishes)) =
+        let (old, (lines, preferences)) =
             (asked.old.map(|at| &self.model.orders[at]), self.wanted(asked.units, asked.journey, &asked.named, asked.apart));
         let same = old.filter(|_| !transfers).map(|old| self.venue.world.contents[&old.order].buyer.to_string());
         let buyer = same.unwrap_or_else(|| format!("friend-{}", self.venue.state().last_index().0 % 50));
         let draft = if old.is_some_and(|old| old.life == Life::Held) { cart(&buyer, &lines) } else { paid(&buyer, &lines) };
         let more = [asked.is_house.then_some(OrderOption::House), asked.writes_off.then_some(OrderOption::WriteOff)];
-        let draft = more.into_iter().flatten().fold(draft.with(OrderOption::SeatWish(wishes)), crate::changes::Draft::with);
+        let draft = more.into_iter().flatten().fold(draft.with(OrderOption::SeatPreferences(preferences)), crate::changes::Draft::with);
         match old {
             Some(old) => self.venue.replacement(old.order, draft),
             None => self.venue.request(draft),

@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use super::{Venue, best, chosen, refused, riding, stops, wishing};
+use super::{Venue, best, chosen, preferring, refused, riding, stops};
 use crate::world::order;
 
 #[test]
@@ -22,7 +22,7 @@ pub(super) fn a_hall_fills_from_the_middle_and_strands_no_single_seat() {
 pub(super) fn a_party_sits_in_one_row_or_says_apart() {
     let (mut venue, hall) = Venue::with(&[2, 2], &[]);
     assert_eq!(venue.get(3, best(hall)), refused(hall, SeatRefusal::NotTogether { most: 2 }));
-    assert_eq!(venue.get(3, Wish { apart: true, ..best(hall) }), Ok(vec![0, 1, 2]));
+    assert_eq!(venue.get(3, SeatPreference { apart: true, ..best(hall) }), Ok(vec![0, 1, 2]));
 }
 
 #[test]
@@ -40,7 +40,7 @@ pub(super) fn a_seat_is_sold_again_from_the_stop_where_its_passenger_leaves() {
 fn a_journey_closes_a_gap_before_it_breaks_into_a_free_seat() {
     let (mut venue, train) = Venue::with(&[1, 1, 1], &[stops(3)]);
     for (seat, from) in [(1, 0), (2, 0), (2, 2)] {
-        venue.get(1, Wish { journey: Some(Journey { from, to: from + 1 }), ..chosen(train, &[seat]) }).unwrap();
+        venue.get(1, SeatPreference { journey: Some(Journey { from, to: from + 1 }), ..chosen(train, &[seat]) }).unwrap();
     }
     assert_eq!([(); 3].map(|()| venue.get(1, riding(train, 1, 2)).unwrap()[0]), [2, 1, 0]);
 }
@@ -74,8 +74,8 @@ pub(super) fn a_wrong_wish_is_refused_and_changes_nothing() {
     let (mut venue, hall) = Venue::with(&[20], &[SkuOption::IsSale]);
     let ([adult, child], shirt) = (venue.tickets(hall), venue.create("shirt", 9, &[]).unwrap());
     venue.sell(&[(adult, 1)], &[chosen(adult, &[0])]).unwrap();
-    let apart = |wish| Wish { apart: true, ..wish };
-    for (lines, wishes, why) in [
+    let apart = |preference| SeatPreference { apart: true, ..preference };
+    for (lines, preferences, why) in [
         (vec![(adult, 2)], vec![chosen(adult, &[1, 1])], SeatRefusal::SameSeat(Seat(1))),
         (vec![(adult, 1), (child, 1)], vec![chosen(adult, &[1]), chosen(child, &[1])], SeatRefusal::SameSeat(Seat(1))),
         (vec![(adult, 2)], vec![chosen(adult, &[1, 0])], SeatRefusal::Taken(Seat(0))),
@@ -88,7 +88,7 @@ pub(super) fn a_wrong_wish_is_refused_and_changes_nothing() {
         (vec![(adult, 1), (child, 1)], vec![apart(best(adult))], SeatRefusal::PartyDiffers),
         (vec![(adult, 1)], vec![apart(chosen(adult, &[1]))], SeatRefusal::PartyDiffers),
     ] {
-        assert_eq!(venue.hold(&lines, &wishes), refused(hall, why));
+        assert_eq!(venue.hold(&lines, &preferences), refused(hall, why));
     }
     assert_eq!(venue.get(1, best(shirt)), refused(shirt, SeatRefusal::NoPlan));
     assert_eq!(venue.hold(&[(adult, 1)], &[best(child)]), Err(Refusal::UnknownSku { sku: child }));
@@ -118,7 +118,7 @@ fn a_refusal_never_counts_more_than_is_left_on_its_path() {
 fn a_key_covers_its_wish_and_one_annotation_has_seats_and_reference() {
     let (mut venue, hall) = Venue::with(&[4], &[]);
     let noted = OrderOptions::of_order(None, Some("A-1"), None);
-    let ask = |seat| wishing(Request::Order(order("ann", "k", &[(hall, 1)])).with(noted.clone()), &[chosen(hall, &[seat])]);
+    let ask = |seat| preferring(Request::Order(order("ann", "k", &[(hall, 1)])).with(noted.clone()), &[chosen(hall, &[seat])]);
     let first = venue.ask(ask(2)).unwrap();
     let annotation = venue.events[1].kind.annotation();
     assert_eq!((venue.events.len(), annotation.reference(), annotation.seats()), (2, Some("A-1"), &*venue.seats[&first]));

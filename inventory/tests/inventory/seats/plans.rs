@@ -75,14 +75,14 @@ fn plans_count_as_the_memory_that_they_take() {
 fn requests_that_mean_the_same_have_the_same_wish() {
     let (venue, sku) = Venue::with(&[4], &[stops(3)]);
     let seating = venue.state().seating(sku).unwrap();
-    let wish = |from, to, names: &[&str], apart| seating.wish(sku, from, to, names, apart);
-    assert_eq!(wish(Some("s0"), Some("s3"), &[], false), Ok(None));
-    assert_eq!(wish(Some("s1"), None, &["r0-4", "r0-1"], false), wish(Some("s1"), Some("s3"), &["r0-1", "r0-4"], false));
-    let Wish { journey, seats, .. } = wish(None, Some("s2"), &["r0-4", "r0-1"], false).unwrap().unwrap();
+    let preference = |from, to, names: &[&str], apart| seating.preference(sku, from, to, names, apart);
+    assert_eq!(preference(Some("s0"), Some("s3"), &[], false), Ok(None));
+    assert_eq!(preference(Some("s1"), None, &["r0-4", "r0-1"], false), preference(Some("s1"), Some("s3"), &["r0-1", "r0-4"], false));
+    let SeatPreference { journey, seats, .. } = preference(None, Some("s2"), &["r0-4", "r0-1"], false).unwrap().unwrap();
     assert_eq!((seating.ends(journey.unwrap()), seating.names(&seats).join(" ")), (Some(("s0", "s2")), "r0-1 r0-4".into()));
-    assert_eq!(wish(Some("s2"), Some("s2"), &[], false), Err(WishError::Backwards));
-    assert_eq!(wish(Some("s4"), None, &[], false), Err(WishError::UnknownStop("s4".into())));
-    assert_eq!(wish(None, None, &["r0-5"], false), Err(WishError::UnknownSeat("r0-5".into())));
-    assert_eq!(wish(None, None, &["r0-1", "r0-2", "r0-1"], false), Err(WishError::SameSeat("r0-1".into())));
-    assert_eq!(wish(None, None, &["r0-1"], true), Err(WishError::ApartWithSeats));
+    assert_eq!(preference(Some("s2"), Some("s2"), &[], false), Err(SeatPreferenceError::Backwards));
+    assert_eq!(preference(Some("s4"), None, &[], false), Err(SeatPreferenceError::UnknownStop("s4".into())));
+    assert_eq!(preference(None, None, &["r0-5"], false), Err(SeatPreferenceError::UnknownSeat("r0-5".into())));
+    assert_eq!(preference(None, None, &["r0-1", "r0-2", "r0-1"], false), Err(SeatPreferenceError::SameSeat("r0-1".into())));
+    assert_eq!(preference(None, None, &["r0-1"], true), Err(SeatPreferenceError::ApartWithSeats));
 }

@@ -5,7 +5,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::{Venue, stops, wishing};
+use super::{Venue, preferring, stops};
 use crate::world::order;
 
 /// Changes what a step says about its order.
@@ -26,10 +26,10 @@ enum Lie {
 
 #[derive(Clone, Debug)]
 enum Op {
-    Order(Vec<(SkuId, u32)>, Vec<Wish>, bool),
-    Step(Index, u8, Lie, Wish),
+    Order(Vec<(SkuId, u32)>, Vec<SeatPreference>, bool),
+    Step(Index, u8, Lie, SeatPreference),
     /// A new order with these further options, in place of an old one or not.
-    Change(Option<(Index, Lie, bool)>, Vec<Wish>, Vec<OrderOption>, bool),
+    Change(Option<(Index, Lie, bool)>, Vec<SeatPreference>, Vec<OrderOption>, bool),
     SetStock(SkuId, u64, bool),
     /// Removes the plan, or adds it again.
     Plan(Option<bool>),
@@ -55,8 +55,8 @@ fn journey() -> impl Strategy<Value = Journey> {
     (0_u8..3, prop_oneof![9 => 0_u8..5, 1 => Just(u8::MAX)]).prop_map(|(from, to)| Journey { from, to })
 }
 
-fn wish() -> impl Strategy<Value = Wish> {
-    (sku(), prop::option::of(journey()), seats(), prop::bool::weighted(0.2)).prop_map(|(sku, journey, seats, apart)| Wish {
+fn preference() -> impl Strategy<Value = SeatPreference> {
+    (sku(), prop::option::of(journey()), seats(), prop::bool::weighted(0.2)).prop_map(|(sku, journey, seats, apart)| SeatPreference {
         sku,
         journey,
         seats,
@@ -87,20 +87,20 @@ fn change() -> impl Strategy<Value = Op> {
         1 => Just(OrderOption::By(Author::Operator(Who::anyone()))),
     ];
     let old = prop::option::weighted(0.9, (any::<Index>(), lie(), prop::bool::weighted(0.8)));
-    (old, vec(prop_oneof![4 => named, 1 => wish()], 1..3), vec(more, 0..3), prop::bool::weighted(0.7))
-        .prop_map(|(old, wishes, more, confirm)| Op::Change(old, wishes, more, confirm))
+    (old, vec(prop_oneof![4 => named, 1 => preference()], 1..3), vec(more, 0..3), prop::bool::weighted(0.7))
+        .prop_map(|(old, preferences, more, confirm)| Op::Change(old, preferences, more, confirm))
 }
 
 fn op() -> impl Strategy<Value = Op> {
     prop_oneof![
         8 => (vec((sku(), 1_u32..3), 1..3), any::<bool>()).prop_map(|(lines, confirm)| Op::Order(lines, Vec::new(), confirm)),
-        6 => (wish(), 1_u32..3, any::<bool>()).prop_map(|(wish, units, confirm)| Op::Order(vec![(wish.sku, units)], vec![wish], confirm)),
-        2 => (vec((sku(), 0_u32..20), 0..4), vec(wish(), 0..3)).prop_map(|(lines, wishes)| Op::Order(lines, wishes, false)),
+        6 => (preference(), 1_u32..3, any::<bool>()).prop_map(|(preference, units, confirm)| Op::Order(vec![(preference.sku, units)], vec![preference], confirm)),
+        2 => (vec((sku(), 0_u32..20), 0..4), vec(preference(), 0..3)).prop_map(|(lines, preferences)| Op::Order(lines, preferences, false)),
         30 => change(),
         2 => (sku(), 0_u64..12, any::<bool>()).prop_map(|(sku, stock, closes)| Op::SetStock(sku, stock, closes)),
         1 => any::<Option<bool>>().prop_map(Op::Plan),
         1 => Just(Op::Restart),
-        24 => (any::<Index>(), 0_u8..9, lie(), wish()).prop_map(|(order, kind, lie, wish)| Op::Step(order, kind, lie, wish)),
+        24 => (any::<Index>(), 0_u8..9, lie(), preference()).prop_map(|(order, kind, lie, preference)| Op::Step(order, kind, lie, preference)),
         6 => (sku(), seats(), prop::bool::weighted(0.7)).prop_map(|(sku, seats, blocked)| Op::Block(sku, seats, blocked)),
         3 => (sku(), prop::option::of(prop_oneof![Just(SkuId(0)), Just(SkuId(4))])).prop_map(|(sku, sale)| Op::Move(sku, sale)),
         1 => (sku(), any::<bool>()).prop_map(|(sku, retires)| Op::End(sku, retires)),
@@ -151,13 +151,17 @@ fn send(venue: &mut Venue, request: Request<'static>) {
     }
 }
 
-fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, wish: Wish) -> Option<Request<'static>> {
+fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, preference: SeatPreference) -> Option<Request<'static>> {
     let (step, seats) = told(venue, at, lie)?;
     let first = Line { units: 1, ..step.content.as_ref()?.lines[0] };
     let part = Box::new(Part { step: step.clone(), caller: "".into(), key: venue.key().into(), lines: [first][..].into() });
     let mut options = OrderOptions::NONE;
     options.set_seats(&seats);
-    options.set_wishes((kind % 3 == 2 && !wish.seats.is_empty()).then_some(Wish { sku: first.sku, journey: None, ..wish }));
+    options.set_seat_preferences((kind % 3 == 2 && !preference.seats.is_empty()).then_some(SeatPreference {
+        sku: first.sku,
+        journey: None,
+        ..preference
+    }));
     options.extend((kind > 2).then_some(OrderOption::Forgotten { read_at: venue.state().last_index(), status: Status::Confirmed }));
     options.extend((kind > 6).then_some(OrderOption::WriteOff));
     let request = match kind {
@@ -174,18 +178,19 @@ fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, wish: Wish) -> Option<Requ
 fn run(venue: &mut Venue, op: Op) {
     let operate = |command| Command::Operate(Box::new(command));
     match op {
-        Op::Order(lines, wishes, confirm) => {
-            venue.batch(vec![wishing(Request::Order(OrderRequest { confirm, ..order("ann", &venue.key(), &lines) }), &wishes)]);
+        Op::Order(lines, preferences, confirm) => {
+            venue.batch(vec![preferring(Request::Order(OrderRequest { confirm, ..order("ann", &venue.key(), &lines) }), &preferences)]);
         }
-        Op::Step(at, kind, lie, wish) => {
-            if let Some(request) = step(venue, at, kind, lie, wish) {
+        Op::Step(at, kind, lie, preference) => {
+            if let Some(request) = step(venue, at, kind, lie, preference) {
                 send(venue, request);
             }
         }
-        Op::Change(old, wishes, more, confirm) => {
-            let lines: Vec<_> = wishes.iter().map(|wish| (wish.sku, u32::try_from(wish.seats.len()).unwrap().max(1))).collect();
+        Op::Change(old, preferences, more, confirm) => {
+            let lines: Vec<_> =
+                preferences.iter().map(|preference| (preference.sku, u32::try_from(preference.seats.len()).unwrap().max(1))).collect();
             let mut options: OrderOptions = old.and_then(|old| replacing(venue, old)).into_iter().flatten().chain(more).collect();
-            options.set_wishes(wishes.into_iter().filter(|wish| *wish != super::best(wish.sku)));
+            options.set_seat_preferences(preferences.into_iter().filter(|preference| *preference != super::best(preference.sku)));
             let request = Request::Order(OrderRequest { confirm, ..order("ann", &venue.key(), &lines) });
             send(venue, request.with(options));
         }

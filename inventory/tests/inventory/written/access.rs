@@ -38,7 +38,7 @@ fn adjust(sku: SkuId, delta: i64) -> Command<'static> {
 }
 
 fn set_policy(if_version: u64, bytes: &[u8]) -> Command<'static> {
-    SetPolicy { if_version, bytes: bytes.to_vec(), deed: Deed::new("key create", "shop.1", "role=shop") }.by(Who::anyone())
+    SetPolicy { if_version, bytes: bytes.to_vec(), action: AuditAction::new("key create", "shop.1", "role=shop") }.by(Who::anyone())
 }
 
 fn commands() -> Vec<Written> {
@@ -66,15 +66,15 @@ fn outcomes() -> Vec<Written> {
 
 fn events() -> Vec<Written> {
     let act = |result| {
-        let deed = Deed::new("sku adjust", "Tee, größer", "-5, broken");
-        EventKind::Acted(Box::new(Act { who: Who::new("anna.1"), deed, result }))
+        let action = AuditAction::new("sku adjust", "Tee, größer", "-5, broken");
+        EventKind::Acted(Box::new(AuditEntry { who: Who::new("anna.1"), action, result }))
     };
     written_events(vec![
-        ("act done", act(ActResult::Done)),
-        ("act unchanged", act(ActResult::Unchanged)),
-        ("act on a sku refused", act(ActResult::Refused(ActRefusal::Sku(SkuRefusal::AdjustmentRefused { takeable: 300 })))),
-        ("act on a member refused", act(ActResult::Refused(ActRefusal::Member(MemberRefusal::LastVoter { node: NodeId(2) })))),
-        ("act on the policy refused", act(ActResult::Refused(ActRefusal::Policy(PolicyRefusal::VersionStale { version: 300 })))),
+        ("act done", act(AuditResult::Done)),
+        ("act unchanged", act(AuditResult::Unchanged)),
+        ("act on a sku refused", act(AuditResult::Refused(AuditRefusal::Sku(SkuRefusal::AdjustmentRefused { takeable: 300 })))),
+        ("act on a member refused", act(AuditResult::Refused(AuditRefusal::Member(MemberRefusal::LastVoter { node: NodeId(2) })))),
+        ("act on the policy refused", act(AuditResult::Refused(AuditRefusal::Policy(PolicyRefusal::VersionStale { version: 300 })))),
     ])
 }
 

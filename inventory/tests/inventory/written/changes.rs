@@ -123,7 +123,7 @@ fn state() -> Vec<Written> {
     let (held, sold) = (venue.buy(cart("eve", &[(cap, 1)])).unwrap(), venue.buy(seated("eve", hall, &[0])).unwrap());
     venue.replace(held, cart("eve", &[(cap, 2)])).unwrap();
     note("a changed cart", &venue);
-    let house = paid("fay", &[(hall, 1), (cap, 2)]).wishing(chosen(hall, &[3])).with(OrderOption::House).with(OrderOption::WriteOff);
+    let house = paid("fay", &[(hall, 1), (cap, 2)]).preferring(chosen(hall, &[3])).with(OrderOption::House).with(OrderOption::WriteOff);
     let sold = venue.replace(sold, house.with(OrderOption::By(Author::Operator(Who::new("ann.1"))))).unwrap();
     note("a move to a house seat", &venue);
     venue.attempt(crate::changes::writing_off(venue.part(sold, 1, crate::seats::best(cap)))).unwrap();

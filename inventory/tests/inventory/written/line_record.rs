@@ -59,7 +59,8 @@ fn run() -> Run {
     run.batch(node.0, vec![leave, remove, change(place(2), PlaceChange::Lower(1))]);
     let bytes = br#"{"refused_buyers":["dora"]}"#.into();
     run.command(
-        SetPolicy { if_version: run.state.policy().version, bytes, deed: Deed::new("access refuse", "dora", "") }.by(Who::anyone()),
+        SetPolicy { if_version: run.state.policy().version, bytes, action: AuditAction::new("access refuse", "dora", "") }
+            .by(Who::anyone()),
     );
     run.command(Command::Line(LineCommand::Draw { sku, number: "4 8 15".into() }));
     let order = run.state.place(place(4)).and_then(|place| place.order).expect("served");

@@ -34,14 +34,14 @@ fn block(sku: SkuId) -> Command<'static> {
     by(Command::Operate(Box::new(OperatorCommand::Block(block))))
 }
 
-fn order(key: &str, units: u32, wish: Wish) -> Request<'static> {
-    Request::Order(ask("eve", key, &[(wish.sku, units)], false)).with(OrderOption::SeatWish(vec![wish]).into())
+fn order(key: &str, units: u32, preference: SeatPreference) -> Request<'static> {
+    Request::Order(ask("eve", key, &[(preference.sku, units)], false)).with(OrderOption::SeatPreferences(vec![preference]).into())
 }
 
 fn values() -> Vec<Written> {
-    let wish = Wish { sku: SKU, journey: Some(JOURNEY), seats: [Seat(2), SEAT][..].into(), apart: true };
-    let seats: Seats = [Seated { sku: SKU, map: SkuId(1), journey: JOURNEY, seats: wish.seats.clone() }].into();
-    let batch = Command::Batch(Batch { session: SessionId(9), seq: Seq(1), requests: vec![order("k", 2, wish)] });
+    let preference = SeatPreference { sku: SKU, journey: Some(JOURNEY), seats: [Seat(2), SEAT][..].into(), apart: true };
+    let seats: Seats = [Seated { sku: SKU, map: SkuId(1), journey: JOURNEY, seats: preference.seats.clone() }].into();
+    let batch = Command::Batch(Batch { session: SessionId(9), seq: Seq(1), requests: vec![order("k", 2, preference)] });
     let options = [OrderOption::Seats(seats.clone()), OrderOption::SeatsBack(seats)].into_iter().collect();
     let events = vec![
         ("seats", EventKind::Annotated { order: OrderRef { index: LogIndex(300), position: 2 }, options }),
@@ -96,12 +96,12 @@ fn state() -> Vec<Written> {
     for command in [by(plan().command()), create("hall", None), create("train", Some(stops(3))), block(hall)] {
         run.command(command);
     }
-    let riding = Wish { sku: train, journey: Some(JOURNEY), seats: SeatList::new(), apart: false };
+    let riding = SeatPreference { sku: train, journey: Some(JOURNEY), seats: SeatList::new(), apart: false };
     run.batch(1, vec![Request::Order(ask("eve", "k-60", &[(hall, 2)], true)), order("k-61", 3, riding)]);
     let held = run.state.orders().last().and_then(|order| run.state.order(order)).expect("accepted");
     let (order, mut options) = (held.content.expect("held").clone(), OrderOptions::NONE);
     options.set_seats(held.seats);
-    options.set_wishes([Wish { sku: train, journey: None, seats: [Seat(3)][..].into(), apart: false }]);
+    options.set_seat_preferences([SeatPreference { sku: train, journey: None, seats: [Seat(3)][..].into(), apart: false }]);
     let content = Content { buyer: "eve".into(), lines: order.lines.clone(), created: order.created, node: order.node };
     let step = Transition { order: order.at, content: Some(content), apply_before: Stamp(u64::MAX) };
     let part = Part { step, caller: "".into(), key: "r".into(), lines: [Line { sku: train, units: 1 }][..].into() };

@@ -51,7 +51,7 @@ fn values() -> Vec<Written> {
         encoded("command", commands),
         encoded("refusal", vec![("erased", Refusal::Erased)]),
         encoded("sku refusal", vec![("not closed", SkuRefusal::NotClosed), ("has holds", SkuRefusal::HasHolds { held: 300 })]),
-        encoded("act refusal", of_upkeep.map(|refusal| ("of upkeep", ActRefusal::Upkeep(refusal))).collect()),
+        encoded("act refusal", of_upkeep.map(|refusal| ("of upkeep", AuditRefusal::Upkeep(refusal))).collect()),
         encoded("outcome", vec![("upkeep", UpkeepDone { changed: true, orders: 300, places: 2 })]),
     ]
     .concat()

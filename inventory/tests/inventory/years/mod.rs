@@ -103,9 +103,9 @@ impl World {
 }
 
 /// The words of the act that an entry has recorded.
-fn deed(applied: &Applied) -> String {
+fn action(applied: &Applied) -> String {
     let Some(EventKind::Acted(act)) = applied.events.last().map(|event| &event.kind) else { panic!("no act") };
-    act.deed.to_string()
+    act.action.to_string()
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn below_its_level_nothing_of_it_has_an_effect() {
 fn the_newest_backup_is_noted_and_keeps_its_age_when_time_is_set_back() {
     let (mut world, _) = World::of_years();
     world.pass_minutes(10);
-    assert_eq!((deed(&world.give(OperatorCommand::NoteBackup { index: LogIndex(4) })), world.clock), ("backup: index=4".into(), 601_000));
+    assert_eq!((action(&world.give(OperatorCommand::NoteBackup { index: LogIndex(4) })), world.clock), ("backup: index=4".into(), 601_000));
     world.pass_minutes(1);
     assert_eq!(world.keep_up(OperatorCommand::NoteBackup { index: LogIndex(3) }), Ok(UpkeepDone::default()));
     assert_eq!(world.keep_up(OperatorCommand::NoteBackup { index: LogIndex(99) }), Err(UpkeepRefusal::OutOfBounds));

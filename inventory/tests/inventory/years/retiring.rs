@@ -32,7 +32,7 @@ fn a_closed_sku_without_holds_frees_its_name_and_keeps_its_units() {
     assert_eq!(retire(&mut world, mug), Err(SkuRefusal::HasHolds { held: 2 }));
     world.request(1, Request::Release(world.step(held, false)));
     assert_eq!(world.state.judge_retirement(mug, Some(Version(7))), Err(SkuRefusal::VersionStale { version: Version(1) }));
-    assert_eq!(deed(&world.give(OperatorCommand::RetireSku { sku: mug, if_version: Some(Version(1)) })), "sku retire mug");
+    assert_eq!(action(&world.give(OperatorCommand::RetireSku { sku: mug, if_version: Some(Version(1)) })), "sku retire mug");
     world.go_on_from_a_snapshot();
     assert_eq!(
         (retire(&mut world, mug), world.pool_and_confirmed(mug), world.state.gauges().skus),

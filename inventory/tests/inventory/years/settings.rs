@@ -11,7 +11,7 @@ fn a_lower_capacity_refuses_what_is_new_and_evicts_nothing() {
     let (mut world, tee) = World::of_years();
     let orders = ["ann", "bob"].map(|buyer| world.sell_to(buyer, tee, 1));
     let patch = ParamsPatch { max_orders: Some(1), max_orders_per_buyer: Some(1), max_skus: Some(1), ..ParamsPatch::default() };
-    assert_eq!(deed(&world.give(OperatorCommand::SetParams(patch))), "settings set: max_orders=1, max_orders_per_buyer=1, max_skus=1");
+    assert_eq!(action(&world.give(OperatorCommand::SetParams(patch))), "settings set: max_orders=1, max_orders_per_buyer=1, max_skus=1");
     assert_eq!(set(&mut world, patch), Ok(false));
     world.go_on_from_a_snapshot();
     assert_eq!(world.request(1, Request::Order(order("cas", "k", &[(tee, 1)]))), Outcome::Refused(Refusal::Capacity { of_buyer: false }));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use holdfast_api::{Act, ActPage, ActQuery, Time};
 use holdfast_inventory::LogIndex;
-use holdfast_storage::StoredAct;
+use holdfast_storage::StoredAuditEntry;
 use http::StatusCode;
 
 use crate::app::Lacks;
@@ -32,7 +32,7 @@ async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, R
     let (app, before) = (Arc::clone(caller), query.before.map(LogIndex));
     let lacks = Lacks::of(caller);
     let lost = lacks.lost();
-    let found = blocking(move || app.port.orders().acts(before, limit, &lost)).await?.ok_or_else(behind)?;
+    let found = blocking(move || app.port.orders().audit_entries(before, limit, &lost)).await?.ok_or_else(behind)?;
     let mut page = ActPage::default();
     page.next = found.last().map(|last| last.index.0);
     let (oldest, end) = ((LogIndex(page.next.unwrap_or(0)), 0), (before.unwrap_or(LogIndex(u64::MAX)), 0));
@@ -42,7 +42,7 @@ async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, R
     Ok(page)
 }
 
-fn to_api(StoredAct { index, stamp, act }: StoredAct) -> Act {
-    let refused = act.result.refusal().map(|refusal| refusal.to_string());
-    Act { index: index.0, at: Time(stamp.0), who: act.who.to_string(), act: act.deed.to_string(), refused }
+fn to_api(StoredAuditEntry { index, stamp, audit_entry }: StoredAuditEntry) -> Act {
+    let refused = audit_entry.result.refusal().map(|refusal| refusal.to_string());
+    Act { index: index.0, at: Time(stamp.0), who: audit_entry.who.to_string(), act: audit_entry.action.to_string(), refused }
 }

@@ -6,7 +6,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{AccessInfo, NewKey, PatchAccess, RotateKey};
-use holdfast_inventory::{Deed, MAX_DEED_BYTES};
+use holdfast_inventory::{AuditAction, MAX_ACTION_BYTES};
 use http::StatusCode;
 use tokio::time::sleep;
 
@@ -44,8 +44,8 @@ pub(crate) async fn create_key<P: Port>(caller: Caller<P>, request: Request) -> 
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
         let key: NewKey = json::parse(&bytes)?;
         let now = caller.port.time().now.0;
-        let deed = Deed::new("key create", &key.name, &format!("role={}", key.role));
-        let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.create_key(&key, root, now)).await?;
+        let action = AuditAction::new("key create", &key.name, &format!("role={}", key.role));
+        let Changed { given, .. } = caller.change_policy(action, |policy, root| policy.create_key(&key, root, now)).await?;
         // A node that has not applied it yet would answer 401, which clients take as final.
         sleep(POLICY_HOLDS_AFTER).await;
         Ok(json_answer(StatusCode::CREATED, &given))
@@ -67,8 +67,8 @@ pub(crate) async fn rotate_key<P: Port>(caller: Caller<P>, name: PathParam, requ
         };
         let (name, now) = (name.text()?, caller.port.time().now.0);
         let grace = rotate.grace_ms.unwrap_or_default();
-        let deed = Deed::new("key rotate", name, &format!("grace_ms={grace}"));
-        let Changed { given, .. } = caller.change_policy(deed, |policy, root| policy.rotate_key(name, &rotate, root, now)).await?;
+        let action = AuditAction::new("key rotate", name, &format!("grace_ms={grace}"));
+        let Changed { given, .. } = caller.change_policy(action, |policy, root| policy.rotate_key(name, &rotate, root, now)).await?;
         sleep(POLICY_HOLDS_AFTER).await;
         Ok(json_answer(StatusCode::OK, &given))
     };
@@ -84,18 +84,18 @@ pub(crate) async fn revoke_key<P: Port>(caller: Caller<P>, name: PathParam) -> R
 
 async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<AccessInfo, Reply> {
     let name = name.text()?;
-    let deed = Deed::new("key revoke", name, "");
-    let Changed { access, .. } = caller.change_policy(deed, |policy, _| Ok((policy.revoke_key(name)?, ()))).await?;
+    let action = AuditAction::new("key revoke", name, "");
+    let Changed { access, .. } = caller.change_policy(action, |policy, _| Ok((policy.revoke_key(name)?, ()))).await?;
     // Also if it was revoked before: the answer to an earlier attempt may have been lost a moment ago.
     sleep(POLICY_HOLDS_AFTER).await;
     Ok(access)
 }
 
 /// How the log of acts calls a patch. It keeps only the start of a long one.
-fn of_patch(patch: &PatchAccess) -> Deed {
+fn of_patch(patch: &PatchAccess) -> AuditAction {
     let mut said: Vec<String> = patch.mode.iter().map(|mode| format!("mode={mode}")).collect();
     said.extend(patch.new_secret.then(|| "new_secret".to_owned()));
-    said.extend(patch.refuse_buyers.iter().take(MAX_DEED_BYTES).map(|buyer| format!("refuse {buyer}")));
-    said.extend(patch.accept_buyers.iter().take(MAX_DEED_BYTES).map(|buyer| format!("accept {buyer}")));
-    Deed::new("access change", "", &said.join(", "))
+    said.extend(patch.refuse_buyers.iter().take(MAX_ACTION_BYTES).map(|buyer| format!("refuse {buyer}")));
+    said.extend(patch.accept_buyers.iter().take(MAX_ACTION_BYTES).map(|buyer| format!("accept {buyer}")));
+    AuditAction::new("access change", "", &said.join(", "))
 }

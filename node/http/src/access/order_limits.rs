@@ -7,7 +7,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::limits::MAX_STANDING_SKUS;
 use holdfast_api::{Limits, PatchLimits};
-use holdfast_inventory::{Deed, MAX_DEED_BYTES};
+use holdfast_inventory::{AuditAction, MAX_ACTION_BYTES};
 use holdfast_node_access::PolicyRefusal;
 use http::StatusCode;
 
@@ -36,7 +36,7 @@ async fn change<P: Port>(caller: &Caller<P>, request: Request) -> Result<Limits,
     let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let mut patch: PatchLimits = json::parse(&bytes)?;
     patch.standing = of_known_skus(caller, patch.standing).await?;
-    let changed = caller.change_policy(deed(&patch), |policy, _| {
+    let changed = caller.change_policy(action(&patch), |policy, _| {
         let next = caller.without_ended_skus(policy)?.patch_limits(&patch)?;
         let limits = next.limits();
         Ok((next, limits))
@@ -68,7 +68,7 @@ async fn of_known_skus<P: Port>(caller: &Caller<P>, standings: Standings) -> Res
 }
 
 /// How the log of acts calls a patch. It keeps only the start of a long one.
-fn deed(patch: &PatchLimits) -> Deed {
+fn action(patch: &PatchLimits) -> AuditAction {
     fn set(name: &str, value: Option<impl Display>) -> String {
         value.map_or_else(|| format!("{name}=off"), |value| format!("{name}={value}"))
     }
@@ -76,6 +76,6 @@ fn deed(patch: &PatchLimits) -> Deed {
     let mut said: Vec<_> = rates.into_iter().filter_map(|(name, rate)| Some(set(name, rate?))).collect();
     said.extend(patch.one_at_a_time.map(|is_on| set("one-at-a-time", is_on.then_some("on"))));
     said.extend(patch.puzzle_bits.map(|bits| set("puzzle", bits)));
-    said.extend(patch.standing.iter().take(MAX_DEED_BYTES).map(|(sku, least)| set(&format!("standing {sku}"), *least)));
-    Deed::new("limit change", "", &said.join(", "))
+    said.extend(patch.standing.iter().take(MAX_ACTION_BYTES).map(|(sku, least)| set(&format!("standing {sku}"), *least)));
+    AuditAction::new("limit change", "", &said.join(", "))
 }

@@ -1,7 +1,7 @@
 //! Changes the replicated policy: each change is a step from the newest document to the next one.
 
 use holdfast_api::{AccessInfo, Limits, ProblemType};
-use holdfast_inventory::{self as core, CommandOutcome, Deed, SetPolicy};
+use holdfast_inventory::{self as core, AuditAction, CommandOutcome, SetPolicy};
 use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, PolicyError, PolicyRefusal, Root};
 use holdfast_raft::limits::RESTORE_LEAP_ENTRIES;
 
@@ -35,12 +35,12 @@ impl<P: Port> Caller<P> {
         Ok(self.document()?.1.limits())
     }
 
-    /// Takes `step` from the newest policy, and again from a newer one if another change was faster. The log of acts calls it `deed`.
+    /// Takes `step` from the newest policy, and again from a newer one if another change was faster. The log of acts calls it `action`.
     ///
     /// A node that requires keys writes mode `keys` with any change. So the cluster also asks for them on a node that lacks the setting.
     pub(crate) async fn change_policy<T>(
         &self,
-        deed: Deed,
+        action: AuditAction,
         step: impl Fn(&PolicyDoc, Option<&Root>) -> Result<(PolicyDoc, T), PolicyRefusal>,
     ) -> Result<Changed<T>, Reply> {
         // A node that is behind would refuse a key that was made elsewhere a moment ago, or find that there is nothing to change.
@@ -64,7 +64,7 @@ impl<P: Port> Caller<P> {
             if next == document {
                 return Ok(Changed { access: self.described(version, &document), given });
             }
-            if let Some(version) = self.set_policy(version, &next, &deed).await? {
+            if let Some(version) = self.set_policy(version, &next, &action).await? {
                 return Ok(Changed { access: self.described(version, &next), given });
             }
         }
@@ -86,12 +86,12 @@ impl<P: Port> Caller<P> {
     }
 
     /// Replaces the policy if it still has this version, and returns the next version. `None` if it has another one.
-    async fn set_policy(&self, if_version: u64, next: &PolicyDoc, deed: &Deed) -> Result<Option<u64>, Reply> {
+    async fn set_policy(&self, if_version: u64, next: &PolicyDoc, action: &AuditAction) -> Result<Option<u64>, Reply> {
         let bytes = next.write().map_err(|error| match error {
             PolicyError::TooLarge { .. } => full(ProblemType::Capacity, &capacities::POLICY),
             PolicyError::Unreadable(_) => Reply::internal(),
         })?;
-        let set = SetPolicy { if_version, bytes, deed: deed.clone() };
+        let set = SetPolicy { if_version, bytes, action: action.clone() };
         let command = set.by(self.author().unwrap_or_else(core::Who::anyone));
         self.reach(command.level().max(next.level())).await?;
         let (_, _, outcome) = self.port.operate(command).await.map_err(of_unavailable)?;

@@ -4,7 +4,7 @@
 //! is made up for before a new SKU gets the name, and with the next change of limits.
 
 use holdfast_api::{Limits, PatchLimits};
-use holdfast_inventory::{Deed, Inventory, SkuId};
+use holdfast_inventory::{AuditAction, Inventory, SkuId};
 use holdfast_node_access::{Identity, PolicyDoc, PolicyRefusal};
 
 use super::Caller;
@@ -23,8 +23,8 @@ impl<P: Port> Caller<P> {
     /// Drops the standing under this name, unless a SKU has the name.
     pub(crate) async fn drop_standing(&self, name: &str) -> Result<(), Reply> {
         if self.gate.policy.limits(&self.port).is_some_and(|limits| limits.standing.contains_key(name)) {
-            let deed = Deed::new("limit change", "", &format!("standing {name}=off"));
-            self.change_policy(deed, |policy, _| Ok((self.without_ended_skus(policy)?, ()))).await?;
+            let action = AuditAction::new("limit change", "", &format!("standing {name}=off"));
+            self.change_policy(action, |policy, _| Ok((self.without_ended_skus(policy)?, ()))).await?;
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{find, given, plain_order, presale, replace, reply, wishes};
+use super::{find, given, plain_order, presale, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::capacities;
 use crate::gate::{Admitted, Caller, Limited};
@@ -213,7 +213,7 @@ impl Accepted {
 /// The problem for a new order that was not accepted.
 pub(super) fn refused_purchase<P: Port>(app: &App<P>, purchase: &Purchase, answer: &Answer) -> Reply {
     match &purchase.named {
-        Ok(named) => wishes::explain(named, answer, purchase.terms.entitlement.explain(app, refused(app, answer))),
+        Ok(named) => seat_preferences::explain(named, answer, purchase.terms.entitlement.explain(app, refused(app, answer))),
         Err(unfit) => Reply::clone(unfit),
     }
 }
@@ -224,7 +224,7 @@ pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
         if let Refusal::UnknownSku { sku } = refusal
             && app.names.is_replaced(sku, || app.port.inventory())
         {
-            return wishes::replaced();
+            return seat_preferences::replaced();
         }
         let opens_at = |sku| app.port.inventory().sku(sku)?.settings.opens_at;
         let seat_name = |sku, seat| app.names.seating(sku, || app.port.inventory()).and_then(|it| it.plan.name(seat)).unwrap_or_default();

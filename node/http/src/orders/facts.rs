@@ -38,7 +38,7 @@ pub(super) fn of<P: Port>(
         note(&mut facts, status, Time(since.0));
         return Ok(facts);
     }
-    let events = app.port.orders().biography(order.at)?.map(|biography| biography.events).unwrap_or_default();
+    let events = app.port.orders().order_history(order.at)?.map(|order_history| order_history.events).unwrap_or_default();
     let mut last = status;
     for event in events.iter().filter(|event| event.place.0 <= index) {
         match event.change {

@@ -19,7 +19,7 @@ pub(super) async fn seats<P: Port>(
     asked: &OrderOptions,
 ) -> Result<Option<Seats>, Reply> {
     match given {
-        Given::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(wished(asked))),
+        Given::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(preferred(asked))),
         Given::NoSeats => Ok(None),
         Given::Seats(seats) => Ok(Some(seats)),
         // Boxed, because every waiting order would have the memory for it.
@@ -36,9 +36,14 @@ async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Sea
     Ok(Some(find_whole(caller, order).await.map_err(unknown)?.accepted_seats().into()))
 }
 
-fn wished(asked: &OrderOptions) -> Seats {
-    let wishes = asked.wishes().iter();
-    wishes
-        .map(|wish| Seated { sku: wish.sku, map: wish.sku, journey: wish.journey.unwrap_or(Journey::HALL), seats: wish.seats.clone() })
+fn preferred(asked: &OrderOptions) -> Seats {
+    let preferences = asked.seat_preferences().iter();
+    preferences
+        .map(|preference| Seated {
+            sku: preference.sku,
+            map: preference.sku,
+            journey: preference.journey.unwrap_or(Journey::HALL),
+            seats: preference.seats.clone(),
+        })
         .collect()
 }

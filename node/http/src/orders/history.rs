@@ -34,7 +34,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
         return Err(find::behind());
     }
     let reader = Arc::clone(caller);
-    let stored = find::blocking(move || reader.port.orders().biography(order)).await?;
+    let stored = find::blocking(move || reader.port.orders().order_history(order)).await?;
     if caller.is_dropped(order.index) {
         return Err(find::dropped(caller));
     }
@@ -60,6 +60,7 @@ fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {
     shown.payment = event.options.payment().map(str::to_owned);
     let link = |order: Option<OrderRef>| Some(app.seal().ok()?.token(order?));
     (shown.replaces, shown.replaced_by) = (link(event.options.replaces()), link(event.options.replaced_by()));
-    shown.by = event.act.as_ref().filter(|act| *act.deed.on == *id).map(|act| act.who.to_string());
+    shown.by =
+        event.audit_entry.as_ref().filter(|audit_entry| *audit_entry.action.on == *id).map(|audit_entry| audit_entry.who.to_string());
     shown
 }

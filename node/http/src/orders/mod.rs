@@ -32,9 +32,9 @@ mod replace;
 pub(crate) mod reply;
 mod results;
 mod search;
+mod seat_preferences;
 mod terms;
 pub(crate) mod transition;
-mod wishes;
 
 pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_lost};
 pub(crate) use reply::to_api;

@@ -161,7 +161,7 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions, seal: Option<&Seal
             | OrderOption::Presale(_)
             | OrderOption::Choices(_)
             | OrderOption::Forgotten { .. }
-            | OrderOption::SeatWish(_)
+            | OrderOption::SeatPreferences(_)
             | OrderOption::Seats(_)
             | OrderOption::SeatsBack(_)
             | OrderOption::PaymentHash(_)

@@ -5,7 +5,7 @@
 
 use axum::body::Body;
 use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
-use holdfast_inventory::{Line, Lines, Order, OrderOption, Part, Request, Seated, Transition, Wish};
+use holdfast_inventory::{Line, Lines, Order, OrderOption, Part, Request, SeatPreference, Seated, Transition};
 use http::HeaderMap;
 
 use super::ask::ANONYMOUS;
@@ -28,7 +28,7 @@ pub(crate) struct Returned {
 pub(super) struct Back {
     pub(super) lines: Lines,
     /// For each line that names its seats.
-    pub(super) wishes: Vec<Wish>,
+    pub(super) preferences: Vec<SeatPreference>,
     pub(super) named: NamedSeats,
 }
 
@@ -60,15 +60,15 @@ impl Returned {
 
     /// What it returns of this order.
     pub(super) fn of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Back, Reply> {
-        let mut back = Back { lines: self.lines_of(app, found)?, wishes: Vec::new(), named: NamedSeats::default() };
+        let mut back = Back { lines: self.lines_of(app, found)?, preferences: Vec::new(), named: NamedSeats::default() };
         for (place, line) in self.lines.iter().enumerate().filter(|(_, line)| !line.seats.is_empty()) {
             back.add_seats(app, found, &format!("/lines/{place}/seats"), line)?;
         }
-        for wish in &mut back.wishes {
-            if back.lines.iter().any(|line| line.sku == wish.sku && line.units as usize != wish.seats.len()) {
+        for preference in &mut back.preferences {
+            if back.lines.iter().any(|line| line.sku == preference.sku && line.units as usize != preference.seats.len()) {
                 return Err(Reply::malformed_at("/lines", "Lines with the same SKU must all name their seats, or none of them."));
             }
-            wish.seats.sort_unstable();
+            preference.seats.sort_unstable();
         }
         Ok(back)
     }
@@ -109,9 +109,11 @@ impl Back {
         if let Some(place) = seats.iter().position(|seat| !given.seats.contains(seat)) {
             return Err(seat_problems::not_own(&name, &line.seats[place], &format!("{at}/{place}")).at(found.index, found.stamp));
         }
-        match self.wishes.iter_mut().find(|wish| wish.sku == given.sku) {
-            Some(wish) => wish.seats.extend(seats),
-            None => self.wishes.push(Wish { sku: given.sku, journey: None, seats: seats.into_iter().collect(), apart: false }),
+        match self.preferences.iter_mut().find(|preference| preference.sku == given.sku) {
+            Some(preference) => preference.seats.extend(seats),
+            None => {
+                self.preferences.push(SeatPreference { sku: given.sku, journey: None, seats: seats.into_iter().collect(), apart: false });
+            }
         }
         Ok(())
     }
@@ -121,8 +123,8 @@ impl Back {
         let kept = |before: &Seated| {
             let mut kept = before.clone();
             let units = self.lines.iter().find(|line| line.sku == before.sku).map_or(0, |line| line.units as usize);
-            match self.wishes.iter().find(|wish| wish.sku == before.sku) {
-                Some(wish) => kept.seats.retain(|seat| !wish.seats.contains(seat)),
+            match self.preferences.iter().find(|preference| preference.sku == before.sku) {
+                Some(preference) => kept.seats.retain(|seat| !preference.seats.contains(seat)),
                 None => kept.seats.truncate(before.seats.len().saturating_sub(units)),
             }
             kept

@@ -15,7 +15,7 @@ use holdfast_inventory::{Answer, BuyerRequest, KeyHash, Line, Lines, OrderOption
 
 use super::find::{Found, find_whole};
 use super::terms::Terms;
-use super::{ask, wishes};
+use super::{ask, seat_preferences};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::port::Port;
@@ -27,14 +27,14 @@ use crate::request::seats::NamedSeats;
 pub(super) struct Purchase {
     key: Option<KeyHash>,
     pub(super) terms: Terms,
-    /// Its lines as they were written. Empty if none has a wish for seats.
+    /// Its lines as they were written. Empty if none has a seat preference.
     asked: Box<[NewLine<'static>]>,
-    /// An error: the wishes do not fit today's SKUs, but the key has an order, which the request may repeat.
+    /// An error: the seat preferences do not fit today's SKUs, but the key has an order, which the request may repeat.
     pub(super) named: Result<NamedSeats, Box<Reply>>,
 }
 
 impl Purchase {
-    /// Reads the wishes for seats, and builds the Desk's request. `lines` are the sums of the `asked` ones.
+    /// Reads the seat preferences, and builds the Desk's request. `lines` are the sums of the `asked` ones.
     pub(super) fn read<P: Port>(
         app: &App<P>,
         (key, buyer): (&str, &str),
@@ -42,7 +42,7 @@ impl Purchase {
         mut terms: Terms,
         apply_before: Stamp,
     ) -> Result<(Self, BuyerRequest), Reply> {
-        let named = wishes::read(app, asked, lines, &mut terms.options);
+        let named = seat_preferences::read(app, asked, lines, &mut terms.options);
         let ask = ask::order(app, key, buyer, lines.clone(), &terms, apply_before)?;
         let named = match named {
             Err(reply) if ask.key.is_none_or(|key| app.port.inventory().find_key(key).is_none()) => return Err(reply),
@@ -52,7 +52,7 @@ impl Purchase {
         Ok((Self { key: ask.key, terms, asked, named }, ask))
     }
 
-    /// Admits the order or refuses it. One whose wishes could not be read never goes to the Desk, which would pick any seats.
+    /// Admits the order or refuses it. One whose seat preferences could not be read never goes to the Desk, which would pick any seats.
     pub(super) fn admit<'a, P: Port>(
         &self,
         caller: &'a Caller<P>,
@@ -72,14 +72,16 @@ impl Purchase {
     pub(super) async fn find<P: Port>(&self, caller: &Caller<P>, buyer: &str, lines: &[Line]) -> Result<Option<Found>, Reply> {
         let Some(owned) = self.key.and_then(|key| caller.port.inventory().find_key(key)) else { return Ok(None) };
         let found = find_whole(caller, owned.order).await?;
-        let (accepted, mut wished) = (found.accepted_lines(), OrderOptions::NONE);
-        if by_name(caller, lines) != by_name(caller, accepted) || wishes::read(caller, &self.asked, accepted, &mut wished).is_err() {
+        let (accepted, mut preferred) = (found.accepted_lines(), OrderOptions::NONE);
+        if by_name(caller, lines) != by_name(caller, accepted)
+            || seat_preferences::read(caller, &self.asked, accepted, &mut preferred).is_err()
+        {
             return Ok(None);
         }
         // Nothing keeps the terms of the first request. But with the lines in their first order, its fingerprint shows them.
         let hashes = &caller.seal()?.hashes;
         let is_first = |terms: &Terms| terms.fingerprint(hashes, buyer, accepted) == owned.fingerprint;
-        let terms = self.terms.wishing(wished.wishes().to_vec());
+        let terms = self.terms.preferring(preferred.seat_preferences().to_vec());
         Ok((is_first(&terms) || spelled_otherwise(caller, &terms, &found).iter().any(is_first)).then_some(found))
     }
 }

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request, Wish};
+use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request, SeatPreference};
 
 use super::presale::Entitlement;
 use super::received::ReceivedOrder;
@@ -67,10 +67,10 @@ impl Terms {
         Self { options, ..*self }
     }
 
-    /// The same terms with these wishes for seats.
-    pub(super) fn wishing(&self, wishes: Vec<Wish>) -> Self {
-        let mut options = self.options.only(|option| !matches!(option, OrderOption::SeatWish(_)));
-        options.set_wishes(wishes);
+    /// The same terms with these seat preferences.
+    pub(super) fn preferring(&self, preferences: Vec<SeatPreference>) -> Self {
+        let mut options = self.options.only(|option| !matches!(option, OrderOption::SeatPreferences(_)));
+        options.set_seat_preferences(preferences);
         Self { options, ..*self }
     }
 

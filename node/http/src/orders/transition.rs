@@ -18,7 +18,7 @@ use http::HeaderMap;
 use super::find::{self, Found};
 use super::part::{self, Back, Returned, rest};
 use super::payment::Notice;
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, replace, reply, wishes};
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -224,7 +224,7 @@ pub(super) async fn prepare<'s, P: Port>(
     let request = match part.zip(returned.as_ref()) {
         None => step.request(transition),
         Some((part, back)) => {
-            options.set_wishes(back.wishes.iter().cloned());
+            options.set_seat_preferences(back.preferences.iter().cloned());
             part.request(step, transition, back.lines.clone())
         }
     };
@@ -353,7 +353,7 @@ pub(super) async fn settled<P: Port>(
         other => other,
     };
     let named = returned.map(|back| back.named).unwrap_or_default();
-    Err(deadline.explain(wishes::explain(&named, &answer, create::refused(caller, &answer))))
+    Err(deadline.explain(seat_preferences::explain(&named, &answer, create::refused(caller, &answer))))
 }
 
 /// The options that the answer to a step has. An erased order keeps only its links.

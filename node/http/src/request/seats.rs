@@ -1,6 +1,6 @@
 //! Reads the names of seats and stops in a request. The state knows both by their numbers.
 
-use holdfast_inventory::{Journey, MAX_SEAT_NAME_BYTES, Seat, Seating, SkuId, WishError};
+use holdfast_inventory::{Journey, MAX_SEAT_NAME_BYTES, Seat, SeatPreferenceError, Seating, SkuId};
 
 use super::text::normalized;
 use crate::reply::{Reply, seat_problems};
@@ -26,7 +26,7 @@ impl Ends<'_> {
         let (from, to) = (self.from.map(normalized), self.to.map(normalized));
         let (from, to) = (from.as_deref(), to.as_deref());
         seating.journey(from, to).map_err(|error| {
-            if let WishError::UnknownStop(name) = error {
+            if let SeatPreferenceError::UnknownStop(name) = error {
                 let pointer = format!("{at}/{}", if from == Some(&*name) { "from" } else { "to" });
                 return not_a_name(&pointer, &name)
                     .unwrap_or_else(|| seat_problems::unknown_stop(sku, &name, seating.is_train(), &pointer));

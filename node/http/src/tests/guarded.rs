@@ -5,7 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use holdfast_api::{NewKey, PatchAccess};
-use holdfast_inventory::{Deed, Level, SetPolicy, Who};
+use holdfast_inventory::{AuditAction, Level, SetPolicy, Who};
 use holdfast_node_access::{Mode, PolicyDoc, Role, Root};
 use http::{HeaderValue, Request};
 use sha2::Sha256;
@@ -60,7 +60,7 @@ impl Guarded {
 
     /// Replaces the policy as another node would.
     pub(super) fn set(&self, if_version: u64, policy: &PolicyDoc) {
-        let set = SetPolicy { if_version, bytes: policy.write().unwrap(), deed: Deed::new("access change", "", "") };
+        let set = SetPolicy { if_version, bytes: policy.write().unwrap(), action: AuditAction::new("access change", "", "") };
         self.shop.node.command(set.by(Who::new("elsewhere")));
     }
 

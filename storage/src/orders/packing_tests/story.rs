@@ -1,8 +1,8 @@
 //! A seeded random history with every kind of key, and a way to collect the results of every kind of read from a log.
 
 use holdfast_inventory::{
-    Act, ActResult, BuyerHash, Deed, Event, EventKind, KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp,
-    Status, Who, reference_hash,
+    AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderOption,
+    OrderRef, SkuId, Stamp, Status, Who, reference_hash,
 };
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
@@ -52,10 +52,10 @@ impl Teller {
                 vec![EventKind::Reduced { order, returned: Lines::new(), left, status: Status::Confirmed, content: None }]
             }
             5 | 6 => self.heads[buyer].take().map(|latest| EventKind::BuyerForgotten { buyer: hash(buyer), latest }).into_iter().collect(),
-            7 => vec![EventKind::Acted(Box::new(Act {
+            7 => vec![EventKind::Acted(Box::new(AuditEntry {
                 who: Who::anyone(),
-                deed: Deed::new("sku close", "tee", ""),
-                result: ActResult::Done,
+                action: AuditAction::new("sku close", "tee", ""),
+                result: AuditResult::Done,
             }))],
             _ => self.order(at, buyer),
         }
@@ -127,8 +127,8 @@ impl Story {
         let by_reference = (0..BUYERS).map(|buyer| Query { reference: Some(name(buyer)), ..all.clone() });
         let by_sku = [0, SKUS].map(|sku| Query { skus: vec![SkuId(sku)], ..all.clone() });
         let mut reads: Vec<String> = by_buyer.chain(by_reference).chain(by_sku).map(|query| format!("{:?}", log.list(&query))).collect();
-        reads.extend(self.orders_of(1).into_iter().map(|order| format!("{:?}", log.biography(order))));
-        reads.push(format!("{:?}", log.acts(None, LIST_MAX, &[])));
+        reads.extend(self.orders_of(1).into_iter().map(|order| format!("{:?}", log.order_history(order))));
+        reads.push(format!("{:?}", log.audit_entries(None, LIST_MAX, &[])));
         reads.push(format!("{:?}", log.pages((LogIndex(1), 0), LogIndex(last), usize::MAX)));
         reads
     }

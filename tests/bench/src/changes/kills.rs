@@ -28,7 +28,7 @@ const ADMITTED: &str = "this node is admitted to the cluster";
 
 /// A change of a member that is no founder, so that a majority is left without the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Act {
+enum MemberAction {
     Join,
     Promote,
     Demote,
@@ -38,7 +38,15 @@ enum Act {
     Remove,
 }
 
-const ACTS: [Act; 7] = [Act::Join, Act::Promote, Act::Demote, Act::Weigh, Act::Drain, Act::Replace, Act::Remove];
+const MEMBER_ACTIONS: [MemberAction; 7] = [
+    MemberAction::Join,
+    MemberAction::Promote,
+    MemberAction::Demote,
+    MemberAction::Weigh,
+    MemberAction::Drain,
+    MemberAction::Replace,
+    MemberAction::Remove,
+];
 
 /// When the leader is killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,7 +84,7 @@ pub(super) async fn run(turn: &Turn, plan: &ChangesPlan) -> Result<Table> {
 
 impl Kills {
     async fn all(&mut self, all_moments: bool) -> Result<()> {
-        for act in ACTS {
+        for act in MEMBER_ACTIONS {
             let moments = [KillPoint::Asked, KillPoint::Accepted].into_iter().chain((1..).map(KillPoint::Step));
             for moment in moments.skip(usize::from(!all_moments)) {
                 let happened = self.kill(act, moment).await.with_context(|| format!("{act:?}, leader killed at {moment:?}"))?;
@@ -89,7 +97,7 @@ impl Kills {
     }
 
     /// Whether the change had such a moment.
-    async fn kill(&mut self, act: Act, moment: KillPoint) -> Result<bool> {
+    async fn kill(&mut self, act: MemberAction, moment: KillPoint) -> Result<bool> {
         let old = self.prepare(act).await?;
         let leader = self.founder_leads().await?;
         let mut steps = Steps::from_now_on(&self.site.cluster.log(leader))?;
@@ -131,8 +139,8 @@ impl Kills {
     }
 
     /// Makes the guest what the change needs, and returns it.
-    async fn prepare(&mut self, act: Act) -> Result<Option<u64>> {
-        if act == Act::Join {
+    async fn prepare(&mut self, act: MemberAction) -> Result<Option<u64>> {
+        if act == MemberAction::Join {
             if let Some(guest) = self.guest.take() {
                 members::change(&self.site.cluster, guest, Wanted::Gone).await?;
                 self.gone(guest).await?;
@@ -144,9 +152,9 @@ impl Kills {
             None => self.invite().await?,
         };
         let wish = match act {
-            Act::Promote => Wanted::Vote(false),
-            Act::Demote | Act::Replace | Act::Remove => Wanted::Vote(true),
-            Act::Join | Act::Weigh | Act::Drain => Wanted::Drained(false),
+            MemberAction::Promote => Wanted::Vote(false),
+            MemberAction::Demote | MemberAction::Replace | MemberAction::Remove => Wanted::Vote(true),
+            MemberAction::Join | MemberAction::Weigh | MemberAction::Drain => Wanted::Drained(false),
         };
         members::change(&self.site.cluster, guest, wish).await?;
         Ok(Some(guest))
@@ -174,9 +182,9 @@ impl Kills {
     }
 
     /// Asks for the change, at a founder that does not lead. Returns whose state shows that it is complete, and the request.
-    fn begin(&mut self, act: Act, old: Option<u64>, leader: u64) -> Result<(u64, Wanted, JoinHandle<Result<()>>)> {
+    fn begin(&mut self, act: MemberAction, old: Option<u64>, leader: u64) -> Result<(u64, Wanted, JoinHandle<Result<()>>)> {
         let cluster = &mut self.site.cluster;
-        if matches!(act, Act::Join | Act::Replace) {
+        if matches!(act, MemberAction::Join | MemberAction::Replace) {
             let node = cluster.add()?;
             let old = old.map(|old| old.to_string());
             let more: Vec<&str> = old.as_ref().map_or_else(Vec::new, |old| vec!["--replace", old]);
@@ -185,29 +193,31 @@ impl Kills {
         }
         let node = old.context("there is no guest")?;
         let wish = match act {
-            Act::Promote => Wanted::Vote(true),
-            Act::Demote => Wanted::Vote(false),
-            Act::Drain => Wanted::Drained(true),
-            Act::Remove => Wanted::Gone,
+            MemberAction::Promote => Wanted::Vote(true),
+            MemberAction::Demote => Wanted::Vote(false),
+            MemberAction::Drain => Wanted::Drained(true),
+            MemberAction::Remove => Wanted::Gone,
             // Another one each time.
-            Act::Weigh | Act::Join | Act::Replace => Wanted::Weight(if self.count.is_multiple_of(2) { 2 } else { 3 }),
+            MemberAction::Weigh | MemberAction::Join | MemberAction::Replace => {
+                Wanted::Weight(if self.count.is_multiple_of(2) { 2 } else { 3 })
+            }
         };
         let by = (1..=FOUNDERS).find(|id| *id != leader).context("no other founder")?;
         Ok((node, wish, tokio::spawn(members::ask(cluster.admin(by), node, wish))))
     }
 
     /// Notes who is the guest now, and sends the buyers to the nodes that sell.
-    async fn finish(&mut self, act: Act, old: Option<u64>, node: u64) -> Result<()> {
+    async fn finish(&mut self, act: MemberAction, old: Option<u64>, node: u64) -> Result<()> {
         match act {
-            Act::Join | Act::Replace => {
+            MemberAction::Join | MemberAction::Replace => {
                 self.site.cluster.ready(node).await?;
                 self.guest = Some(node);
             }
-            Act::Remove => self.guest = None,
-            Act::Promote | Act::Demote | Act::Weigh | Act::Drain => {}
+            MemberAction::Remove => self.guest = None,
+            MemberAction::Promote | MemberAction::Demote | MemberAction::Weigh | MemberAction::Drain => {}
         }
-        let drained = (act == Act::Drain).then_some(node);
-        if let Some(old) = old.filter(|_| matches!(act, Act::Replace | Act::Remove)) {
+        let drained = (act == MemberAction::Drain).then_some(node);
+        if let Some(old) = old.filter(|_| matches!(act, MemberAction::Replace | MemberAction::Remove)) {
             self.gone(old).await?;
         }
         self.site.list_all_but(drained.as_slice());

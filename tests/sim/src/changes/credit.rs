@@ -26,7 +26,7 @@ impl Ledger {
         let (shop, old_seats) = (self.offers.at(index), attempt.options.seats().to_vec());
         let old = attempt.content.as_ref().map_or_else(Vec::new, |content| shop.implied(&content.lines));
         let mut house = Vec::new();
-        for wish in terms.options.wishes().iter().filter(|_| terms.options.is_house()) {
+        for wish in terms.options.seat_preferences().iter().filter(|_| terms.options.is_house()) {
             let Some(map) = self.maps.on_path(shop, wish.sku) else { continue };
             let is_own = |seat: &_| old_seats.iter().any(|own| own.map == map && own.seats.contains(seat));
             let seats: SeatList = wish.seats.iter().copied().filter(|seat| !is_own(seat)).collect();

@@ -112,7 +112,11 @@ impl World {
         let mut terms = if !confirm && self.random.chance(250) { self.own_terms() } else { Terms { confirm, ..Terms::default() } };
         let is_house = terms.confirm && self.plan.has_seats() && self.random.chance(200);
         let names_own = is_house || self.random.chance(400);
-        terms.options.set_wishes(if names_own { self.named_wishes(&lines, Some(old), is_house) } else { self.seat_wishes(&lines) });
+        terms.options.set_seat_preferences(if names_own {
+            self.named_seat_preferences(&lines, Some(old), is_house)
+        } else {
+            self.draw_seat_preferences(&lines)
+        });
         terms.options.set(OrderOption::Replaces(old));
         terms.options.extend(is_house.then_some(OrderOption::House));
         terms.options.extend((terms.confirm && self.random.chance(200)).then_some(OrderOption::WriteOff));
@@ -123,7 +127,11 @@ impl World {
         let lines =
             if self.random.chance(600) { Lines::from_slice(&[Line { sku: self.any_goods(), units: 1 }]) } else { self.some_lines() };
         let mut options = OrderOptions::from(OrderOption::House);
-        options.set_wishes(if self.random.chance(850) { self.named_wishes(&lines, None, true) } else { self.seat_wishes(&lines) });
+        options.set_seat_preferences(if self.random.chance(850) {
+            self.named_seat_preferences(&lines, None, true)
+        } else {
+            self.draw_seat_preferences(&lines)
+        });
         let (key, buyer) = (format!("key-{}", self.intents.len()), format!("buyer-{}", self.random.below(self.plan.buyers)));
         self.tally.did(Operation::SellHouse);
         self.intend(Wish::Order { key, buyer, lines, terms: Terms { confirm: true, options } });

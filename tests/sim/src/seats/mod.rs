@@ -15,7 +15,7 @@ mod plan;
 mod record;
 mod refusals;
 
-use holdfast_inventory::{Block, Command, Journey, Line, OperatorCommand, OrderRef, Seat, SeatList, SkuId, Wish as SeatWish};
+use holdfast_inventory::{Block, Command, Journey, Line, OperatorCommand, OrderRef, Seat, SeatList, SeatPreference, SkuId};
 
 use self::grid::Owner;
 pub(super) use self::grid::together;
@@ -29,13 +29,13 @@ const NO_SEAT: Seat = Seat(1_000);
 
 impl World {
     /// What the lines of an order ask of their maps: the best seats, also apart, or chosen ones. Now and then a wish is wrong.
-    pub(super) fn seat_wishes(&mut self, lines: &[Line]) -> Vec<SeatWish> {
+    pub(super) fn draw_seat_preferences(&mut self, lines: &[Line]) -> Vec<SeatPreference> {
         if !self.plan.has_seats() {
             return Vec::new();
         }
         let (chooses, apart) = self.random.one([(false, false), (false, false), (false, true), (true, false), (true, false)]);
         let stops = [(); 2].map(|()| self.random.one([0, 1, 2, 3, 4, 5]));
-        let mut wishes: Vec<SeatWish> = Vec::new();
+        let mut wishes: Vec<SeatPreference> = Vec::new();
         for line in lines {
             let Some(map) = self.ledger.maps.on_path(self.shop(), line.sku) else { continue };
             let (grid, mut seats) = (self.ledger.maps.now(map), SeatList::new());
@@ -48,20 +48,25 @@ impl World {
                 seats = some_of(&mut self.random, among, line.units as usize);
             }
             if chooses || apart || journey != grid.route {
-                wishes.push(SeatWish { sku: line.sku, journey: Some(journey).filter(|journey| *journey != grid.route), seats, apart });
+                wishes.push(SeatPreference {
+                    sku: line.sku,
+                    journey: Some(journey).filter(|journey| *journey != grid.route),
+                    seats,
+                    apart,
+                });
             }
         }
         if self.random.chance(80) {
             wishes.retain(|wish| wish.sku != lines[0].sku);
-            wishes.push(wrong_wish(&mut self.random, lines[0]));
+            wishes.push(wrong_seat_preference(&mut self.random, lines[0]));
         }
         wishes
     }
 
     /// Wishes that name the seats of an `old` order and its journey, and further ones: blocked ones for the `house`, or else free ones.
     /// Now and then one is any seat.
-    pub(super) fn named_wishes(&mut self, lines: &[Line], old: Option<OrderRef>, house: bool) -> Vec<SeatWish> {
-        let (maps, mut wishes) = (&self.ledger.maps, Vec::<SeatWish>::new());
+    pub(super) fn named_seat_preferences(&mut self, lines: &[Line], old: Option<OrderRef>, house: bool) -> Vec<SeatPreference> {
+        let (maps, mut wishes) = (&self.ledger.maps, Vec::<SeatPreference>::new());
         let (had, shop) =
             (old.map_or(&[][..], |old| maps.seats_at(old, self.head.last_index())), self.ledger.offers.at(self.head.last_index()));
         for line in lines {
@@ -78,13 +83,18 @@ impl World {
             }
             among.retain(|seat| !wishes.iter().any(|wish| wish.seats.contains(seat)));
             let seats = some_of(&mut self.random, among, line.units as usize);
-            wishes.push(SeatWish { sku: line.sku, journey: Some(journey).filter(|journey| *journey != grid.route), seats, apart: false });
+            wishes.push(SeatPreference {
+                sku: line.sku,
+                journey: Some(journey).filter(|journey| *journey != grid.route),
+                seats,
+                apart: false,
+            });
         }
         wishes
     }
 
     /// The seats that a partial return names. Now and then one is a stranger's, or is named twice.
-    pub(super) fn seats_to_return(&mut self, order: OrderRef, lines: &[Line]) -> Vec<SeatWish> {
+    pub(super) fn seats_to_return(&mut self, order: OrderRef, lines: &[Line]) -> Vec<SeatPreference> {
         let mut wishes = Vec::new();
         for seated in self.ledger.maps.seats_at(order, self.head.last_index()) {
             let Some(line) = lines.iter().find(|line| line.sku == seated.sku).filter(|_| self.random.chance(600)) else { continue };
@@ -95,7 +105,7 @@ impl World {
                 seats.extend(self.random.pick(&all));
                 seats.sort_unstable();
             }
-            wishes.push(SeatWish { sku: line.sku, journey: None, seats, apart: false });
+            wishes.push(SeatPreference { sku: line.sku, journey: None, seats, apart: false });
         }
         wishes
     }
@@ -137,8 +147,8 @@ fn some_of(random: &mut Random, mut among: Vec<Seat>, count: usize) -> SeatList 
 }
 
 /// A wish that decodes and is wrong. Most often it names one seat for all units, which is right only for a single unit.
-fn wrong_wish(random: &mut Random, line: Line) -> SeatWish {
-    let mut wish = SeatWish { sku: line.sku, journey: None, seats: SeatList::new(), apart: false };
+fn wrong_seat_preference(random: &mut Random, line: Line) -> SeatPreference {
+    let mut wish = SeatPreference { sku: line.sku, journey: None, seats: SeatList::new(), apart: false };
     match random.below(7) {
         0 => wish.journey = Some(Journey { from: 1, to: random.one([0, 1, 9]) }),
         1 => wish.seats = (1..line.units).map(Seat).chain([NO_SEAT]).collect(),

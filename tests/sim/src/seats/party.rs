@@ -1,6 +1,6 @@
 //! What the lines of an order ask of one map, and the seats that they must get.
 
-use holdfast_inventory::{Journey, Line, MAX_PARTY, Refusal, Seat, SeatRefusal, Seated, SkuId, Wish as SeatWish};
+use holdfast_inventory::{Journey, Line, MAX_PARTY, Refusal, Seat, SeatPreference, SeatRefusal, Seated, SkuId};
 
 use super::grid::{Grid, Owner};
 use super::record::Maps;
@@ -21,7 +21,7 @@ pub(super) struct Party {
 }
 
 impl Maps {
-    pub(super) fn party(&self, shop: Shop<'_>, map: SkuId, lines: &[Line], wishes: &[SeatWish]) -> Party {
+    pub(super) fn party(&self, shop: Shop<'_>, map: SkuId, lines: &[Line], wishes: &[SeatPreference]) -> Party {
         let (grid, mut first) = (self.now(map), None);
         let mut party =
             Party { units: 0, journey: grid.route, apart: false, sits_close: self.sits_close, chosen: Vec::new(), flaws: Vec::new() };
@@ -47,7 +47,7 @@ impl Maps {
     }
 
     /// The seats that a new order must get now. None if it must be refused.
-    pub(super) fn due(&self, shop: Shop<'_>, lines: &[Line], wishes: &[SeatWish]) -> Option<Vec<Seated>> {
+    pub(super) fn due(&self, shop: Shop<'_>, lines: &[Line], wishes: &[SeatPreference]) -> Option<Vec<Seated>> {
         let mut due: Vec<Seated> = Vec::new();
         for &Line { sku, units } in lines {
             let Some(map) = self.on_path(shop, sku) else { continue };

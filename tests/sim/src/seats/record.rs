@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use holdfast_inventory::{
     Applied, Block, Command, CommandOutcome, EventKind, Inventory, Journey, Level, Line, LogIndex, MapRefusal, Mode, OperatorCommand,
-    Order, OrderRef, Seat, SeatList, Seated, SkuDone, SkuId, SkuRefusal, Status, Wish as SeatWish, seats_behind,
+    Order, OrderRef, Seat, SeatList, SeatPreference, Seated, SkuDone, SkuId, SkuRefusal, Status, seats_behind,
 };
 
 use super::grid::{Grid, Owner};
@@ -97,7 +97,7 @@ impl Maps {
         Ok(())
     }
 
-    fn accept(&mut self, (order, status): (&Order, Status), told: &[Seated], wishes: &[SeatWish], shop: Shop<'_>) -> Checked {
+    fn accept(&mut self, (order, status): (&Order, Status), told: &[Seated], wishes: &[SeatPreference], shop: Shop<'_>) -> Checked {
         let (due, owner) = (self.due(shop, &order.lines, wishes), Owner::of(order.at, status));
         told.iter().try_for_each(|seated| self.pass(order.at.index, seated, (Owner::Nobody, owner)))?;
         hold!(BestSeats, due.as_deref() == Some(told), "{order:?} with {wishes:?} gets {told:?}, not {due:?}");
@@ -118,7 +118,13 @@ impl Maps {
     }
 
     /// `told`: the seats that the order keeps and those that go back, by its event.
-    fn reduce(&mut self, index: LogIndex, order: OrderRef, told: [&[Seated]; 2], (returned, wishes): (&[Line], &[SeatWish])) -> Checked {
+    fn reduce(
+        &mut self,
+        index: LogIndex,
+        order: OrderRef,
+        told: [&[Seated]; 2],
+        (returned, wishes): (&[Line], &[SeatPreference]),
+    ) -> Checked {
         let Some(life) = self.orders.get_mut(&order) else { return Ok(()) };
         let (had, mut kept, mut back) = (&life.seats[life.seats.len() - 1].1, Vec::<Seated>::new(), Vec::<Seated>::new());
         for seated in had {
@@ -192,7 +198,7 @@ impl Maps {
     }
 
     /// Counts the ways in which a new order got its seats.
-    fn see(&self, order: &Order, told: &[Seated], wishes: &[SeatWish], tally: &mut Tally) {
+    fn see(&self, order: &Order, told: &[Seated], wishes: &[SeatPreference], tally: &mut Tally) {
         for seated in told {
             let (grid, seats) = (self.now(seated.map), &seated.seats);
             let is_chosen = wishes.iter().any(|wish| wish.sku == seated.sku && !wish.seats.is_empty());

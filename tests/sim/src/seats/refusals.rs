@@ -1,6 +1,6 @@
 //! Checks that a refusal by a map is true at its index, and that a Desk refuses without the log what no map can seat.
 
-use holdfast_inventory::{Line, LogIndex, Refusal, SeatRefusal, Seated, SkuId, Wish as SeatWish};
+use holdfast_inventory::{Line, LogIndex, Refusal, SeatPreference, SeatRefusal, Seated, SkuId};
 
 use super::grid::{Grid, Owner};
 use crate::history::{Attempt, Wish};
@@ -77,7 +77,7 @@ impl Court<'_> {
 }
 
 /// Whether a partial return names seats so wrongly. It carries those that its order has.
-fn is_wrong_return(attempt: &Attempt, lines: &[Line], wish: &SeatWish, (map, why): (SkuId, SeatRefusal)) -> bool {
+fn is_wrong_return(attempt: &Attempt, lines: &[Line], wish: &SeatPreference, (map, why): (SkuId, SeatRefusal)) -> bool {
     let Some(own) = attempt.options.seats().iter().find(|seated| (seated.sku, seated.map) == (wish.sku, map)) else { return false };
     match why {
         SeatRefusal::NotOwn(seat) => wish.seats.contains(&seat) && !own.seats.contains(&seat),

@@ -11,8 +11,8 @@ use crate::{CommandOutcome, MemberRefusal, SkuRefusal, UpkeepRefusal};
 /// Longest name of an author, in bytes.
 pub const MAX_WHO_BYTES: usize = 64;
 
-/// Maximum length of each text in a [`Deed`], in bytes, so that an audit entry fits into one page of the order log.
-pub const MAX_DEED_BYTES: usize = 1_000;
+/// Maximum length of each text in an [`AuditAction`], in bytes, so that an audit entry fits into one page of the order log.
+pub const MAX_ACTION_BYTES: usize = 1_000;
 
 /// The name of the caller who issued a command. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ impl fmt::Display for Who {
 /// The description of an operator's command in the audit log, in the words of the command line. The serialized layout is frozen: never
 /// add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Deed {
+pub struct AuditAction {
     /// The command, such as `sku adjust`.
     pub what: Box<str>,
     /// The SKU, member or key that the command affects; empty if there is none.
@@ -53,16 +53,16 @@ pub struct Deed {
     pub detail: Box<str>,
 }
 
-impl Deed {
-    /// Creates a description, with each text truncated to [`MAX_DEED_BYTES`].
+impl AuditAction {
+    /// Creates a description, with each text truncated to [`MAX_ACTION_BYTES`].
     pub fn new(what: &str, on: &str, detail: &str) -> Self {
-        let [what, on, detail] = [what, on, detail].map(|text| cut(text, MAX_DEED_BYTES));
+        let [what, on, detail] = [what, on, detail].map(|text| cut(text, MAX_ACTION_BYTES));
         Self { what, on, detail }
     }
 }
 
 /// Formats the description as one line, such as `sku adjust tee: -5, broken`.
-impl fmt::Display for Deed {
+impl fmt::Display for AuditAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.what)?;
         if !self.on.is_empty() {
@@ -79,29 +79,29 @@ fn cut(text: &str, most: usize) -> Box<str> {
 /// An audit entry: an operator's command that was applied, with its author and result. The serialized layout is frozen: never add a
 /// field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Act {
+pub struct AuditEntry {
     /// The operator who issued the command.
     pub who: Who,
     /// The description of the command.
-    pub deed: Deed,
+    pub action: AuditAction,
     /// Whether the command was carried out, changed nothing, or was refused.
-    pub result: ActResult,
+    pub result: AuditResult,
 }
 
 /// The result of a command, as the audit log records it. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ActResult {
+pub enum AuditResult {
     /// The command was carried out.
     Done,
     /// The command changed nothing: the state was already as requested, or the command repeats an earlier one.
     Unchanged,
     /// The command was refused for this reason.
-    Refused(ActRefusal),
+    Refused(AuditRefusal),
 }
 
 /// Why an audited command was refused. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
-pub enum ActRefusal {
+pub enum AuditRefusal {
     /// A command on a SKU was refused.
     #[error(transparent)]
     Sku(SkuRefusal),
@@ -116,14 +116,14 @@ pub enum ActRefusal {
     Upkeep(UpkeepRefusal),
 }
 
-impl ActResult {
+impl AuditResult {
     /// Converts a command's outcome into the result for the audit log. `is_so` means that the state was already as requested.
     pub(crate) fn of(outcome: &CommandOutcome, is_so: bool) -> Self {
         match outcome {
-            CommandOutcome::Sku(Err(refusal)) => Self::Refused(ActRefusal::Sku(*refusal)),
-            CommandOutcome::Member(Err(refusal)) => Self::Refused(ActRefusal::Member(*refusal)),
-            CommandOutcome::Policy(Err(refusal)) => Self::Refused(ActRefusal::Policy(*refusal)),
-            CommandOutcome::Upkeep(Err(refusal)) => Self::Refused(ActRefusal::Upkeep(*refusal)),
+            CommandOutcome::Sku(Err(refusal)) => Self::Refused(AuditRefusal::Sku(*refusal)),
+            CommandOutcome::Member(Err(refusal)) => Self::Refused(AuditRefusal::Member(*refusal)),
+            CommandOutcome::Policy(Err(refusal)) => Self::Refused(AuditRefusal::Policy(*refusal)),
+            CommandOutcome::Upkeep(Err(refusal)) => Self::Refused(AuditRefusal::Upkeep(*refusal)),
             CommandOutcome::Upkeep(Ok(done)) if !done.changed => Self::Unchanged,
             CommandOutcome::Sku(Ok(done)) if done.replayed => Self::Unchanged,
             CommandOutcome::Member(Ok(done)) if !done.changed => Self::Unchanged,
@@ -133,7 +133,7 @@ impl ActResult {
     }
 
     /// The reason for the refusal, or `None` if the command was not refused.
-    pub fn refusal(self) -> Option<ActRefusal> {
+    pub fn refusal(self) -> Option<AuditRefusal> {
         match self {
             Self::Refused(refusal) => Some(refusal),
             Self::Done | Self::Unchanged => None,
@@ -149,6 +149,6 @@ mod tests {
     fn long_texts_are_cut_between_characters() {
         let name = format!("{}é", "x".repeat(MAX_WHO_BYTES - 1));
         assert_eq!(Who::new(&name).as_str(), "x".repeat(MAX_WHO_BYTES - 1));
-        assert_eq!(Deed::new("a", &"é".repeat(MAX_DEED_BYTES), "").on.len(), MAX_DEED_BYTES);
+        assert_eq!(AuditAction::new("a", &"é".repeat(MAX_ACTION_BYTES), "").on.len(), MAX_ACTION_BYTES);
     }
 }

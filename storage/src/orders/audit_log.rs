@@ -9,40 +9,45 @@
 
 use std::io;
 
-use holdfast_inventory::{Act, EventKind, LogIndex, Stamp};
+use holdfast_inventory::{AuditEntry, EventKind, LogIndex, Stamp};
 
 use super::core::OrderCore;
-use super::keys::{act_key, place_of};
+use super::keys::{audit_key, place_of};
 use super::log_position::{END, FIRST, LogPosition, Missing};
 use crate::limits::LIST_MAX;
 
 /// An audit entry, as read from the order log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoredAct {
+pub struct StoredAuditEntry {
     /// Index of the Raft entry that holds the operator's command. Pass it as `before` to get the next page of the list.
     pub index: LogIndex,
     /// Cluster time of that Raft entry.
     pub stamp: Stamp,
     /// The audit entry: who asked for which change, and with what result.
-    pub act: Act,
+    pub audit_entry: AuditEntry,
 }
 
 impl OrderCore {
-    pub(crate) fn acts(&self, before: Option<LogIndex>, limit: usize, lost: &[Missing]) -> io::Result<Option<Vec<StoredAct>>> {
+    pub(crate) fn audit_entries(
+        &self,
+        before: Option<LogIndex>,
+        limit: usize,
+        lost: &[Missing],
+    ) -> io::Result<Option<Vec<StoredAuditEntry>>> {
         let mut end = before.map_or(END, |before| (before, 0));
         // Read the missing ranges before the pages. A fetched page is stored before its range stops being missing, so this order skips no
         // page.
         let from = self.known_from(end, lost);
-        let mut acts = Vec::new();
-        while let Some((key, _)) = self.last_in(&act_key(from), &act_key(end))? {
+        let mut audit_entries = Vec::new();
+        while let Some((key, _)) = self.last_in(&audit_key(from), &audit_key(end))? {
             let next = place_of(&key)?;
-            if acts.len() >= limit.clamp(1, LIST_MAX) && next.0 < end.0 {
+            if audit_entries.len() >= limit.clamp(1, LIST_MAX) && next.0 < end.0 {
                 break;
             }
             end = next;
-            acts.push(self.act(end)?);
+            audit_entries.push(self.audit_entry(end)?);
         }
-        Ok((!acts.is_empty() || from == self.begin()).then_some(acts))
+        Ok((!audit_entries.is_empty() || from == self.begin()).then_some(audit_entries))
     }
 
     /// The log position after the last missing range that lies before `end` and is not `lost`. Without such a range, the start of history.
@@ -52,8 +57,9 @@ impl OrderCore {
         missing.map_or((memtable.begin, 0), Missing::end)
     }
 
-    fn act(&self, at: LogPosition) -> io::Result<StoredAct> {
-        let (act, stamp) = self.event_at(at, |kind| if let EventKind::Acted(act) = kind { Some(*act) } else { None })?;
-        Ok(StoredAct { index: at.0, stamp, act })
+    fn audit_entry(&self, at: LogPosition) -> io::Result<StoredAuditEntry> {
+        let (audit_entry, stamp) =
+            self.event_at(at, |kind| if let EventKind::Acted(audit_entry) = kind { Some(*audit_entry) } else { None })?;
+        Ok(StoredAuditEntry { index: at.0, stamp, audit_entry })
     }
 }

@@ -1,11 +1,11 @@
 //! What the lines of a new order say about seats and journeys, as the state takes it: by numbers, sorted, and without defaults.
 //!
-//! So a retry has the same fingerprint however it spells its wishes. The log judges them again; only here can a problem point at a field.
-//! An order without a wish needs none of this: `apply` gives it the best seats for the whole route.
+//! So a retry has the same fingerprint however it spells its seat preferences. The log judges them again; only here can a problem point at
+//! a field. An order without a seat preference needs none of this: `apply` gives it the best seats for the whole route.
 
 use holdfast_api::limits::MAX_PARTY_SEATS;
 use holdfast_api::{NewLine, ProblemType};
-use holdfast_inventory::{Answer, Journey, Line, OrderOptions, Refusal, SeatRefusal, SkuId, Wish};
+use holdfast_inventory::{Answer, Journey, Line, OrderOptions, Refusal, SeatPreference, SeatRefusal, SkuId};
 
 use crate::app::App;
 use crate::port::Port;
@@ -21,7 +21,7 @@ struct Share {
     seats: usize,
 }
 
-/// Adds the wishes of an order to its options. `lines` are the sums of the `asked` ones, whose form was checked.
+/// Adds the seat preferences of an order to its options. `lines` are the sums of the `asked` ones, whose form was checked.
 pub(super) fn read<P: Port>(app: &App<P>, asked: &[NewLine<'_>], lines: &[Line], options: &mut OrderOptions) -> Result<NamedSeats, Reply> {
     let mut reader = Reader::default();
     if !asked.iter().any(NewLine::has_wish) {
@@ -33,7 +33,7 @@ pub(super) fn read<P: Port>(app: &App<P>, asked: &[NewLine<'_>], lines: &[Line],
         let sku = known.iter().position(|known| *known == name).map(|found| lines[found].sku).ok_or_else(Reply::internal)?;
         reader.add(app, &format!("/lines/{place}"), line, sku).map_err(|reply| unless_replaced(app, sku, reply))?;
     }
-    options.set_wishes(reader.wishes);
+    options.set_seat_preferences(reader.preferences);
     Ok(reader.named)
 }
 
@@ -50,7 +50,7 @@ pub(super) fn replaced() -> Reply {
 #[derive(Default)]
 struct Reader {
     shares: Vec<Share>,
-    wishes: Vec<Wish>,
+    preferences: Vec<SeatPreference>,
     named: NamedSeats,
 }
 
@@ -68,13 +68,13 @@ impl Reader {
         let seats = self.named.add(&format!("{at}/seats"), &line.seats, &line.sku, &seating)?;
         self.join(at, line, Share { map: seating.map, asks: (journey, line.apart, !seats.is_empty()), seats: line.quantity as usize })?;
         let journey = (journey != seating.route()).then_some(journey);
-        if let Some(wish) = self.wishes.iter_mut().find(|wish| wish.sku == sku) {
-            wish.seats.extend(seats);
-            wish.seats.sort_unstable();
+        if let Some(preference) = self.preferences.iter_mut().find(|preference| preference.sku == sku) {
+            preference.seats.extend(seats);
+            preference.seats.sort_unstable();
         } else if journey.is_some() || line.apart || !seats.is_empty() {
-            let mut wish = Wish { sku, journey, seats: seats.into_iter().collect(), apart: line.apart };
-            wish.seats.sort_unstable();
-            self.wishes.push(wish);
+            let mut preference = SeatPreference { sku, journey, seats: seats.into_iter().collect(), apart: line.apart };
+            preference.seats.sort_unstable();
+            self.preferences.push(preference);
         }
         Ok(())
     }

@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use holdfast_inventory::{Act, EventKind, Lines, OrderOptions, OrderRef, Seats, Stamp, Status};
+use holdfast_inventory::{AuditEntry, EventKind, Lines, OrderOptions, OrderRef, Seats, Stamp, Status};
 
 use super::core::OrderCore;
 use super::keys::{Later, page_key};
@@ -21,11 +21,11 @@ use super::order_log::OrderLog;
 use super::pages::Page;
 use super::seats::without_seats;
 use super::statuses::{self, group_of};
-use crate::limits::BIOGRAPHY_SCAN;
+use crate::limits::ORDER_HISTORY_SCAN;
 
 /// The history of one order.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Biography {
+pub struct StoredOrderHistory {
     /// The order's events, oldest first.
     pub events: Vec<OrderEvent>,
     /// False if a change of status must have happened, and was not found.
@@ -49,7 +49,7 @@ pub struct OrderEvent {
     pub options: OrderOptions,
     /// The audit entry that directly follows the event and its annotation, if there is one. It may concern something other than this
     /// order.
-    pub act: Option<Act>,
+    pub audit_entry: Option<AuditEntry>,
 }
 
 /// What happened to an order.
@@ -65,13 +65,13 @@ pub enum OrderChange {
 
 impl OrderLog {
     /// The events of an order, without those in missing ranges. None if the order itself is not in the log.
-    pub fn biography(&self, order: OrderRef) -> io::Result<Option<Biography>> {
-        self.read(|core| if order.index < core.begin().0 { Ok(None) } else { core.biography(order) })
+    pub fn order_history(&self, order: OrderRef) -> io::Result<Option<StoredOrderHistory>> {
+        self.read(|core| if order.index < core.begin().0 { Ok(None) } else { core.order_history(order) })
     }
 }
 
 impl OrderCore {
-    fn biography(&self, order: OrderRef) -> io::Result<Option<Biography>> {
+    fn order_history(&self, order: OrderRef) -> io::Result<Option<StoredOrderHistory>> {
         let accepted = (order.index, order.position);
         let Some((_, EventKind::Accepted { order: content, status })) = self.event(accepted)? else { return Ok(None) };
         let mut places = self.status_places(order)?;
@@ -98,14 +98,14 @@ impl OrderCore {
                 EventKind::Amended { options, .. } => (OrderChange::Amended, lines.clone(), options),
                 _ => continue,
             };
-            let act = if let Some(EventKind::Acted(act)) = next { Some(*act) } else { None };
+            let audit_entry = if let Some(EventKind::Acted(audit_entry)) = next { Some(*audit_entry) } else { None };
             if change != OrderChange::Amended {
                 seats = options.seats().into();
             }
             let seats = if change == OrderChange::Reduced { options.seats_back().into() } else { Seats::clone(&seats) };
-            events.push(OrderEvent { place, stamp, change, lines, seats, options: without_seats(&options), act });
+            events.push(OrderEvent { place, stamp, change, lines, seats, options: without_seats(&options), audit_entry });
         }
-        Ok(Some(Biography { events, is_complete }))
+        Ok(Some(StoredOrderHistory { events, is_complete }))
     }
 
     fn event(&self, at: LogPosition) -> io::Result<Option<(Stamp, EventKind)>> {
@@ -124,7 +124,7 @@ impl OrderCore {
 
     /// Finds the status changes that were overwritten between the stored ones, and adds them to `places`. Returns whether all were found.
     fn add_overwritten(&self, order: OrderRef, mut last: (LogPosition, Status), places: &mut BTreeSet<LogPosition>) -> io::Result<bool> {
-        let (mut is_complete, mut backwards, mut forwards) = (true, BIOGRAPHY_SCAN, BIOGRAPHY_SCAN);
+        let (mut is_complete, mut backwards, mut forwards) = (true, ORDER_HISTORY_SCAN, ORDER_HISTORY_SCAN);
         while let Some(&place) = places.range(after(last.0)..).next() {
             let Some((stamp, EventKind::Changed { status, .. })) = self.event(place)? else { return Ok(false) };
             if !follows(last.1, status, stamp) {
