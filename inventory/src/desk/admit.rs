@@ -36,7 +36,7 @@ impl<W> Desk<W> {
             self.refuse_early(now, pending, refusal, records);
             return;
         }
-        match self.judge(now, &pending, records) {
+        match self.decide_placement(now, &pending, records) {
             Placement::Refuse(refusal) => self.refuse_early(now, pending, refusal, records),
             // `give_up` looks up the idempotency key first: a retry whose order exists must not get the response "no effect".
             _ if self.is_full() || pending.deadline <= now => self.give_up(now, pending, records),

@@ -22,18 +22,18 @@ pub(super) enum Placement {
 
 impl<W> Desk<W> {
     /// Decides whether `pending` joins the next batch, waits, or is refused.
-    pub(super) fn judge(&mut self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Placement {
-        let placement = self.judge_by_mirror(now, pending, records);
+    pub(super) fn decide_placement(&mut self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Placement {
+        let placement = self.placement_by_mirror(now, pending, records);
         if pending.in_sale.is_none() {
             return placement;
         }
-        let placement = self.judge_in_sale(now, pending, placement, records);
-        if pending.scan_words() > 0 { self.judge_seats(now, pending, placement, records) } else { placement }
+        let placement = self.placement_in_sale(now, pending, placement, records);
+        if pending.scan_words() > 0 { self.placement_by_seats(now, pending, placement, records) } else { placement }
     }
 
     /// Decides from the cached SKU views. A refusal for any order line wins over a wait for an earlier line. Among several refusals,
     /// this picks the one that `apply` would give.
-    fn judge_by_mirror(&mut self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Placement {
+    fn placement_by_mirror(&mut self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Placement {
         let is_fresh = self.is_fresh(now);
         let patient = pending.waits_since.is_some_and(|since| now.since(since).0 * 2 >= self.config.refill_wait.0);
         let (mut placement, mut refused): (_, Option<Refusal>) = (Placement::Fits, None);
@@ -105,7 +105,7 @@ impl<W> Desk<W> {
     /// Re-evaluates and routes a request that was admitted earlier.
     pub(super) fn place_again(&mut self, now: MonotonicTime, mut pending: Pending<W>, records: &impl Records) {
         pending.follow_moves(records);
-        match self.judge(now, &pending, records) {
+        match self.decide_placement(now, &pending, records) {
             Placement::Refuse(refusal) => self.refuse_by_mirror(pending, refusal, records),
             placement => self.put(now, pending, placement),
         }
@@ -113,7 +113,7 @@ impl<W> Desk<W> {
 
     fn queue(&mut self, now: MonotonicTime, sku: SkuId, pending: Pending<W>) {
         let Some(cached) = self.sku_cache.get_mut(sku) else {
-            // Unreachable, because `judge` has just cached this SKU. Keep the request in `lobby` anyway, so that it is not lost.
+            // Unreachable, because `decide_placement` has just cached this SKU. Keep the request in `lobby` anyway, so that it is not lost.
             self.lobby.push_back(pending);
             self.waiting += 1;
             return;
@@ -183,7 +183,7 @@ impl<W> Desk<W> {
                 pending.waits_since = None;
             }
             pending.follow_moves(records);
-            match self.judge(now, &pending, records) {
+            match self.decide_placement(now, &pending, records) {
                 Placement::WaitForUnits(short) if self.has_waited_enough(now, &pending) => {
                     self.refuse_by_mirror(pending, Refusal::Refilling { sku: short }, records);
                 }

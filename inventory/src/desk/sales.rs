@@ -43,7 +43,7 @@ impl<W> Desk<W> {
     }
 
     /// Checks the decision from the cached views against the state, for an order in a sale or a presale.
-    pub(super) fn judge_in_sale(
+    pub(super) fn placement_in_sale(
         &self,
         now: MonotonicTime,
         pending: &Pending<W>,
@@ -53,7 +53,7 @@ impl<W> Desk<W> {
         match by_mirror {
             Placement::Fits => match self.ordered_sale(pending) {
                 Some(sale) => self.refusal(now, pending, sale, records).unwrap_or(by_mirror),
-                None => self.judge_ceilings(now, pending, records).unwrap_or(by_mirror),
+                None => self.placement_by_ceilings(now, pending, records).unwrap_or(by_mirror),
             },
             // The limit on remembered orders was read from the state, so that refusal needs no second check.
             Placement::WaitForReadIndex(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
@@ -80,7 +80,7 @@ impl<W> Desk<W> {
     }
 
     /// Keeps an order out of the log if the provisional units fill its presale.
-    fn judge_ceilings(&self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Option<Placement> {
+    fn placement_by_ceilings(&self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Option<Placement> {
         let name = pending.ask.request.options().presale()?;
         let (earliest, _) = between(pending, records)?;
         let full = pending.lines().find_map(|line| {

@@ -39,7 +39,7 @@ impl KnownRooms {
 
 impl<W> Desk<W> {
     /// Checks the decision `by_lines` against the order's seat maps. A refusal holds at [`Records::applied`].
-    pub(super) fn judge_seats(
+    pub(super) fn placement_by_seats(
         &mut self,
         now: MonotonicTime,
         pending: &Pending<W>,

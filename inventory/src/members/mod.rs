@@ -21,13 +21,13 @@
 //! |---|---|
 //! | `record` | one record |
 //! | `command`, `refusal` | the commands on records; why they are refused |
-//! | `judge`, `limits` | what a command changes, and within which bounds |
+//! | `validate`, `limits` | what a command changes, and within which bounds |
 
 mod command;
-mod judge;
 mod limits;
 mod record;
 mod refusal;
+mod validate;
 
 pub use command::*;
 pub(crate) use limits::MAX_EVER;

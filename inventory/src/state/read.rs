@@ -279,7 +279,7 @@ impl Inventory {
     ///
     /// [`Refusal::Capacity`].
     pub fn has_room(&self, buyer: Option<BuyerHash>) -> Result<(), Refusal> {
-        self.judge_capacity(buyer.and_then(|buyer| self.buyers.get(buyer)))
+        self.validate_capacity(buyer.and_then(|buyer| self.buyers.get(buyer)))
     }
 
     /// An upper bound on how long the oldest unswept hold has been past its deadline. Zero while the sweep keeps up.

@@ -41,7 +41,7 @@ pub enum Identity {
 }
 
 /// An identity, and the time at which its credential ends.
-type Judged = (Identity, Option<u64>);
+type Authenticated = (Identity, Option<u64>);
 
 /// Knows every key. Its `Debug` output has no secrets.
 pub struct Keyring {
@@ -109,12 +109,12 @@ impl Keyring {
 
     /// Who sends a request with this `Authorization` header at `now_ms` of cluster time.
     pub fn identify(&self, authorization: Option<&[u8]>, now_ms: u64) -> Result<Identity, Refused> {
-        authorization.map_or(Ok(Identity::Nobody), |header| Ok(self.judge(header, now_ms)?.0))
+        authorization.map_or(Ok(Identity::Nobody), |header| Ok(self.authenticate(header, now_ms)?.0))
     }
 
     /// When the credential of this header stops being valid, if it is valid at `now_ms` and has an end.
     pub fn ends_ms(&self, authorization: &[u8], now_ms: u64) -> Option<u64> {
-        self.judge(authorization, now_ms).ok()?.1
+        self.authenticate(authorization, now_ms).ok()?.1
     }
 
     /// Checks that the key of an [`Identity`] which an earlier policy has accepted is still valid.
@@ -126,7 +126,7 @@ impl Keyring {
         }
     }
 
-    fn judge(&self, header: &[u8], now_ms: u64) -> Result<Judged, Refused> {
+    fn authenticate(&self, header: &[u8], now_ms: u64) -> Result<Authenticated, Refused> {
         let credential = bearer(header)?;
         let (name, proof) = credential.rsplit_once('.').ok_or(Refused::Malformed)?;
         let (holder, number) = name.split_once('.').ok_or(Refused::Malformed)?;
@@ -172,7 +172,7 @@ impl Keyring {
         if key.role == Some(Role::Shop) { Ok(Credential::new(&format!("{name}.{secret}"))) } else { Err(BadSignature::Role) }
     }
 
-    fn key(&self, name: &str, proof: &Proof, now_ms: u64) -> Result<Judged, Refused> {
+    fn key(&self, name: &str, proof: &Proof, now_ms: u64) -> Result<Authenticated, Refused> {
         let key = self.held(name)?;
         if key.proof != *proof {
             return Err(Refused::BadProof);
@@ -183,7 +183,7 @@ impl Keyring {
 
     /// The policy does not name this key: whoever has the secret file has it, and nobody is locked out. So it needs no right secret either,
     /// only one that was not replaced: with it an operator tells the cluster of a new one.
-    fn root_key(&self, name: &str, until: &str, proof: &Proof, now_ms: u64) -> Result<Judged, Refused> {
+    fn root_key(&self, name: &str, until: &str, proof: &Proof, now_ms: u64) -> Result<Authenticated, Refused> {
         let root = self.root.as_ref().ok_or(Refused::NoSecret)?;
         if root.prove(name.as_bytes()) != *proof {
             return Err(if self.secret == AccessSecret::Right { Refused::BadProof } else { Refused::NoSecret });
@@ -198,7 +198,7 @@ impl Keyring {
         Ok((Identity::Key { name: Arc::clone(&self.root_name), role: Role::Operator }, until.checked_mul(1_000)))
     }
 
-    fn buyer(&self, signed: &str, signature: &str, now_ms: u64) -> Result<Judged, Refused> {
+    fn buyer(&self, signed: &str, signature: &str, now_ms: u64) -> Result<Authenticated, Refused> {
         let (head, claims) = signed.split_once('.').ok_or(Refused::Malformed)?;
         let key = self.held(&token::signer(head)?)?;
         if key.role != Some(Role::Shop) {

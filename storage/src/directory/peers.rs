@@ -110,7 +110,7 @@ impl Peers {
 
     /// Checks a start as [`admit`](Self::admit) does, but records nothing. Returns whether it is recorded already.
     pub fn check(&self, node: NodeId, start: PeerStart) -> Result<bool, AdmitError> {
-        self.lock().judge(node, start)
+        self.lock().validate_start(node, start)
     }
 
     /// Checks the start that a peer names in its hello. `Ok` means that the peer may talk, and that no earlier start of that member is
@@ -119,14 +119,14 @@ impl Peers {
     /// Blocks for that sync. Returns at once when a peer only reconnects.
     pub fn admit(&self, node: NodeId, disk: DiskId, incarnation: Incarnation, nonce: u64) -> Result<(), AdmitError> {
         let now = PeerStart { disk, incarnation, nonce };
-        if self.lock().judge(node, now)? {
+        if self.lock().validate_start(node, now)? {
             return Ok(());
         }
         let _recording = self.recording.lock().unwrap_or_else(PoisonError::into_inner);
         let mut starts = {
             let known = self.lock();
             // Another hello of that member may have been admitted meanwhile.
-            if known.judge(node, now)? {
+            if known.validate_start(node, now)? {
                 return Ok(());
             }
             known.starts.clone()
@@ -155,7 +155,7 @@ impl Known {
 
     /// Checks a peer's start. Returns true if exactly this start is recorded, false if it is a new and acceptable one, and an error
     /// otherwise.
-    fn judge(&self, node: NodeId, now: PeerStart) -> Result<bool, AdmitError> {
+    fn validate_start(&self, node: NodeId, now: PeerStart) -> Result<bool, AdmitError> {
         if self.removed.contains(&node) {
             return Err(AdmitError::Removed { node });
         }

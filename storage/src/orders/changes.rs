@@ -25,6 +25,6 @@ impl Changes {
     /// An order's status if it has changed since acceptance; none otherwise. Does not check that the order exists.
     pub fn of(&mut self, order: OrderRef) -> io::Result<Option<StatusAt>> {
         let status = self.statuses.status(self.log.core(), order);
-        Ok(self.log.judge(status)?.map(|changed| changed.status))
+        Ok(self.log.mark_if_damaged(status)?.map(|changed| changed.status))
     }
 }

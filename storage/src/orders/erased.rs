@@ -52,7 +52,7 @@ impl OrderLog {
         let core = self.core();
         let looks_empty =
             planted::is(Planted::PacksLookEmpty) && core.layers().open.engine.range(ALL_PAGES.0, ALL_PAGES.1).next().is_none();
-        let has_no_page = || match self.judge(core.first_in(ALL_PAGES.0, ALL_PAGES.1)) {
+        let has_no_page = || match self.mark_if_damaged(core.first_in(ALL_PAGES.0, ALL_PAGES.1)) {
             Err(error) if is_damage(&error) => Ok(false),
             first => first.map(|page| page.is_none()),
         };

@@ -34,7 +34,7 @@ pub(crate) fn is_marked(error: &io::Error) -> bool {
 
 impl Health {
     /// Passes on the result of a read of this layer, and marks the layer as damaged if the error indicates damage.
-    pub(crate) fn judge<T>(&self, read: io::Result<T>) -> io::Result<T> {
+    pub(crate) fn mark_if_damaged<T>(&self, read: io::Result<T>) -> io::Result<T> {
         read.map_err(|error| {
             if !is_damage(&error) {
                 return error;

@@ -39,7 +39,7 @@ impl OrderCore {
         let is_missing = self.memtable().gapless_until(stop).is_none();
         for (_, health) in self.layers().health().filter(|_| is_missing) {
             if health.lost().iter().any(|range| range.meets(stop, after(stop))) {
-                return health.judge(Err(damaged("history goes on in a range that is lost")));
+                return health.mark_if_damaged(Err(damaged("history goes on in a range that is lost")));
             }
         }
         Ok(events)

@@ -101,11 +101,11 @@ impl Layers {
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
-            found = first_of([found, items.health.judge(items.first_in(from, to))?]);
+            found = first_of([found, items.health.mark_if_damaged(items.first_in(from, to))?]);
         }
         for volume in self.all_volumes().filter(|_| is_packed(from)) {
             if volume.may_have(from, found.as_ref().map_or(to, |(key, _)| key)) {
-                found = first_of([found, volume.health.judge(packs::first_in(volume, from, to))?]);
+                found = first_of([found, volume.health.mark_if_damaged(packs::first_in(volume, from, to))?]);
             }
         }
         Ok(found)
@@ -115,11 +115,11 @@ impl Layers {
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
-            found = last_of([found, items.health.judge(items.last_in(from, to))?]);
+            found = last_of([found, items.health.mark_if_damaged(items.last_in(from, to))?]);
         }
         for volume in self.all_volumes().rev().filter(|_| is_packed(from)) {
             if volume.may_have(found.as_ref().map_or(from, |(key, _)| key), to) {
-                found = last_of([found, volume.health.judge(packs::last_in(volume, from, to))?]);
+                found = last_of([found, volume.health.mark_if_damaged(packs::last_in(volume, from, to))?]);
             }
         }
         Ok(found)
@@ -129,10 +129,10 @@ impl Layers {
     /// most, and no hashed keys.
     pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
         for items in self.databases() {
-            items.health.judge(items.each_in(from, to, &mut visit))?;
+            items.health.mark_if_damaged(items.each_in(from, to, &mut visit))?;
         }
         let mut volumes = self.all_volumes().filter(|volume| volume.may_have(from, to));
-        volumes.try_for_each(|volume| volume.health.judge(packs::each_in(volume, from, to, &mut visit)))
+        volumes.try_for_each(|volume| volume.health.mark_if_damaged(packs::each_in(volume, from, to, &mut visit)))
     }
 
     pub(crate) fn size_on_disk(&self) -> io::Result<u64> {

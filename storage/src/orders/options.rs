@@ -32,7 +32,7 @@ impl Annotations {
     /// The options that an order got with the event at the log position `place`. None while a page that may hold them is missing.
     pub fn behind(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {
         let options = self.read(place);
-        self.log.judge(options)
+        self.log.mark_if_damaged(options)
     }
 
     fn read(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {

@@ -112,7 +112,7 @@ impl OrderLog {
     /// The last entry of which the log has any page. After a crash in the middle of a round, this may be later than the [last
     /// appended](Self::appended_index) entry.
     pub fn reached_index(&self) -> io::Result<Option<LogIndex>> {
-        let last = self.judge(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
+        let last = self.mark_if_damaged(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
         Ok(last.map(|(key, _)| place_of(&key)).transpose()?.map(|(index, _)| index).max(self.appended_index()))
     }
 
@@ -233,7 +233,7 @@ impl OrderLog {
     }
 
     /// Passes on the result of a read. Any error other than [damage](is_damage) poisons the store.
-    pub(crate) fn judge<T>(&self, read: io::Result<T>) -> io::Result<T> {
+    pub(crate) fn mark_if_damaged<T>(&self, read: io::Result<T>) -> io::Result<T> {
         match &read {
             Err(error) if !is_damage(error) => self.handle.core.poison.raise("the order log could not be read", error),
             Err(error) if !is_marked(error) => drop(self.handle.core.stray_damage.set(error.to_string())),

@@ -60,7 +60,7 @@ impl OrderLog {
         loop {
             let (begin, result) = (self.core().begin(), read(self.core()));
             if self.core().begin() == begin || planted::is(Planted::BeginReadTooEarly) {
-                return self.judge(result);
+                return self.mark_if_damaged(result);
             }
         }
     }

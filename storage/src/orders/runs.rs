@@ -110,11 +110,10 @@ impl<'a> Hashed<'a> {
                 Run::OfDatabase(at, run) => layers
                     .databases()
                     .nth(at)
-                    .map(|items| items.health.judge(packs::last_in(&items.engine, &run_key(run, &from), &run_key(run, &to)))),
-                Run::OfVolume(at) => layers
-                    .all_volumes()
-                    .nth(at)
-                    .map(|volume| volume.health.judge(packs::last_in(volume, &run_key(ONLY_RUN, &from), &run_key(ONLY_RUN, &to)))),
+                    .map(|items| items.health.mark_if_damaged(packs::last_in(&items.engine, &run_key(run, &from), &run_key(run, &to)))),
+                Run::OfVolume(at) => layers.all_volumes().nth(at).map(|volume| {
+                    volume.health.mark_if_damaged(packs::last_in(volume, &run_key(ONLY_RUN, &from), &run_key(ONLY_RUN, &to)))
+                }),
             };
             if let Some((key, _)) = found.transpose()?.flatten() {
                 self.last.push((place_of(&key)?, run));

@@ -74,7 +74,7 @@ impl Sealer {
             });
             self.handled_bytes += volume.bytes;
             let is_skipped = planted::is(Planted::ScrubSkipsLaterVolumes) && volume.span.start.0.0 > 0;
-            match volume.health.judge(read) {
+            match volume.health.mark_if_damaged(read) {
                 Err(error) if !is_damage(&error) => return Err(error),
                 Ok(()) if !is_changed || is_skipped => {}
                 _ => self.reseal(core, std::slice::from_ref(volume))?,

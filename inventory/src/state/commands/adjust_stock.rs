@@ -33,7 +33,8 @@ impl Inventory {
         let (fingerprint, reference) = (self.adjustment_fingerprint(adjust), adjust.reference.as_deref());
         let change = Change { sku: sku.id, key: &adjust.key, fingerprint, reason: &adjust.reason, reference };
         let too_much = adjust.delta > 0 && sku.stock.checked_add_signed(adjust.delta).is_none_or(|stock| stock > self.params().max_stock);
-        let done = self.judge_change_of_stock(cx, &change, adjust.delta != 0 && !too_much && texts_in_bounds(change.reason, reference))?;
+        let done =
+            self.validate_change_of_stock(cx, &change, adjust.delta != 0 && !too_much && texts_in_bounds(change.reason, reference))?;
         if done.replayed {
             return Ok(done);
         }
@@ -46,7 +47,12 @@ impl Inventory {
     }
 
     /// Checks the idempotency key, the bounds and the capacity for a change of stock. A repeated change gets its original outcome.
-    pub(super) fn judge_change_of_stock(&self, cx: &EntryContext, change: &Change<'_>, is_in_bounds: bool) -> Result<SkuDone, SkuRefusal> {
+    pub(super) fn validate_change_of_stock(
+        &self,
+        cx: &EntryContext,
+        change: &Change<'_>,
+        is_in_bounds: bool,
+    ) -> Result<SkuDone, SkuRefusal> {
         let sku = self.skus.get(change.sku).ok_or(SkuRefusal::Unknown)?;
         match self.adjustments.get(self.adjustment_key(change.key)) {
             Some(same) if same.fingerprint == change.fingerprint => Ok(SkuDone { replayed: true, ..same.done }),

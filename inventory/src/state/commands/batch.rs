@@ -25,14 +25,14 @@ pub(in crate::state) struct Proposer {
 impl Inventory {
     pub(in crate::state) fn batch(&mut self, cx: &mut EntryContext, batch: &Batch<'_>) -> BatchApplied {
         let node = self.sessions.get(batch.session).map(|session| session.node);
-        let result = match self.judge_batch(batch) {
+        let result = match self.validate_batch(batch) {
             Ok(proposer) => BatchResult::Judged(self.take_batch(cx, proposer, batch)),
             Err(result) => result,
         };
         BatchApplied { session: batch.session, node, seq: batch.seq, result }
     }
 
-    fn judge_batch(&self, batch: &Batch<'_>) -> Result<Proposer, BatchResult> {
+    fn validate_batch(&self, batch: &Batch<'_>) -> Result<Proposer, BatchResult> {
         let session = self
             .sessions
             .get(batch.session)

@@ -20,12 +20,12 @@ impl Inventory {
         let said = codec::encode(&(sku, &seats, blocked, reason, reference));
         let fingerprint = Fingerprint(Keyed::new(self.secret(), Domain::Block).bytes(&said).narrow());
         let change = Change { sku: *sku, key, fingerprint, reason, reference: reference.as_deref() };
-        let done = self.judge_change_of_stock(cx, &change, is_in_bounds)?;
+        let done = self.validate_change_of_stock(cx, &change, is_in_bounds)?;
         if done.replayed {
             return Ok(done);
         }
         let (from, to) = if *blocked { (Use::Free, Use::Blocked) } else { (Use::Blocked, Use::Free) };
-        let delta = self.judge_block(block, &seats, from)?;
+        let delta = self.validate_block(block, &seats, from)?;
         // Validation is done: change the state.
         if let Some(map) = self.maps.get_mut(*sku) {
             map.flip(&seats, map.route(), from, to);
@@ -36,7 +36,7 @@ impl Inventory {
     }
 
     /// Checks that all seats exist, are distinct and are in the state `from`. Returns the resulting change of the stock.
-    fn judge_block(&self, block: &Block, sorted: &[Seat], from: Use) -> Result<i64, MapRefusal> {
+    fn validate_block(&self, block: &Block, sorted: &[Seat], from: Use) -> Result<i64, MapRefusal> {
         let map = self.maps.get(block.sku).ok_or(MapRefusal::NoPlan)?;
         let misused = if block.blocked { MapRefusal::NotFree } else { MapRefusal::NotBlocked };
         let refusal = map.unknown(sorted).map(MapRefusal::UnknownSeat).or_else(|| repeated(sorted).map(MapRefusal::SameSeat));

@@ -18,7 +18,7 @@ impl Inventory {
         create: &CreateSku,
         options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
-        let (sku, map) = self.judge_create(cx.index, create, options)?;
+        let (sku, map) = self.validate_create(cx.index, create, options)?;
         // Validation is done: change the state.
         let (id, sale) = (sku.id, sku.sale());
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
@@ -32,7 +32,7 @@ impl Inventory {
         Ok(done)
     }
 
-    fn judge_create(&self, index: LogIndex, create: &CreateSku, options: &SkuOptions) -> Result<(Sku, Option<Map>), SkuRefusal> {
+    fn validate_create(&self, index: LogIndex, create: &CreateSku, options: &SkuOptions) -> Result<(Sku, Option<Map>), SkuRefusal> {
         if self.skus.id(create.name.as_str()).is_some() {
             return Err(SkuRefusal::Exists);
         }
@@ -52,9 +52,9 @@ impl Inventory {
         if id >= params.max_skus || create.stock > params.max_stock || !settings_in_bounds(self.level, params, &settings) {
             return Err(SkuRefusal::OutOfBounds);
         }
-        self.judge_by_sales(None, &create.settings, &settings)?;
+        self.validate_by_sales(None, &create.settings, &settings)?;
         let (map, stock) =
-            self.judge_new_map(create.stock, &settings.options)?.map_or((None, create.stock), |(map, stock)| (Some(map), stock));
+            self.validate_new_map(create.stock, &settings.options)?.map_or((None, create.stock), |(map, stock)| (Some(map), stock));
         let is_of_sale = settings.options.is_sale() || settings.options.sale().is_some();
         let few = params.pooled_below_per_node.saturating_mul(self.sellers().len().max(1) as u64);
         let sku = Sku {

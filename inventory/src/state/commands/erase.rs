@@ -46,7 +46,7 @@ impl Inventory {
 
     /// Validates an erasure of any size without applying it, and returns what it would erase. Validate the whole erasure before proposing
     /// its first [piece](Erasure::pieces): the newest order decides whether the buyer is still active, and that order is in the last piece.
-    pub fn judge_erasure(&self, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
+    pub fn validate_erasure(&self, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
         self.decide_erasure(erasure).map(|decision| decision.done())
     }
 

@@ -15,7 +15,7 @@ impl Inventory {
         patch: &PatchSku,
         options: &SkuOptions,
     ) -> Result<SkuDone, SkuRefusal> {
-        let (settings, version) = self.judge_patch(patch, options)?;
+        let (settings, version) = self.validate_patch(patch, options)?;
         let (from, to) = (self.skus.get(patch.sku).and_then(Sku::sale), settings.options.sale());
         // Validation is done: change the state.
         if from != to {
@@ -31,7 +31,7 @@ impl Inventory {
         Ok(SkuDone { sku: patch.sku, version, replayed: false, index: cx.index })
     }
 
-    fn judge_patch(&self, patch: &PatchSku, options: &SkuOptions) -> Result<(Settings, Version), SkuRefusal> {
+    fn validate_patch(&self, patch: &PatchSku, options: &SkuOptions) -> Result<(Settings, Version), SkuRefusal> {
         let sku = self.skus.get(patch.sku).ok_or(SkuRefusal::Unknown)?;
         let settings = patched(&sku.settings, &patch.settings, options);
         if !settings_in_bounds(self.level, self.params(), &settings) {
@@ -40,9 +40,9 @@ impl Inventory {
         if patch.if_version != sku.version {
             return Err(SkuRefusal::VersionStale { version: sku.version });
         }
-        self.judge_by_sales(Some(sku), &patch.settings, &settings)?;
-        self.judge_change_by_maps(sku, &settings.options)?;
-        self.judge_settings_by_line(sku, &settings)?;
+        self.validate_by_sales(Some(sku), &patch.settings, &settings)?;
+        self.validate_change_by_maps(sku, &settings.options)?;
+        self.validate_settings_by_line(sku, &settings)?;
         Ok((settings, Version(sku.version.0 + 1)))
     }
 }

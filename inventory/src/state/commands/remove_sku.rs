@@ -19,7 +19,7 @@ impl Inventory {
         id: SkuId,
         if_version: Option<Version>,
     ) -> Result<SkuDone, SkuRefusal> {
-        let sku = self.judge_removal(id, if_version)?;
+        let sku = self.validate_removal(id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let stock = sku.stock;
         // Validation is done: change the state.
@@ -57,12 +57,12 @@ impl Inventory {
         Ok(sku)
     }
 
-    fn judge_removal(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+    fn validate_removal(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.sku_of_version(id, if_version)?;
         if sku.held + sku.confirmed > 0 {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }
-        self.judge_removal_by_sales(sku)?;
+        self.validate_removal_by_sales(sku)?;
         match sku.waiting {
             Some(waiting @ 1..) if self.level >= Level::L6_SAFEGUARDS => Err(SkuRefusal::BuyersWait { waiting }),
             _ => Ok(sku),

@@ -10,7 +10,7 @@ use crate::{Mode, SkuDone, SkuId, SkuRefusal, Version};
 
 impl Inventory {
     /// Checks that the SKU can be retired now, and returns it. Changes nothing.
-    pub fn judge_retirement(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+    pub fn validate_retirement(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.sku_of_version(id, if_version)?;
         if self.upwards(id).all(|sku| sku.closed_since(self.clock).is_none()) {
             return Err(SkuRefusal::NotClosed);
@@ -18,7 +18,7 @@ impl Inventory {
         if sku.held > 0 {
             return Err(SkuRefusal::HasHolds { held: sku.held });
         }
-        self.judge_removal_by_sales(sku)?;
+        self.validate_removal_by_sales(sku)?;
         Ok(sku)
     }
 
@@ -38,7 +38,7 @@ impl Inventory {
         id: SkuId,
         if_version: Option<Version>,
     ) -> Result<SkuDone, SkuRefusal> {
-        let sku = self.judge_retirement(id, if_version)?;
+        let sku = self.validate_retirement(id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         // Validation is done: change the state.
         self.take_off(cx, id, |sku| {

@@ -26,11 +26,11 @@ impl Inventory {
         let fingerprint = Fingerprint(Keyed::new(self.secret(), Domain::SetStock).bytes(&said).narrow());
         let change = Change { sku: *id, key, fingerprint, reason, reference: reference.as_deref() };
         let is_in_bounds = *stock <= self.params().max_stock && texts_in_bounds(reason, change.reference);
-        let done = self.judge_change_of_stock(cx, &change, is_in_bounds)?;
+        let done = self.validate_change_of_stock(cx, &change, is_in_bounds)?;
         if done.replayed {
             return Ok(done);
         }
-        let Some((delta, is_short)) = self.judge_stock(sku, set)? else { return Ok(done) };
+        let Some((delta, is_short)) = self.validate_stock(sku, set)? else { return Ok(done) };
 
         // Validation is done: change the state.
         if sku.pool.checked_add_signed(delta).is_none() {
@@ -48,12 +48,12 @@ impl Inventory {
 
     /// Whether the command would change nothing.
     pub(super) fn has_stock(&self, set: &SetStock) -> bool {
-        self.skus.get(set.sku).is_some_and(|sku| self.judge_stock(sku, set) == Ok(None))
+        self.skus.get(set.sku).is_some_and(|sku| self.validate_stock(sku, set) == Ok(None))
     }
 
     /// Validates the command. Returns the change of the stock, and whether the requested stock is less than the held and confirmed units.
     /// None if the command changes nothing.
-    fn judge_stock(&self, sku: &Sku, set: &SetStock) -> Result<Option<(i64, bool)>, SkuRefusal> {
+    fn validate_stock(&self, sku: &Sku, set: &SetStock) -> Result<Option<(i64, bool)>, SkuRefusal> {
         if set.if_stock.is_some_and(|seen| seen != sku.stock) && !planted::is(Planted::IgnoreIfStock) {
             return Err(SkuRefusal::StockStale { stock: sku.stock });
         }

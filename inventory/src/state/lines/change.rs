@@ -20,7 +20,7 @@ impl Inventory {
 
     pub(in crate::state) fn change_place(&mut self, cx: &mut EntryContext, ask: &ChangePlace, by: &Author) -> Outcome {
         let fate = (ask.change == PlaceChange::Remove).then_some(Fate::Removed);
-        self.carry_out_change(cx, ask.place, self.judge_change(cx.clock, ask), fate, by)
+        self.carry_out_change(cx, ask.place, self.validate_change(cx.clock, ask), fate, by)
     }
 
     fn unserved(&self, clock: Stamp, place: PlaceRef, apply_before: Stamp) -> Result<Claim, Refusal> {
@@ -32,7 +32,7 @@ impl Inventory {
     }
 
     /// Validates a change, and returns the updated place. None if the place would not change.
-    fn judge_change(&self, clock: Stamp, ask: &ChangePlace) -> Result<Option<Claim>, Refusal> {
+    fn validate_change(&self, clock: Stamp, ask: &ChangePlace) -> Result<Option<Claim>, Refusal> {
         let claim = self.unserved(clock, ask.place, ask.apply_before)?;
         let next = match ask.change {
             PlaceChange::Remove if claim.status == PlaceStatus::OverLimit => claim,

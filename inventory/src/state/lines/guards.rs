@@ -46,18 +46,18 @@ impl Inventory {
     }
 
     /// Validates new settings of a SKU against its running waiting line, or that of its top sale.
-    pub(in crate::state) fn judge_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
+    pub(in crate::state) fn validate_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
         match self.lines.running(self.top(sku.id)).map(|line| &line.head) {
             None => Ok(()),
-            Some(head) if sku.sale().is_none() => self.judge_together(sku, &head.terms, settings),
+            Some(head) if sku.sale().is_none() => self.validate_together(sku, &head.terms, settings),
             Some(_) if sku.is_sale() => Ok(()),
-            Some(head) => self.judge_offers(head, &sku.settings, &head.terms, settings),
+            Some(head) => self.validate_offers(head, &sku.settings, &head.terms, settings),
         }
     }
 
     /// Checks that a line's `terms` and its SKU's `settings` are compatible. Only changed values are refused, because an older level may
     /// have allowed the existing ones.
-    pub(super) fn judge_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
+    pub(super) fn validate_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
         if self.level < Level::L6_SAFEGUARDS {
             return Ok(());
         }
@@ -71,13 +71,13 @@ impl Inventory {
         }
         let Some(head) = head else { return Ok(()) };
         self.goods_of(sku).try_for_each(|goods| {
-            self.judge_offers(head, &goods.settings, terms, if goods.id == sku.id { settings } else { &goods.settings })
+            self.validate_offers(head, &goods.settings, terms, if goods.id == sku.id { settings } else { &goods.settings })
         })
     }
 
     /// Refuses a change that shortens the time for which winners' orders are held, once buyers have joined and the draw has closed.
     /// Compares `before` under the terms of `head` with `after` under `terms`.
-    fn judge_offers(&self, head: &Head, before: &Settings, terms: &LineTerms, after: &Settings) -> Result<(), SkuRefusal> {
+    fn validate_offers(&self, head: &Head, before: &Settings, terms: &LineTerms, after: &Settings) -> Result<(), SkuRefusal> {
         // With offers that expire after a millisecond, an operator could skip ahead to any rank. For the same reason, orders that are
         // confirmed at once cannot become offers. Nor can offers become such orders, because that change could not be undone.
         let falls = match (head.terms.offer_time(before), terms.offer_time(after)) {

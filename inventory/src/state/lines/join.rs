@@ -13,7 +13,7 @@ use super::line::WaitingLine;
 use super::places::{Claim, longest_buyer};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
-use crate::state::requests::basket::judge_limit;
+use crate::state::requests::basket::validate_limit;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{Join, Level, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
 
@@ -28,7 +28,7 @@ enum JoinDecision {
 
 impl Inventory {
     pub(in crate::state) fn join(&mut self, cx: &mut EntryContext, join: &Join<'_>, choices: &[SkuId]) -> Outcome {
-        let (ticket, decision) = match self.judge_join(cx.clock, join, choices) {
+        let (ticket, decision) = match self.validate_join(cx.clock, join, choices) {
             Ok(judged) => judged,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -57,7 +57,7 @@ impl Inventory {
         Outcome::Placed { place, changed: true }
     }
 
-    fn judge_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, JoinDecision), Refusal> {
+    fn validate_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, JoinDecision), Refusal> {
         // The HTTP interface rejects longer names. Refuse them here too, because they would not fit in a page of places.
         let sku = self
             .skus
@@ -65,14 +65,14 @@ impl Inventory {
             .filter(|_| join.buyer.len() <= longest_buyer(self.level))
             .ok_or(Refusal::UnknownSku { sku: join.sku })?;
         let line = self.lines.running(sku.id).ok_or(Refusal::NoLine { sku: sku.id })?;
-        self.judge_choices(sku, choices)?;
+        self.validate_choices(sku, choices)?;
         let is_same =
             |claim: Claim| (u32::from(claim.quantity), claim.confirm, &*line.goods(claim.picks)) == (join.quantity, join.confirm, choices);
         let latest = line.places.find(&join.buyer).and_then(|ticket| Some((PlaceRef { sku: sku.id, ticket }, line.places.get(ticket)?.1)));
         if let Some((place, claim)) = latest.filter(|(place, claim)| self.is_live(*place, claim.status)) {
             return if is_same(claim) { Ok((place.ticket, JoinDecision::Keep)) } else { Err(Refusal::OtherPlace { place }) };
         }
-        let claim = self.judge_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
+        let claim = self.validate_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
         let has_share = self.level >= Level::L6_SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
         match latest {
@@ -89,7 +89,7 @@ impl Inventory {
         }
     }
 
-    fn judge_choices(&self, sku: &Sku, choices: &[SkuId]) -> Result<(), Refusal> {
+    fn validate_choices(&self, sku: &Sku, choices: &[SkuId]) -> Result<(), Refusal> {
         if sku.is_sale() && choices.is_empty() {
             return Err(Refusal::NoChoice { sku: sku.id });
         }
@@ -101,7 +101,7 @@ impl Inventory {
         })
     }
 
-    fn judge_claim(&self, clock: Stamp, line: &WaitingLine, join: &Join<'_>, goods: &[SkuId]) -> Result<Claim, Refusal> {
+    fn validate_claim(&self, clock: Stamp, line: &WaitingLine, join: &Join<'_>, goods: &[SkuId]) -> Result<Claim, Refusal> {
         if clock >= join.apply_before {
             return Err(Refusal::TooLate);
         }
@@ -113,7 +113,7 @@ impl Inventory {
             return Err(Refusal::Closed { sku: sku.id });
         }
         let buyer = self.buyers.get(self.buyer_hash(&join.buyer));
-        goods.iter().flat_map(|goods| self.upwards(*goods)).try_for_each(|sku| judge_limit(sku, buyer, join.quantity))?;
+        goods.iter().flat_map(|goods| self.upwards(*goods)).try_for_each(|sku| validate_limit(sku, buyer, join.quantity))?;
         Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting, picks: Picks::NONE })
     }
 

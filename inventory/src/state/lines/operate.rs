@@ -15,8 +15,8 @@ impl Inventory {
         let record = self.skus.get(sku).ok_or(SkuRefusal::Unknown)?;
         let version = record.version;
         let is_so = match command {
-            LineCommand::Set { terms, .. } => self.judge_terms(cx.clock, record, terms)?,
-            LineCommand::Draw { number, .. } => self.judge_number(cx.clock, sku, number)?,
+            LineCommand::Set { terms, .. } => self.validate_terms(cx.clock, record, terms)?,
+            LineCommand::Draw { number, .. } => self.validate_number(cx.clock, sku, number)?,
             LineCommand::End { .. } => self.lines.get(sku).ok_or(SkuRefusal::NoLine)?.head.ended,
         };
         // Validation is done: change the state.
@@ -50,7 +50,7 @@ impl Inventory {
     }
 
     /// Validates new terms for a line. Returns true if the line already has these terms.
-    fn judge_terms(&self, clock: Stamp, sku: &Sku, terms: &LineTerms) -> Result<bool, SkuRefusal> {
+    fn validate_terms(&self, clock: Stamp, sku: &Sku, terms: &LineTerms) -> Result<bool, SkuRefusal> {
         // A line that ended before anybody joined may be set up again, because no buyer relies on its terms.
         let head = self.lines.get(sku.id).map(|line| &line.head).filter(|head| !head.ended || head.joined > 0);
         if !terms.is_in_bounds(self.params()) || head.is_none() && self.lines.is_full() {
@@ -63,14 +63,14 @@ impl Inventory {
         if reorders && terms.order.draw_at().is_some_and(|at| at <= clock) {
             return Err(SkuRefusal::DrawPast);
         }
-        self.judge_line_by_sales(sku)?;
-        self.judge_line_by_maps(sku)?;
-        self.judge_together(sku, terms, &sku.settings)?;
+        self.validate_line_by_sales(sku)?;
+        self.validate_line_by_maps(sku)?;
+        self.validate_together(sku, terms, &sku.settings)?;
         Ok(head.is_some_and(|head| head.terms == *terms))
     }
 
     /// Validates the beacon number for a draw. Returns true if the line was already drawn with this number.
-    fn judge_number(&self, clock: Stamp, sku: SkuId, number: &str) -> Result<bool, SkuRefusal> {
+    fn validate_number(&self, clock: Stamp, sku: SkuId, number: &str) -> Result<bool, SkuRefusal> {
         if !is_beacon_text(number) {
             return Err(SkuRefusal::OutOfBounds);
         }

@@ -13,7 +13,7 @@ use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::limits::LINE_PAUSE;
-use crate::state::requests::basket::judge_limit;
+use crate::state::requests::basket::validate_limit;
 use crate::{EventKind, Fate, Level, Line, MAX_LOOKS, MAX_PLAN_WORDS, MAX_SCAN_WORDS, PlaceRef, PlaceStatus, SkuId, Stamp};
 
 impl Inventory {
@@ -56,7 +56,7 @@ impl Inventory {
     /// Gives one place its turn.
     fn look(&mut self, cx: &mut EntryContext, sku: SkuId) {
         let clock = cx.clock;
-        if self.judge_capacity(None).is_err() {
+        if self.validate_capacity(None).is_err() {
             // The table of remembered orders is full. Pause the line, so that nobody loses a place because of that.
             return self.change_line(cx, sku, |line| line.head.pause_until(clock + LINE_PAUSE));
         }
@@ -114,7 +114,7 @@ impl Inventory {
 
     fn is_over_limit(&self, buyer: &str, Line { sku, units }: Line) -> bool {
         let buyer = self.buyers.get(self.buyer_hash(buyer));
-        self.judge_capacity(buyer).is_err() || self.upwards(sku).any(|sku| judge_limit(sku, buyer, units).is_err())
+        self.validate_capacity(buyer).is_err() || self.upwards(sku).any(|sku| validate_limit(sku, buyer, units).is_err())
     }
 
     fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, units: Line, confirm: bool) {

@@ -8,15 +8,15 @@ use crate::{Journey, MAX_MAP_WORDS, MapRefusal, SkuOptions};
 
 impl Inventory {
     /// Validates the seating options of a new SKU, and returns its seat map and its stock. None if the SKU has no seating plan.
-    pub(in crate::state) fn judge_new_map(&self, stock: u64, options: &SkuOptions) -> Result<Option<(Map, u64)>, MapRefusal> {
-        self.judge_picture(options)?;
+    pub(in crate::state) fn validate_new_map(&self, stock: u64, options: &SkuOptions) -> Result<Option<(Map, u64)>, MapRefusal> {
+        self.validate_picture(options)?;
         let stops = options.stops().len();
         let Some(id) = options.plan() else { return if stops > 0 { Err(MapRefusal::StopsWithoutPlan) } else { Ok(None) } };
         let plan = self.plan(id).ok_or(MapRefusal::UnknownPlan)?;
         if stock > 0 {
             return Err(MapRefusal::StockWithPlan);
         }
-        self.judge_path(options)?;
+        self.validate_path(options)?;
         let (legs, most) = (Journey::route(stops).to, self.params().max_stock);
         let tickets = u64::from(plan.seat_count()) * u64::from(legs);
         if plan.word_count() * usize::from(legs) > MAX_MAP_WORDS || tickets > most {
@@ -30,27 +30,27 @@ impl Inventory {
     }
 
     /// Validates a SKU's options `after` a change. The seating plan and the stops can never change.
-    pub(in crate::state) fn judge_change_by_maps(&self, sku: &Sku, after: &SkuOptions) -> Result<(), MapRefusal> {
+    pub(in crate::state) fn validate_change_by_maps(&self, sku: &Sku, after: &SkuOptions) -> Result<(), MapRefusal> {
         let before = &sku.settings.options;
         if (before.plan(), before.stops()) != (after.plan(), after.stops()) {
             return Err(MapRefusal::Fixed);
         }
-        self.judge_picture(after)?;
-        if sku.has_plan() { self.judge_path(after) } else { Ok(()) }
+        self.validate_picture(after)?;
+        if sku.has_plan() { self.validate_path(after) } else { Ok(()) }
     }
 
     /// Checks that a SKU may have a waiting line: neither it nor a SKU under it may be a train.
-    pub(in crate::state) fn judge_line_by_maps(&self, sku: &Sku) -> Result<(), MapRefusal> {
+    pub(in crate::state) fn validate_line_by_maps(&self, sku: &Sku) -> Result<(), MapRefusal> {
         if sku.is_train() || self.under(sku.id).any(Sku::is_train) { Err(MapRefusal::LineOnTrain) } else { Ok(()) }
     }
 
-    fn judge_picture(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
+    fn validate_picture(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
         options.picture().map_or(Ok(()), |id| self.plan(id).map(drop).ok_or(MapRefusal::UnknownPlan))
     }
 
     /// Checks that a SKU with a seating plan may be in its sale. Only the sales above need checking, because a SKU that is new or moves has
     /// no SKUs under it.
-    fn judge_path(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
+    fn validate_path(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
         match options.sale() {
             Some(sale) if self.with_plan(sale).is_some() => Err(MapRefusal::TwoMaps),
             Some(sale) if !options.stops().is_empty() && self.has_running_line(self.top(sale)) => Err(MapRefusal::LineOnTrain),

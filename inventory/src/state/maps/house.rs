@@ -12,7 +12,7 @@ const REASON: &str = "house seats sold";
 impl Inventory {
     /// Validates an order for house seats, and returns the blocked seats that it names, grouped by map. Every other named seat must be in
     /// `own`, the seats of the order that it replaces.
-    pub(in crate::state) fn judge_house(
+    pub(in crate::state) fn validate_house(
         &self,
         lines: &[Line],
         preferences: &[SeatPreference],

@@ -33,7 +33,7 @@ type Parties = SmallVec<[SeatParty; 1]>;
 
 impl Inventory {
     /// Validates and picks an order's seats. `by_lines` is the result of validating the order's lines.
-    pub(in crate::state) fn judge_seats<'a>(
+    pub(in crate::state) fn validate_seats<'a>(
         &self,
         scanned: &mut usize,
         (lines, preferences): (&[Line], &[SeatPreference]),
@@ -87,7 +87,7 @@ impl Inventory {
 
     /// Validates an order's seat preferences, and groups its lines into one party per seat map.
     pub(crate) fn parties(&self, lines: &[Line], preferences: &[SeatPreference]) -> Result<Parties, Refusal> {
-        judge_named(lines, preferences)?;
+        validate_named(lines, preferences)?;
         let mut parties = Parties::new();
         for line in lines {
             let preference = preferences.iter().find(|preference| preference.sku == line.sku);
@@ -203,7 +203,7 @@ impl SeatParty {
 }
 
 /// Checks that each seat preference refers to a line of the order, and that no line has two seat preferences.
-pub(super) fn judge_named(lines: &[Line], preferences: &[SeatPreference]) -> Result<(), Refusal> {
+pub(super) fn validate_named(lines: &[Line], preferences: &[SeatPreference]) -> Result<(), Refusal> {
     let is_stray = |at: usize, sku| lines.iter().all(|line| line.sku != sku) || preferences[..at].iter().any(|earlier| earlier.sku == sku);
     preferences
         .iter()

@@ -5,7 +5,7 @@
 //! order. So every cancel is also validated against the map. A cancel never frees a held seat, so a hold can always end.
 
 use super::map::Use;
-use super::party::judge_named;
+use super::party::validate_named;
 use crate::seat::repeated;
 use crate::state::Inventory;
 use crate::{Line, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
@@ -47,7 +47,7 @@ impl Inventory {
     }
 
     /// Checks that all seats are in the state `wanted`. They must be seats that an order [could have](Self::could_have).
-    pub(in crate::state) fn judge_use(&self, seats: &[Seated], wanted: Use) -> Result<(), Refusal> {
+    pub(in crate::state) fn validate_use(&self, seats: &[Seated], wanted: Use) -> Result<(), Refusal> {
         seats.iter().try_for_each(|seated| {
             let other = self.maps.get(seated.map).and_then(|map| map.other_than(wanted, &seated.seats, seated.journey));
             other.map_or(Ok(()), |seat| Err(Refusal::Seats { sku: seated.map, why: SeatRefusal::NotOwn(seat) }))
@@ -58,7 +58,7 @@ impl Inventory {
 /// Splits an order's seats into those that it keeps and those that go back with the `returned` units. The caller has checked that the seats
 /// are valid, and that the order has those units.
 pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], preferences: &[SeatPreference]) -> Result<Divided, Refusal> {
-    judge_named(returned, preferences)?;
+    validate_named(returned, preferences)?;
     if let Some(preference) = preferences.iter().find(|preference| seats.iter().all(|seated| seated.sku != preference.sku)) {
         return Err(Refusal::Seats { sku: preference.sku, why: SeatRefusal::NoPlan });
     }

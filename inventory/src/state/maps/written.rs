@@ -95,7 +95,7 @@ impl Inventory {
         let mut seated = 0;
         for (at, hold) in held.page_keys().filter_map(|first| held.page(first)).flat_map(|page| page.iter()) {
             let seats = holds.get(*at).map_or(&[][..], |seats| seats);
-            if !self.could_have(&hold.order.lines, seats) || self.judge_use(seats, Use::Confirmed).is_err() {
+            if !self.could_have(&hold.order.lines, seats) || self.validate_use(seats, Use::Confirmed).is_err() {
                 return false;
             }
             self.flip_seats(seats, Use::Confirmed, Use::Held);

@@ -42,12 +42,12 @@ pub(in crate::state) enum Hours<'a> {
 impl Inventory {
     /// Validates the `written` lines and the lines that they imply for the sales above them. Returns both.
     #[inline]
-    pub(in crate::state) fn judge_lines<'a>(&self, basket: Basket<'_>, written: &'a [Line]) -> Result<Cow<'a, [Line]>, Refusal> {
+    pub(in crate::state) fn validate_lines<'a>(&self, basket: Basket<'_>, written: &'a [Line]) -> Result<Cow<'a, [Line]>, Refusal> {
         let all = self.with_implied(written);
         if planted::is(Planted::JudgeLinesApart) && all.len() > written.len() && written.len() > 1 {
-            return written.chunks(1).try_for_each(|line| self.judge_lines(basket, line).map(drop)).map(|()| all);
+            return written.chunks(1).try_for_each(|line| self.validate_lines(basket, line).map(drop)).map(|()| all);
         }
-        let judged = |(at, line): (usize, &Line)| self.judge_line(basket, *line, at < written.len()).err();
+        let judged = |(at, line): (usize, &Line)| self.validate_line(basket, *line, at < written.len()).err();
         let refusals = all.iter().enumerate().filter_map(judged);
         let decides = |refusal: &Refusal| all.len() == written.len() || !refusals.clone().any(|other| self.is_stricter(&other, refusal));
         let first = refusals.clone().filter(decides).min_by_key(Refusal::precedence);
@@ -63,7 +63,7 @@ impl Inventory {
         (earliest, latest): (Stamp, Stamp),
     ) -> Option<Refusal> {
         let buyer = buyer.and_then(|buyer| self.buyers.get(buyer));
-        let judged = |hours| self.judge_lines(Basket { hours, session: None, buyer, credit: None }, lines).err();
+        let judged = |hours| self.validate_lines(Basket { hours, session: None, buyer, credit: None }, lines).err();
         let first = judged(Hours::At(earliest, presale))?;
         let mut presales = lines.iter().filter_map(|line| presales::named(self.skus.get(self.top(line.sku))?, presale));
         let begins_between = presales.any(|presale| earliest < presale.opens_at && presale.opens_at <= latest);
@@ -71,7 +71,7 @@ impl Inventory {
     }
 
     #[inline]
-    fn judge_line(&self, basket: Basket<'_>, line: Line, is_written: bool) -> Result<(), Refusal> {
+    fn validate_line(&self, basket: Basket<'_>, line: Line, is_written: bool) -> Result<(), Refusal> {
         let Basket { hours, session, buyer, credit } = basket;
         let Some(sku) = self.skus.get(line.sku) else { return Err(Refusal::UnknownSku { sku: line.sku }) };
         if is_written && sku.is_sale() {
@@ -79,23 +79,23 @@ impl Inventory {
         }
         let presale = match hours {
             Hours::At(clock, name) if let Some(credit) = credit => {
-                return self.judge_changed_line(basket, credit, (clock, name), sku, line.units);
+                return self.validate_changed_line(basket, credit, (clock, name), sku, line.units);
             }
-            Hours::At(clock, name) => judge_hours(sku, clock, name)?,
+            Hours::At(clock, name) => validate_hours(sku, clock, name)?,
             Hours::Late(_) if sku.is_short => return Err(Refusal::Closed { sku: sku.id }),
-            Hours::Late(presale) => self.judge_late_presale(sku, presale, buyer, line.units).map(|()| None)?,
+            Hours::Late(presale) => self.validate_late_presale(sku, presale, buyer, line.units).map(|()| None)?,
             Hours::Any => None,
         };
-        judge_limit(sku, buyer, line.units)?;
-        presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, line.units))?;
-        self.judge_waiting(sku, if let Hours::At(clock, _) = hours { clock } else { self.clock })?;
-        judge_units(sku, session, u64::from(line.units))?;
-        presale.map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, line.units))
+        validate_limit(sku, buyer, line.units)?;
+        presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, line.units))?;
+        self.validate_waiting(sku, if let Hours::At(clock, _) = hours { clock } else { self.clock })?;
+        validate_units(sku, session, u64::from(line.units))?;
+        presale.map_or(Ok(()), |presale| presales::validate_ceiling(sku, presale, line.units))
     }
 
     /// Refuses a direct order if the SKU's waiting line has first claim to the units.
     #[inline]
-    pub(super) fn judge_waiting(&self, sku: &Sku, clock: Stamp) -> Result<(), Refusal> {
+    pub(super) fn validate_waiting(&self, sku: &Sku, clock: Stamp) -> Result<(), Refusal> {
         // Only a late confirm gets here while the sale is closed. It may pass the line: a closed line serves nobody, so the units would go
         // unused.
         if let Some(waiting) = sku.waiting
@@ -127,7 +127,7 @@ impl Inventory {
 
 /// Checks that the SKU is on sale at `clock`. Returns the presale if the order is admitted only because of it.
 #[inline]
-pub(super) fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
+pub(super) fn validate_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
     match sku.view(None).sale_state(clock) {
         SaleState::Open => Ok(None),
         SaleState::Closed => Err(Refusal::Closed { sku: sku.id }),
@@ -142,7 +142,7 @@ pub(super) fn judge_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>)
 
 /// Checks that `units` more keep the buyer within the SKU's per-buyer limit.
 #[inline]
-pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
+pub(in crate::state) fn validate_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
     if let Some(limit) = sku.settings.per_buyer_limit {
         let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
         let most = (limit + u32::from(planted::is(Planted::LimitOffByOne))) - u32::from(planted::is(Planted::LimitTooStrict));
@@ -155,7 +155,7 @@ pub(in crate::state) fn judge_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32
 
 /// Checks that the session's slice and the pool together have enough units.
 #[inline]
-pub(super) fn judge_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
+pub(super) fn validate_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
     let sliced = session.map_or(sku.sliced(), |session| sku.slice(session));
     if sku.pool.saturating_add(sliced) >= units || planted::is(Planted::SellWhatIsNotThere) {
         return Ok(());

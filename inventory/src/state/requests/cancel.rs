@@ -38,7 +38,7 @@ impl Inventory {
             return Outcome::Refused(Refusal::UnknownOrder);
         };
         let off = if options.writes_off() { order.lines } else { &[] };
-        let off = match self.judge_cancel(order.lines, seats).and_then(|()| self.judge_write_off(off, seats)) {
+        let off = match self.validate_cancel(order.lines, seats).and_then(|()| self.validate_write_off(off, seats)) {
             Ok(off) => off,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -53,13 +53,13 @@ impl Inventory {
     fn write_off_again(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         let is_free = |line: &&Line| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
         let free: Vec<Line> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
-        self.write_off(cx, step.order, self.judge_write_off(&free, &[]).unwrap_or_default(), options);
+        self.write_off(cx, step.order, self.validate_write_off(&free, &[]).unwrap_or_default(), options);
         transitioned(step.order, Status::Cancelled, false)
     }
 
-    pub(super) fn judge_cancel(&self, lines: &[Line], seats: &[Seated]) -> Result<(), Refusal> {
-        self.judge_confirmed(lines)?;
-        if self.could_have(lines, seats) { self.judge_use(seats, Use::Confirmed) } else { Err(Refusal::OrderChanged) }
+    pub(super) fn validate_cancel(&self, lines: &[Line], seats: &[Seated]) -> Result<(), Refusal> {
+        self.validate_confirmed(lines)?;
+        if self.could_have(lines, seats) { self.validate_use(seats, Use::Confirmed) } else { Err(Refusal::OrderChanged) }
     }
 
     /// Returns all units and seats of a confirmed order.

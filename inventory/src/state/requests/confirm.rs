@@ -119,11 +119,12 @@ impl Inventory {
         let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
         let order = own.or_else(|| self.checked_content(&found.record, step, seats).map(|content| (Ended::from(content), seats)));
         let (order, seats) = order.ok_or(EXPIRED)?;
-        if !self.could_have(order.lines, seats) || self.judge_use(seats, Use::Free).is_err() && !planted::is(Planted::LateConfirmTakesSold)
+        if !self.could_have(order.lines, seats)
+            || self.validate_use(seats, Use::Free).is_err() && !planted::is(Planted::LateConfirmTakesSold)
         {
             return Err(EXPIRED);
         }
-        let all = self.judge_late(proposer, found, order)?;
+        let all = self.validate_late(proposer, found, order)?;
         // Validation is done: change the state.
         self.take_units(
             cx,
@@ -144,14 +145,14 @@ impl Inventory {
 
     /// Validates a late confirm, and returns the written and the implied lines. If the units are in other nodes' slices, the caller may
     /// retry. Every other refusal requires a refund.
-    fn judge_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [Line]>, Refusal> {
+    fn validate_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [Line]>, Refusal> {
         let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
         if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
             return Err(EXPIRED);
         }
         let buyer = self.buyers.get(self.buyer_hash(order.buyer));
         let hours = Hours::Late(self.presales.get(found.at).copied());
-        self.judge_lines(Basket { hours, session: Some(proposer.session), buyer, credit: None }, order.lines).map_err(|refusal| {
+        self.validate_lines(Basket { hours, session: Some(proposer.session), buyer, credit: None }, order.lines).map_err(|refusal| {
             match refusal {
                 Refusal::Refilling { .. } => refusal,
                 _ => EXPIRED,

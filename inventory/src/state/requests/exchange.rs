@@ -10,7 +10,7 @@
 //!
 //! Per-buyer limits and presale ceilings refuse an order only if it increases the count that they limit.
 
-use super::basket::{Basket, judge_hours, judge_limit, judge_units};
+use super::basket::{Basket, validate_hours, validate_limit, validate_units};
 use crate::planted::{self, Planted};
 use crate::state::sales::presales;
 use crate::state::{Inventory, Sku};
@@ -39,7 +39,7 @@ impl Inventory {
     }
 
     /// Validates one written or implied line at `clock`, in the presale `name`. The replaced order's units have not been freed yet.
-    pub(super) fn judge_changed_line(
+    pub(super) fn validate_changed_line(
         &self,
         Basket { session, buyer, .. }: Basket<'_>,
         credit: &Credit,
@@ -49,7 +49,7 @@ impl Inventory {
     ) -> Result<(), Refusal> {
         let is_exchange = credit.exchanged.contains(&self.top(sku.id));
         let old = units_of(&credit.old, sku.id);
-        let presale = match judge_hours(sku, clock, name) {
+        let presale = match validate_hours(sku, clock, name) {
             Err(Refusal::Closed { .. }) if is_exchange && sku.stopped.is_none() && (units <= old || self.may_enter(credit, sku, clock)) => {
                 None
             }
@@ -59,24 +59,24 @@ impl Inventory {
         if units > own {
             // The state may have forgotten the buyer's count since the old order, so credit no more than is still counted.
             let more = units - own.min(buyer.map_or(0, |buyer| buyer.units(sku.id)));
-            judge_limit(sku, buyer, more)?;
-            presale.map_or(Ok(()), |presale| presales::judge_limit(sku, presale, buyer, more))?;
+            validate_limit(sku, buyer, more)?;
+            presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, more))?;
         }
         if !is_exchange {
-            self.judge_waiting(sku, clock)?;
+            self.validate_waiting(sku, clock)?;
         } else if let Some(waiting) = sku.waiting.filter(|_| self.has_claim(sku.id) && !planted::is(Planted::SwapPastLine)) {
             return Err(Refusal::InLine { sku: sku.id, waiting });
         }
         let added = units.saturating_sub(old);
         let house = units_of(&credit.house, sku.id);
-        judge_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
+        validate_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
             // Report as available both the free units and those that the order supplies itself.
             (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::L12_CHAINS => {
                 Refusal::InsufficientStock { sku: sku.id, available: sku.available().saturating_add(brought.into()) }
             }
             _ => refusal,
         })?;
-        presale.filter(|_| added > 0).map_or(Ok(()), |presale| presales::judge_ceiling(sku, presale, added))
+        presale.filter(|_| added > 0).map_or(Ok(()), |presale| presales::validate_ceiling(sku, presale, added))
     }
 
     /// Whether an exchange may add units to a SKU that is past its closing time: after the end of the whole sale, or with house seats.

@@ -49,7 +49,7 @@ impl Inventory {
 
     /// Checks that the SKUs have at least these units confirmed. This fails only if a node has sent wrong order content. Such a request
     /// must not crash the cluster, neither in its own entry nor in a later cancel of the order whose units it returned.
-    pub(in crate::state) fn judge_confirmed(&self, lines: &[Line]) -> Result<(), Refusal> {
+    pub(in crate::state) fn validate_confirmed(&self, lines: &[Line]) -> Result<(), Refusal> {
         lines.iter().try_for_each(|&Line { sku, units }| {
             let confirmed = self.skus.record(sku).map_or(0, |sku| sku.confirmed);
             u32::try_from(confirmed).ok().filter(|left| *left < units).map_or(Ok(()), |left| Err(Refusal::MoreThanLeft { sku, left }))
@@ -74,7 +74,7 @@ impl Inventory {
         let at = Packed::try_new(step.order).filter(|_| (step.order.index..cx.index).contains(&read_at));
         let is_goods = |line: &Line| self.skus.record(line.sku).is_some_and(|sku| !sku.is_sale());
         let content =
-            step.content.as_ref().filter(|content| self.judge_shape(&content.lines).is_ok() && content.lines.iter().all(is_goods));
+            step.content.as_ref().filter(|content| self.validate_shape(&content.lines).is_ok() && content.lines.iter().all(is_goods));
         let (at, content) = at.zip(content).ok_or(Refusal::UnknownOrder)?;
         if self.last_cancel_in_slot(step.order) > read_at && !planted::is(Planted::IgnoreSlot) {
             return Err(Refusal::OrderChanged);

@@ -54,7 +54,7 @@ impl Inventory {
         (options, do_fit): (&OrderOptions, bool),
         hashes: RequestHashes,
     ) -> Outcome {
-        match self.judge_order(cx, proposer, ask, (options, do_fit), hashes) {
+        match self.validate_order(cx, proposer, ask, (options, do_fit), hashes) {
             Ok(decision) => {
                 let (order, status) = self.accept(cx, proposer, ask, &decision);
                 Outcome::Accepted { order, status }
@@ -118,7 +118,7 @@ impl Inventory {
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &decision).0
     }
 
-    fn judge_order<'a>(
+    fn validate_order<'a>(
         &self,
         cx: &mut EntryContext,
         proposer: Proposer,
@@ -127,16 +127,16 @@ impl Inventory {
         hashes: RequestHashes,
     ) -> Result<OrderDecision<'a>, Outcome> {
         let (clock, RequestHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
-        let buyer = self.judge_request(clock, ask, do_fit, hashes)?;
+        let buyer = self.validate_request(clock, ask, do_fit, hashes)?;
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
-        let by_lines = self.judge_lines(basket, &ask.lines);
+        let by_lines = self.validate_lines(basket, &ask.lines);
         let (all, seats) = if self.maps.is_empty() && options.seat_preferences().is_empty() {
             (by_lines.map_err(Outcome::Refused)?, None)
         } else {
-            self.judge_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines).map_err(Outcome::Refused)?
+            self.validate_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines).map_err(Outcome::Refused)?
         };
         let hold = match options.hold_ttl() {
-            Some(ttl) => self.judge_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,
+            Some(ttl) => self.validate_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,
             None if ask.confirm => None,
             None => self.shortest_hold(&ask.lines),
         };
@@ -155,7 +155,7 @@ impl Inventory {
 
     /// Runs the checks that precede those of stock: idempotency key, deadline, capacity and shape. Returns the buyer's record, if any.
     #[inline]
-    pub(super) fn judge_request(
+    pub(super) fn validate_request(
         &self,
         clock: Stamp,
         ask: &OrderRequest<'_>,
@@ -170,12 +170,12 @@ impl Inventory {
             return Err(Outcome::Refused(Refusal::TooLate));
         }
         let buyer = self.buyers.get(hashes.buyer);
-        self.judge_capacity(buyer).map_err(Outcome::Refused)?;
-        self.judge_shape(&ask.lines).map_err(Outcome::Refused)?;
+        self.validate_capacity(buyer).map_err(Outcome::Refused)?;
+        self.validate_shape(&ask.lines).map_err(Outcome::Refused)?;
         if do_fit { Ok(buyer) } else { Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU })) }
     }
 
-    pub(in crate::state) fn judge_capacity(&self, buyer: Option<&Buyer>) -> Result<(), Refusal> {
+    pub(in crate::state) fn validate_capacity(&self, buyer: Option<&Buyer>) -> Result<(), Refusal> {
         if buyer.is_some_and(|buyer| buyer.keys >= self.params().max_orders_per_buyer) {
             return Err(Refusal::Capacity { of_buyer: true });
         }
@@ -185,7 +185,7 @@ impl Inventory {
         Ok(())
     }
 
-    pub(in crate::state) fn judge_shape(&self, lines: &[Line]) -> Result<(), Refusal> {
+    pub(in crate::state) fn validate_shape(&self, lines: &[Line]) -> Result<(), Refusal> {
         if lines.is_empty() || lines.len() > usize::from(self.params().max_lines) {
             return Err(Refusal::UnknownSku { sku: NO_SKU });
         }
@@ -201,7 +201,7 @@ impl Inventory {
     }
 
     /// Checks that every SKU allows the requested hold time, and returns it. Returns None for zero, which confirms the order at once.
-    pub(super) fn judge_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
+    pub(super) fn validate_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
         match self.longest_hold(lines) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
             _ => Ok(Some(ttl).filter(|&ttl| ttl > Millis(0))),

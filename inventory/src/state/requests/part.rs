@@ -56,7 +56,7 @@ impl Inventory {
         phase: Phase,
         options: &OrderOptions,
     ) -> Outcome {
-        let mut decision = match self.judge_part(cx, part, phase, options) {
+        let mut decision = match self.validate_part(cx, part, phase, options) {
             Ok(decision) => decision,
             Err(outcome) => return outcome,
         };
@@ -82,7 +82,7 @@ impl Inventory {
         transitioned(part.step.order, status, true)
     }
 
-    fn judge_part<'a>(
+    fn validate_part<'a>(
         &mut self,
         cx: &mut EntryContext,
         part: &'a Part<'_>,
@@ -98,9 +98,9 @@ impl Inventory {
             let same = known.fingerprint == fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
-        let (found, left) = self.judge_rest(cx, part, content, phase, options).map_err(Outcome::Refused)?;
-        let seats = self.judge_seats_back(part, &content.lines, phase, options).map_err(Outcome::Refused)?;
-        let off = self.judge_write_off(if options.writes_off() { &part.lines } else { &[] }, &seats.back).map_err(Outcome::Refused)?;
+        let (found, left) = self.validate_rest(cx, part, content, phase, options).map_err(Outcome::Refused)?;
+        let seats = self.validate_seats_back(part, &content.lines, phase, options).map_err(Outcome::Refused)?;
+        let off = self.validate_write_off(if options.writes_off() { &part.lines } else { &[] }, &seats.back).map_err(Outcome::Refused)?;
         let share =
             (*options.author() == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
         Ok(ReturnDecision { key, share, fingerprint, found, content, left, seats, off })
@@ -116,7 +116,7 @@ impl Inventory {
     }
 
     /// Validates a partial return against its order. Returns the order and the lines that remain.
-    fn judge_rest(
+    fn validate_rest(
         &mut self,
         cx: &mut EntryContext,
         part: &Part<'_>,
@@ -130,7 +130,7 @@ impl Inventory {
         if self.parts.len() >= MAX_PARTS {
             return Err(Refusal::Capacity { of_buyer: false });
         }
-        self.judge_shape(&part.lines)?;
+        self.validate_shape(&part.lines)?;
         let found = self.find_for_return(cx, &part.step, options)?;
         if found.record.phase != phase {
             return Err(if found.record.replaced { Refusal::Replaced } else { wrong_state(&found) });
@@ -146,18 +146,18 @@ impl Inventory {
         let lines = if planted::is(Planted::ReturnImpliedLine) { self.with_implied(&content.lines) } else { content.lines[..].into() };
         let left = rest(&lines, &part.lines)?;
         if phase == Phase::Confirmed {
-            self.judge_confirmed(&part.lines)?;
+            self.validate_confirmed(&part.lines)?;
         }
         Ok((found, left))
     }
 
     /// Splits the order's seats into those that are returned and those that it keeps. `lines` are the order's lines before the return.
-    fn judge_seats_back(&self, part: &Part<'_>, lines: &[Line], phase: Phase, options: &OrderOptions) -> Result<Divided, Refusal> {
+    fn validate_seats_back(&self, part: &Part<'_>, lines: &[Line], phase: Phase, options: &OrderOptions) -> Result<Divided, Refusal> {
         if !self.could_have(lines, options.seats()) {
             return Err(Refusal::OrderChanged);
         }
         let seats = divide(options.seats(), &part.lines, options.seat_preferences())?;
-        self.judge_use(&seats.back, if phase == Phase::Held { Use::Held } else { Use::Confirmed })?;
+        self.validate_use(&seats.back, if phase == Phase::Held { Use::Held } else { Use::Confirmed })?;
         Ok(seats)
     }
 

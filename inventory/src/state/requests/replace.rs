@@ -55,10 +55,10 @@ impl Inventory {
             self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: ask.apply_before });
         }
         let do_fit = do_fit && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
-        if let Err(outcome) = self.judge_request(cx.clock, ask, do_fit, hashes) {
+        if let Err(outcome) = self.validate_request(cx.clock, ask, do_fit, hashes) {
             return outcome;
         }
-        let Change { old, house, new, write_off } = match self.judge_replacement(cx, proposer, ask, options, hashes) {
+        let Change { old, house, new, write_off } = match self.validate_replacement(cx, proposer, ask, options, hashes) {
             Ok(change) => change,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -83,7 +83,7 @@ impl Inventory {
         Outcome::Accepted { order, status }
     }
 
-    fn judge_replacement<'a>(
+    fn validate_replacement<'a>(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
@@ -91,23 +91,23 @@ impl Inventory {
         options: &'a OrderOptions,
         RequestHashes { key, buyer: hash, fingerprint }: RequestHashes,
     ) -> Result<Change<'a>, Refusal> {
-        let old = options.replaces().map(|order| self.judge_old(cx, order, ask, options)).transpose()?;
+        let old = options.replaces().map(|order| self.validate_old(cx, order, ask, options)).transpose()?;
         let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));
-        let house = if options.is_house() { self.judge_house(&ask.lines, options.seat_preferences(), old_seats)? } else { Vec::new() };
+        let house = if options.is_house() { self.validate_house(&ask.lines, options.seat_preferences(), old_seats)? } else { Vec::new() };
         let credit = self.credit(&ask.lines, old_lines, &house, old.as_ref().is_some_and(|old| *old.former.buyer == *ask.buyer));
         let buyer = self.buyers.get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
         let basket =
             Basket { hours: Hours::At(cx.clock, options.presale()), session: Some(proposer.session), buyer, credit: Some(&credit) };
-        let by_lines = self.judge_lines(basket, &ask.lines);
+        let by_lines = self.validate_lines(basket, &ask.lines);
         let running = old.as_ref().and_then(|old| old.found.held.as_ref());
         let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
-        let (all, seats) = self.judge_seats_with(cx, freed, ask, options, by_lines)?;
-        let hold = running.map(|held| self.judge_rest_of_hold(&ask.lines, old_lines, options, cx.clock, held.until)).transpose()?;
+        let (all, seats) = self.validate_seats_with(cx, freed, ask, options, by_lines)?;
+        let hold = running.map(|held| self.validate_rest_of_hold(&ask.lines, old_lines, options, cx.clock, held.until)).transpose()?;
         let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
         let mut write_off = WriteOff::default();
         if options.writes_off() {
-            write_off = self.judge_given_up((old_lines, old_seats), (&ask.lines, seats.as_deref().unwrap_or_default()))?;
+            write_off = self.validate_given_up((old_lines, old_seats), (&ask.lines, seats.as_deref().unwrap_or_default()))?;
         }
         Ok(Change {
             old,
@@ -117,7 +117,7 @@ impl Inventory {
         })
     }
 
-    fn judge_old<'a>(
+    fn validate_old<'a>(
         &mut self,
         cx: &mut EntryContext,
         order: OrderRef,
@@ -136,7 +136,7 @@ impl Inventory {
             (Phase::Held, Some(_)) if !confirms => {}
             (Phase::Confirmed, _) if confirms && self.erased.contains(order) => return Err(Refusal::Erased),
             (Phase::Confirmed, _) if confirms && self.is_too_old(cx, &found, &of_step) => return Err(Refusal::UnknownOrder),
-            (Phase::Confirmed, _) if confirms => self.judge_cancel(&former.lines, &former.seats)?,
+            (Phase::Confirmed, _) if confirms => self.validate_cancel(&former.lines, &former.seats)?,
             _ => return Err(wrong_state(&found)),
         }
         Ok(Old { found, former })
@@ -144,7 +144,7 @@ impl Inventory {
 
     /// Validates an order's seats as if the `freed` seats were free. Marks those seats free temporarily, and restores them before
     /// returning.
-    fn judge_seats_with<'a>(
+    fn validate_seats_with<'a>(
         &mut self,
         cx: &mut EntryContext,
         freed: [(&[Seated], Use); 2],
@@ -155,7 +155,7 @@ impl Inventory {
         for (seats, used) in freed {
             self.flip_seats(seats, used, Use::Free);
         }
-        let judged = self.judge_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines);
+        let judged = self.validate_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines);
         for (seats, used) in freed.into_iter().filter(|_| judged.is_ok() || !planted::is(Planted::SeatsStayFree)) {
             self.flip_seats(seats, Use::Free, used);
         }
@@ -165,7 +165,14 @@ impl Inventory {
     /// Computes how long the replacement's hold lasts. Editing a cart must not renew its hold, so by default the hold ends no later than
     /// `until`, the old deadline. A request that names a hold time gets it, provided that the cart stays within the longest allowed hold,
     /// counted from the cart's first order.
-    fn judge_rest_of_hold(&self, new: &[Line], old: &[Line], options: &OrderOptions, now: Stamp, until: Stamp) -> Result<Millis, Refusal> {
+    fn validate_rest_of_hold(
+        &self,
+        new: &[Line],
+        old: &[Line],
+        options: &OrderOptions,
+        now: Stamp,
+        until: Stamp,
+    ) -> Result<Millis, Refusal> {
         let left = until - now;
         if let (Some(ttl), Some(began), Some((longest, sku))) = (options.hold_ttl(), options.cart_began(), self.longest_hold(new)) {
             let used = if planted::is(Planted::RenewHold) { 0 } else { now.0.saturating_sub(began.0) };
@@ -173,7 +180,7 @@ impl Inventory {
             return if ttl <= most { Ok(ttl) } else { Err(Refusal::HoldTooLong { sku, most }) };
         }
         let added: Vec<Line> = new.iter().copied().filter(|line| units_of(old, line.sku) == 0 || planted::is(Planted::RenewHold)).collect();
-        let own = options.hold_ttl().map_or_else(|| Ok(self.shortest_hold(&added)), |ttl| self.judge_hold(new, ttl))?;
+        let own = options.hold_ttl().map_or_else(|| Ok(self.shortest_hold(&added)), |ttl| self.validate_hold(new, ttl))?;
         Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))
     }
 

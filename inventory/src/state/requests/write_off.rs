@@ -22,7 +22,7 @@ pub(super) struct WriteOff {
 
 impl Inventory {
     /// Validates the write-off of returned `lines` with their `seats`, and splits it into units to remove and seats to block.
-    pub(super) fn judge_write_off(&self, lines: &[Line], seats: &[Seated]) -> Result<WriteOff, Refusal> {
+    pub(super) fn validate_write_off(&self, lines: &[Line], seats: &[Seated]) -> Result<WriteOff, Refusal> {
         let mut off = WriteOff::default();
         for &line in lines {
             let refusal = Err(Refusal::NoWriteOff { sku: line.sku });
@@ -42,7 +42,7 @@ impl Inventory {
     }
 
     /// Validates the write-off for a replacement: the units and seats that the `old` order has and the `new` one does not.
-    pub(super) fn judge_given_up(&self, old: (&[Line], &[Seated]), new: (&[Line], &[Seated])) -> Result<WriteOff, Refusal> {
+    pub(super) fn validate_given_up(&self, old: (&[Line], &[Seated]), new: (&[Line], &[Seated])) -> Result<WriteOff, Refusal> {
         let given_up = |seated: &Seated| {
             let same = || new.1.iter().filter(|kept| (kept.map, kept.journey) == (seated.map, seated.journey));
             Seated { seats: seated.seats.iter().copied().filter(|seat| same().all(|kept| !kept.seats.contains(seat))).collect(), ..*seated }
@@ -53,7 +53,7 @@ impl Inventory {
             None => line.units.saturating_sub(units_of(new.0, line.sku)),
         };
         let lines: Vec<Line> = old.0.iter().map(|line| Line { units: units(line), ..*line }).filter(|line| line.units > 0).collect();
-        if lines.is_empty() { Err(Refusal::NothingGivenUp) } else { self.judge_write_off(&lines, &seats) }
+        if lines.is_empty() { Err(Refusal::NothingGivenUp) } else { self.validate_write_off(&lines, &seats) }
     }
 
     /// Applies a write-off, after `order` has returned the units. The adjustments carry the order's id as their reference.

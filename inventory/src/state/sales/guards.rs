@@ -6,7 +6,12 @@ use crate::{Level, MAX_LINE_SKUS, MAX_PATH, MAX_SALE_SKUS, SaleRefusal, Settings
 
 impl Inventory {
     /// Validates the settings `after` a `patch` against the rules for sales. `before` is None for a new SKU.
-    pub(in crate::state) fn judge_by_sales(&self, before: Option<&Sku>, patch: &SettingsPatch, after: &Settings) -> Result<(), SkuRefusal> {
+    pub(in crate::state) fn validate_by_sales(
+        &self,
+        before: Option<&Sku>,
+        patch: &SettingsPatch,
+        after: &Settings,
+    ) -> Result<(), SkuRefusal> {
         let (is_sale, sale) = (after.options.is_sale(), after.options.sale());
         if before.is_some_and(|sku| sku.is_sale() != is_sale) {
             return Err(SaleRefusal::KindFixed.into());
@@ -15,14 +20,14 @@ impl Inventory {
             return Err(SaleRefusal::HoldOfSale.into());
         }
         if sale != before.and_then(Sku::sale) {
-            sale.map_or(Ok(()), |sale| self.judge_entry(before, is_sale, sale))?;
-            before.map_or(Ok(()), |sku| self.judge_move(sku))?;
+            sale.map_or(Ok(()), |sale| self.validate_entry(before, is_sale, sale))?;
+            before.map_or(Ok(()), |sku| self.validate_move(sku))?;
         }
-        Ok(self.judge_presales(before, after)?)
+        Ok(self.validate_presales(before, after)?)
     }
 
     /// Checks that the rules for sales allow removing or retiring a SKU.
-    pub(in crate::state) fn judge_removal_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
+    pub(in crate::state) fn validate_removal_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         match self.count_under(sku.id) {
             0 if sku.sale().is_some() && self.has_running_line(self.top(sku.id)) => Err(SaleRefusal::LineRuns),
             0 => Ok(()),
@@ -32,7 +37,7 @@ impl Inventory {
 
     /// Checks that the rules for sales allow a waiting line on this SKU. Below [`Level::L12_CHAINS`] no presale may be pending, because the
     /// line would refuse the presale's orders.
-    pub(in crate::state) fn judge_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
+    pub(in crate::state) fn validate_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {
         if sku.sale().is_some() {
             return Err(SaleRefusal::LineInSale);
         }
@@ -44,7 +49,7 @@ impl Inventory {
     }
 
     /// Checks that a SKU can be put into `sale`. `before` is None for a new SKU.
-    fn judge_entry(&self, before: Option<&Sku>, is_sale: bool, sale: SkuId) -> Result<(), SkuRefusal> {
+    fn validate_entry(&self, before: Option<&Sku>, is_sale: bool, sale: SkuId) -> Result<(), SkuRefusal> {
         if !self.skus.get(sale).ok_or(SkuRefusal::Unknown)?.is_sale() {
             return Err(SaleRefusal::NotASale { sku: sale }.into());
         }
@@ -62,7 +67,7 @@ impl Inventory {
     }
 
     /// Checks that an existing SKU may leave its sale or move into one.
-    fn judge_move(&self, sku: &Sku) -> Result<(), SkuRefusal> {
+    fn validate_move(&self, sku: &Sku) -> Result<(), SkuRefusal> {
         if sku.is_sale() {
             return Err(SaleRefusal::SaleMoves.into());
         }
@@ -76,7 +81,7 @@ impl Inventory {
         }
     }
 
-    fn judge_presales(&self, before: Option<&Sku>, after: &Settings) -> Result<(), SaleRefusal> {
+    fn validate_presales(&self, before: Option<&Sku>, after: &Settings) -> Result<(), SaleRefusal> {
         let presales = after.options.presales();
         if !presales.is_empty() && after.options.sale().is_some() {
             return Err(SaleRefusal::PresaleInSale);

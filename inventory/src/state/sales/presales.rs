@@ -17,14 +17,14 @@ pub(in crate::state) fn named<'a>(sku: &'a Sku, name: Option<&str>) -> Option<&'
 }
 
 /// Checks that `units` more keep the buyer within the presale's per-buyer limit.
-pub(in crate::state) fn judge_limit(sku: &Sku, presale: &Presale, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
+pub(in crate::state) fn validate_limit(sku: &Sku, presale: &Presale, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
     let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
     let exceeded = presale.per_buyer_limit.filter(|limit| bought.saturating_add(units) > *limit);
     exceeded.map_or(Ok(()), |limit| Err(Refusal::BuyerLimit { sku: sku.id, limit, bought }))
 }
 
 /// Checks that `units` more keep the SKU's held and confirmed units within the presale's ceiling.
-pub(in crate::state) fn judge_ceiling(sku: &Sku, presale: &Presale, units: u32) -> Result<(), Refusal> {
+pub(in crate::state) fn validate_ceiling(sku: &Sku, presale: &Presale, units: u32) -> Result<(), Refusal> {
     if presale.up_to.is_some_and(|most| (sku.held + sku.confirmed).saturating_add(units.into()) > most) {
         return Err(Refusal::PresaleFull { sku: sku.id, opens_at: sku.settings.opens_at.unwrap_or_default() });
     }
@@ -35,7 +35,7 @@ impl Inventory {
     /// Validates a late confirm before the SKU's opening time. It must respect the limits of its order's presale, even if that presale has
     /// ended. Otherwise expired holds could bypass those limits. Below [`Level::L11_CHANGES`] the state does not record the order's
     /// presale, so any presale that has begun is accepted.
-    pub(in crate::state) fn judge_late_presale(
+    pub(in crate::state) fn validate_late_presale(
         &self,
         sku: &Sku,
         own: Option<Fingerprint>,
@@ -48,7 +48,7 @@ impl Inventory {
         let is_own = |presale: &&Presale| takes_any || own == Some(Hashes::new(*self.secret()).presale(&presale.name));
         let fits = |presale: &Presale| {
             presale.opens_at <= self.clock
-                && judge_limit(sku, presale, buyer, units).and_then(|()| judge_ceiling(sku, presale, units)).is_ok()
+                && validate_limit(sku, presale, buyer, units).and_then(|()| validate_ceiling(sku, presale, units)).is_ok()
         };
         if takes_any && presales.is_empty() || presales.iter().filter(is_own).any(fits) || planted::is(Planted::LateConfirmPastPresale) {
             return Ok(());

@@ -16,7 +16,7 @@ use crate::{BuyerHash, EventKind, Level, Millis, SkuId};
 
 impl Inventory {
     pub(in crate::state) fn forget_buyers(&mut self, cx: &mut EntryContext) {
-        let changed = self.judge_buyers(cx);
+        let changed = self.changed_buyers(cx);
         for (hash, buyer) in changed {
             if buyer.is_forgettable() {
                 self.buyers.remove(hash);
@@ -60,7 +60,7 @@ impl Inventory {
     }
 
     /// Returns the updated records of those buyers in the next shard that lose counts or can be forgotten, sorted by hash.
-    fn judge_buyers(&self, cx: &EntryContext) -> Vec<(BuyerHash, Buyer)> {
+    fn changed_buyers(&self, cx: &EntryContext) -> Vec<(BuyerHash, Buyer)> {
         let quiet_since = self.timeline.last_older_than(cx.clock, self.quiet_for());
         let is_kept = |buyer: &Buyer, bought: &Bought| {
             let is_quiet = buyer.keys == 0 && buyer.latest.order().index <= quiet_since;

@@ -30,7 +30,7 @@ fn orders_are_erased_once_none_has_its_key_and_their_units_stay_sold() {
     assert_eq!((world.state.erased().len(), world.state.last_erasure()), (0, None));
     world.pass_minutes(10);
     let erasure = Erasure { orders: vec![young, forgotten, young], places: Vec::new() };
-    assert_eq!(world.state.judge_erasure(&erasure), Ok(UpkeepDone { changed: true, orders: 2, places: 0 }));
+    assert_eq!(world.state.validate_erasure(&erasure), Ok(UpkeepDone { changed: true, orders: 2, places: 0 }));
     assert_eq!(action(&world.give(OperatorCommand::Erase(erasure))), "buyer erase: orders=3, places=0");
     assert_eq!(erase(&mut world, &[forgotten, young], &[]), Ok((0, 0)));
     let last = Some(EntryAt { index: world.state.last_index(), stamp: Stamp(world.clock) });

@@ -3,7 +3,7 @@
 use super::*;
 
 fn retire(world: &mut World, sku: SkuId) -> Result<(), SkuRefusal> {
-    let judged = world.state.judge_retirement(sku, None).map(drop);
+    let judged = world.state.validate_retirement(sku, None).map(drop);
     let CommandOutcome::Sku(result) = world.give(OperatorCommand::RetireSku { sku, if_version: None }).outcome else { panic!("no SKU") };
     assert_eq!(result.map(drop), judged);
     judged
@@ -31,7 +31,7 @@ fn a_closed_sku_without_holds_frees_its_name_and_keeps_its_units() {
     stop(&mut world, mug);
     assert_eq!(retire(&mut world, mug), Err(SkuRefusal::HasHolds { held: 2 }));
     world.request(1, Request::Release(world.step(held, false)));
-    assert_eq!(world.state.judge_retirement(mug, Some(Version(7))), Err(SkuRefusal::VersionStale { version: Version(1) }));
+    assert_eq!(world.state.validate_retirement(mug, Some(Version(7))), Err(SkuRefusal::VersionStale { version: Version(1) }));
     assert_eq!(action(&world.give(OperatorCommand::RetireSku { sku: mug, if_version: Some(Version(1)) })), "sku retire mug");
     world.go_on_from_a_snapshot();
     assert_eq!(

@@ -165,7 +165,7 @@ impl Receiver {
         // Only the status counts. Reading the body frees the connection for the next event.
         let mut body = Limited::new(body, MAX_ANSWER_BYTES);
         let _is_late = timeout_at(deadline, async { while let Some(Ok(_)) = body.frame().await {} }).await;
-        Ok(judge(head.status, &head.headers))
+        Ok(classify_answer(head.status, &head.headers))
     }
 }
 
@@ -184,7 +184,7 @@ fn roots(file: Option<&Path>) -> Result<RootCertStore, TlsError> {
     Ok(roots)
 }
 
-fn judge(status: StatusCode, headers: &HeaderMap) -> Answer {
+fn classify_answer(status: StatusCode, headers: &HeaderMap) -> Answer {
     match status {
         _ if status.is_success() => Answer::Accepted,
         StatusCode::GONE => Answer::Gone,
@@ -226,7 +226,7 @@ mod tests {
     #[test]
     fn a_receiver_may_ask_for_a_pause_within_a_bound() {
         for (asked, seconds) in [("7", 7), ("999999999", 3600), ("Fri, 01 Jan 2100 00:00:00 GMT", 3600), ("soon", 0)] {
-            let answer = judge(StatusCode::TOO_MANY_REQUESTS, &HeaderMap::from_iter([(RETRY_AFTER, asked.parse().unwrap())]));
+            let answer = classify_answer(StatusCode::TOO_MANY_REQUESTS, &HeaderMap::from_iter([(RETRY_AFTER, asked.parse().unwrap())]));
             assert!(matches!(answer, Answer::Failed { asked_pause, .. } if asked_pause.as_secs() == seconds), "{asked}");
         }
     }

@@ -96,7 +96,7 @@ impl<P: Port> Gate<P> {
             }
             // Nothing else checks the token of such a call, so any text would take it past the proxy's cache.
             if call.may == Permission::Anyone {
-                self.judge(&keyring, call, authorization(&parts.headers)).map_err(|refusal| self.deny(call, refusal))?;
+                self.authorize(&keyring, call, authorization(&parts.headers)).map_err(|refusal| self.deny(call, refusal))?;
             }
         }
         self.enter(call, &parts.headers)
@@ -121,22 +121,22 @@ impl<P: Port> Gate<P> {
         }
         let is_enforced = call.is_enforced_in(mode);
         if call.guard == Guard::NamesCaller {
-            let judged = self.judge(&keyring, call, authorization);
+            let judged = self.authorize(&keyring, call, authorization);
             return Ok(Caller::new(self, Who::known(call, if is_enforced { judged? } else { judged.unwrap_or(Identity::Nobody) })));
         }
         if mode == Mode::Open && !is_enforced {
-            let author = if call.guard == Guard::ChangesPolicy { self.judge(&keyring, call, authorization).ok() } else { None };
+            let author = if call.guard == Guard::ChangesPolicy { self.authorize(&keyring, call, authorization).ok() } else { None };
             return Ok(Caller::new(self, author.map_or(Who::Open, |author| Who::known(call, author))));
         }
         if call.may == Permission::Anyone {
             return Ok(Caller::new(self, Who::Anyone));
         }
-        let judged = self.judge(&keyring, call, authorization);
+        let judged = self.authorize(&keyring, call, authorization);
         let who = if is_enforced { Who::known(call, judged?) } else { Who::observed(call, judged) };
         Ok(Caller::new(self, who))
     }
 
-    fn judge(&self, keyring: &Keyring, call: &Call, authorization: Option<&[u8]>) -> Result<Identity, Refusal> {
+    fn authorize(&self, keyring: &Keyring, call: &Call, authorization: Option<&[u8]>) -> Result<Identity, Refusal> {
         let now = self.app.port.time().now.0;
         let identity = keyring.identify(authorization, now).map_err(Refusal::Credential)?;
         if call.may.allows(&identity) { Ok(identity) } else { Err(Refusal::of(&identity, call.may)) }

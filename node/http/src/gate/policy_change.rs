@@ -47,7 +47,7 @@ impl<P: Port> Caller<P> {
         self.port.linearize().await.map_err(of_unavailable)?;
         for _ in 0..MAX_POLICY_TRIES {
             let (version, mut document) = self.document()?;
-            self.judge_again(&self.gate.policy.enforced(document.clone())).map_err(|refusal| {
+            self.validate_again(&self.gate.policy.enforced(document.clone())).map_err(|refusal| {
                 self.metrics.access_refusals.add(refusal.label(), 1);
                 refusal.reply()
             })?;
@@ -73,7 +73,7 @@ impl<P: Port> Caller<P> {
 
     /// Judges the caller by the policy that is about to be changed. The gate has seen only the head of the request: otherwise a late body
     /// could undo the change that has shut its sender out.
-    fn judge_again(&self, document: &PolicyDoc) -> Result<(), Refusal> {
+    fn validate_again(&self, document: &PolicyDoc) -> Result<(), Refusal> {
         let known = match &self.who {
             Who::Known(known) => Some(known),
             Who::Open | Who::Anyone => None,

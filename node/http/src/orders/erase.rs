@@ -78,7 +78,7 @@ fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::i
     let gaps = found.lost.iter().map(|range| lacks.name(range)).collect();
     let erasure = Erasure { orders: found.orders, places: state.tickets_of(buyer) };
     let refused = |refusal| caller.upkeep_refused(longest(state, &erasure, refusal)).at(state.last_index(), state.clock());
-    let judged = state.judge_erasure(&erasure).map_err(refused);
+    let judged = state.validate_erasure(&erasure).map_err(refused);
     Ok(judged.map(|judged| Traces { erasure, judged, gaps }))
 }
 
@@ -104,7 +104,7 @@ fn longest(state: &Inventory, erasure: &Erasure, refusal: UpkeepRefusal) -> Upke
     let UpkeepRefusal::BuyerActive { order } = refusal else { return refusal };
     let has_key = |order: &OrderRef| {
         let alone = Erasure { orders: vec![*order], places: Vec::new() };
-        matches!(state.judge_erasure(&alone), Err(UpkeepRefusal::BuyerActive { .. }))
+        matches!(state.validate_erasure(&alone), Err(UpkeepRefusal::BuyerActive { .. }))
     };
     let keyed = erasure.orders.iter().copied().filter(has_key).chain([order]);
     let last = keyed.max_by_key(|order| key_gone_by(state, *order).map_or(u64::MAX, |at| at.0));

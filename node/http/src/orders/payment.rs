@@ -96,7 +96,7 @@ type Verdict = (bool, &'static str);
 pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: Reply) -> Reply {
     let verdict = match (refusal.kind.released(), refusal.problem.order_status) {
         (Some(ProblemType::UnknownOrder), _) => Ok(Some((true, "This order does not exist. Refund the buyer if you took a payment."))),
-        (Some(ProblemType::OrderState), Some(status)) => judge(caller, order, status, payment).await,
+        (Some(ProblemType::OrderState), Some(status)) => payment_verdict(caller, order, status, payment).await,
         _ => Ok(None),
     };
     match verdict {
@@ -109,7 +109,12 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
 }
 
 /// None if the refusal says it all. The node has applied the entry that refused the confirm, so it knows the chain as it was then.
-async fn judge<P: Port>(caller: &Caller<P>, order: OrderRef, status: OrderStatus, payment: Option<&str>) -> Result<Option<Verdict>, Reply> {
+async fn payment_verdict<P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    status: OrderStatus,
+    payment: Option<&str>,
+) -> Result<Option<Verdict>, Reply> {
     let found = find::find(caller, order).await?;
     let is_replaced = caller.port.inventory().is_replaced(order) || found.options().replaced_by().is_some();
     let own = match status {

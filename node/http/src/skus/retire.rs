@@ -53,7 +53,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
 fn plan(inventory: &Inventory, sku: SkuId) -> Result<Retirement, Reply> {
     let name = |sku| name_of(inventory, sku);
     let refused = |refusal| of_retirement(refusal, &name(sku), name, inventory.last_index(), inventory.clock());
-    inventory.judge_retirement(sku, None).map(|sku| numbers(inventory, sku)).map_err(refused)
+    inventory.validate_retirement(sku, None).map(|sku| numbers(inventory, sku)).map_err(refused)
 }
 
 fn numbers(inventory: &Inventory, sku: &Sku) -> Retirement {
