@@ -6,9 +6,9 @@ use crate::Definition;
 pub const QUICK: Definition = Definition {
     included: &[
         "inventory::",
-        "simulation::nothing_is_ever_wrong_in_fresh_seeds",
-        "simulation::three_",
-        "simulation::what_a_seed_once_found",
+        "protocol::nothing_is_ever_wrong_in_fresh_seeds",
+        "protocol::three_",
+        "protocol::what_a_seed_once_found",
         "system::buyer_limit::",
         "system::dev::dev_prints_ready",
         "system::dev::dev_tells_of_a_killed_child",

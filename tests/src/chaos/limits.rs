@@ -49,10 +49,10 @@ pub const AWAY_MS: Range<u64> = 0..10_000;
 pub const HOSTS: u8 = 12;
 
 /// From the start of a change until a node is killed, in milliseconds.
-pub const STRUCK_AFTER_MS: Range<u64> = 0..2_500;
+pub const KILLED_IN_CHANGE_AFTER_MS: Range<u64> = 0..2_500;
 
 /// How long that node is away, in milliseconds.
-pub const STRUCK_FOR_MS: Range<u64> = 0..2_000;
+pub const KILLED_IN_CHANGE_FOR_MS: Range<u64> = 0..2_000;
 
 /// After this the leader gives a newcomer that died no vote any more.
 pub const LOST_IS_NOTICED: Duration = Duration::from_secs(3);

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::chaos::fault::Made;
-use crate::chaos::limits::{BETWEEN_TRANSFERS_MS, LEADERS_CHANGED, STRUCK_FOR_MS, TRANSFERS};
+use crate::chaos::limits::{BETWEEN_TRANSFERS_MS, KILLED_IN_CHANGE_FOR_MS, LEADERS_CHANGED, TRANSFERS};
 use crate::chaos::site::Site;
 use crate::http::{Call, Connection};
 use crate::limits::{ATTEMPT_WITHIN, CALL_WITHIN, LEADER_WITHIN, POLL_EVERY};
@@ -53,7 +53,7 @@ async fn transfers(site: &mut Site, variant: &str, random: &mut StdRng) -> Resul
         let others: Vec<u64> = site.ids().into_iter().filter(|id| Some(*id) != leader).collect();
         under_way.spawn(transfer(Arc::clone(&nodes), others[random.random_range(0..others.len())]));
         if kill_at == Some(number) {
-            let (id, away) = (site.any(random), Duration::from_millis(random.random_range(STRUCK_FOR_MS)));
+            let (id, away) = (site.any(random), Duration::from_millis(random.random_range(KILLED_IN_CHANGE_FOR_MS)));
             site.kill(id).await?;
             sleep(away).await;
             site.cluster.spawn(id)?;
