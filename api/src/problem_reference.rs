@@ -45,7 +45,9 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
         ProblemKind::OrderStale => ("the order to replace does not have the units in `if_units`: read it again", "`pointer`, `index`"),
         ProblemKind::ChainTooLong => ("the order to replace is the last that its chain of replacements may have", "`limit`, `index`"),
         ProblemKind::OrderDropped => ("an operator has dropped the history that had the order. This is no reason to refund", ""),
-        ProblemKind::HistoryInUse => ("the history to drop has a confirmed order of a SKU that is neither retired nor named", "`sku`"),
+        ProblemKind::HistoryInUse => {
+            ("the history to drop has a confirmed order of a SKU that is neither retired nor named in `skus`", "`sku`")
+        }
         ProblemKind::PlanInUse => (
             "a `live` SKU has the plan to remove; or an old one had it, and the request does not agree to forget the `names`",
             "`rule`, `sku`, `index`",

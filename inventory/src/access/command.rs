@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::words::{of_member, of_params, of_terms, settings};
+use super::words::{of_member, of_params, of_terms, settings, utc};
 use super::{AuditAction, SetPolicy, Who};
 use crate::{
     AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Label, Level, LineCommand, LogIndex, MemberCommand,
@@ -208,7 +208,7 @@ impl OperatorCommand {
                 AuditAction::new("buyer erase", "", &format!("orders={}, places={}", orders.len(), places.len()))
             }
             Self::NoteBackup { index } => AuditAction::new("backup", "", &format!("index={}", index.0)),
-            Self::DropHistory { index, .. } => AuditAction::new("history drop", "", &format!("before index {}", index.0)),
+            Self::DropHistory { index, at } => AuditAction::new("history drop", "", &format!("before={}, index={}", utc(*at), index.0)),
             Self::AddPlan(rows) => added(rows, &[]),
             Self::AddLabelledPlan { rows, labels } => added(rows, labels),
             Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {

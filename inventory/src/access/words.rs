@@ -101,7 +101,7 @@ fn of_presale(presale: &Presale) -> String {
 
 /// A time as the API writes it. The date is computed as in Howard Hinnant's `civil_from_days`: years begin in March, so that a leap day
 /// ends one.
-fn utc(at: Stamp) -> String {
+pub(super) fn utc(at: Stamp) -> String {
     let (days, ms) = (at.0 / 86_400_000 + 719_468, at.0 % 86_400_000);
     let (era, of_era) = (days / 146_097, days % 146_097);
     let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;

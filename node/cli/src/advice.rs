@@ -29,7 +29,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::PlanInUse, Some("names")) => "On the command line, add --forget-names: that saves the plan first.".to_owned(),
         (ProblemKind::StockStale, _) => format!("`holdfast sku show {sku}` shows the stock."),
         (ProblemKind::OrderStale, _) => "`holdfast order show` shows its units.".to_owned(),
-        (ProblemKind::HistoryInUse, _) => "On the command line, that is --sku NAME or --all-skus.".to_owned(),
+        (ProblemKind::HistoryInUse, _) => "To agree, add --sku NAME or --all-skus.".to_owned(),
         (ProblemKind::NoWriteOff, _) => "On the command line, leave out --no-restock.".to_owned(),
         (ProblemKind::Released(ProblemType::OrderState), Some("/confirm")) => "On the command line, that is --confirm.".to_owned(),
         (ProblemKind::OrderErased, _) => "On the command line, leave out the units.".to_owned(),

@@ -7,7 +7,6 @@ use holdfast_client::api::{ClusterHealth, DropHistory, HistoryBegin, HistoryDrop
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
-use crate::values::read_time;
 
 /// Show gaps in the history of orders, accept those that no node can fill, or drop old history.
 ///
@@ -48,8 +47,12 @@ struct DropArgs {
     endpoints: Endpoints,
 }
 
-fn date_or_time(text: &str) -> Result<Time, TimeError> {
-    read_time(&format!("{text}T00:00:00Z")).or_else(|_| read_time(text))
+#[derive(Debug, thiserror::Error)]
+#[error("must be a date from 1970 on, like 2025-01-01, or a time with its offset from UTC, like 2025-01-01T00:00:00+01:00")]
+struct NotADate;
+
+fn date_or_time(text: &str) -> Result<Time, NotADate> {
+    Time::read(&format!("{text}T00:00:00Z")).or_else(|_| Time::read(text)).map_err(|_| NotADate)
 }
 
 impl HistoryArgs {
@@ -98,7 +101,10 @@ fn drop_report(dropped: &HistoryDrop) -> Vec<String> {
         None => "There is nothing to drop.".to_owned(),
     }];
     if dropped.is_shortened {
-        lines.push("Some history before your date stays: an order of that time is held, or within its cancel window.".into());
+        lines.push(
+            "Some history before your date stays: an order of that time is held, within its cancel window, or has a live idempotency key."
+                .into(),
+        );
     }
     if !dropped.blocking_skus.is_empty() {
         lines.push(format!("These SKUs are not retired, and have confirmed orders in that history: {}.", dropped.blocking_skus.join(", ")));
@@ -106,16 +112,17 @@ fn drop_report(dropped: &HistoryDrop) -> Vec<String> {
             "Only history knows who bought them. Retire them, choose an earlier date, or agree with --sku NAME or --all-skus.".into(),
         );
     } else if dropped.changed && dropped.applied {
-        lines.push("The nodes delete it in the background. Older backups and exports keep it.".into());
+        lines.push("The nodes delete it now, and scrub their other files within a day. Older backups and exports keep it.".into());
     } else if dropped.changed {
-        lines.push("Dropped orders can no longer be read or cancelled. Export what you must keep, and repeat with --apply.".into());
+        lines.push("Dropped orders can no longer be read or cancelled, so their units and seats stay sold.".into());
+        lines.push("Nothing was changed. Export what you must keep, and repeat with --apply.".into());
     }
     lines
 }
 
 /// The sentence by which a list or an export says that it has reached the begin of history. None if history is whole.
 pub(crate) fn begins(begin: Option<HistoryBegin>) -> Option<String> {
-    begin.map(|begin| format!("History begins at {begin}: everything before was dropped."))
+    begin.map(|begin| format!("History begins at {begin}: older entries were dropped, and are not included."))
 }
 
 /// The sentence by which a list, an export or a check names the gaps that it has passed. None without any.

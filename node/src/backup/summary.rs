@@ -73,13 +73,13 @@ impl Summary {
 
     pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
         let gaps: Vec<String> = self.gaps.iter().map(|[from, through]| format!("{from} to {through}")).collect();
+        let kept = self.history_begin.map_or_else(|| "whole".into(), |begin| format!("begins at {begin}; older history was dropped"));
         let mut fields = vec![
             ("backup", format!("{}, {} bytes, all checksums right", self.file, self.bytes)),
             ("made of", format!("node {} of cluster {}, at level {}", self.node, self.cluster_id, self.level)),
             ("as of", format!("{}, index {}", self.as_of, self.index)),
-            ("history", if gaps.is_empty() { "whole".into() } else { format!("INCOMPLETE: it lacks index {}", gaps.join(", ")) }),
+            ("history", if gaps.is_empty() { kept } else { format!("INCOMPLETE: it lacks index {}", gaps.join(", ")) }),
         ];
-        fields.extend(self.history_begin.map(|begin| ("begins", format!("{begin}; older history was dropped"))));
         fields.extend(self.log_end.map(|LogEnd { term, leader, index }| {
             ("log ends", format!("term {term}, leader {leader}, index {index}; the node was stopped, and may lack the newest orders"))
         }));

@@ -56,7 +56,7 @@ pub(super) fn scrub(look: &Look) -> Vec<Finding> {
                 "it cleans that within a day, or at once after `systemctl restart holdfast@{node}`; remove what it has set aside as damaged"
             )
         };
-        Finding::fault(format!("node {node}: an erased buyer's texts can still be read in its {}", dirty.parts()), fix)
+        Finding::fault(format!("node {node}: the texts of erased or dropped orders can still be read in its {}", dirty.parts()), fix)
     };
     unscrubbed(look).into_iter().map(finding).chain(Finding::unknown(look)).collect()
 }

@@ -22,6 +22,7 @@ use crate::orders::{behind, blocking};
 use crate::port::Port;
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
+use crate::request::text::normalized;
 use crate::request::{body, json};
 use crate::skus::known_sku;
 
@@ -62,7 +63,11 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<HistoryDro
 async fn protected_skus<P: Port>(app: &App<P>, asked: &DropHistory) -> Result<Vec<SkuId>, Reply> {
     let mut named = Vec::new();
     for (position, name) in asked.skus.iter().enumerate() {
-        let sku = known_sku(app, name, &format!("/skus/{position}")).await?;
+        let sku = match known_sku(app, name, &format!("/skus/{position}")).await {
+            // A saved command must go on working after one of its SKUs was retired.
+            Err(unknown) => app.port.inventory().retired_sku_id(&normalized(name)).ok_or(unknown)?,
+            Ok(sku) => sku,
+        };
         named.extend(app.port.inventory().skus_under(sku).into_iter().chain([sku]));
     }
     named.sort_unstable();
@@ -124,7 +129,7 @@ fn refuse_if_blocked(skus: &[String]) -> Result<(), Reply> {
     let Some(first) = skus.first() else { return Ok(()) };
     let detail = format!(
         "That history has confirmed orders of SKUs that are not retired: {}. Only history knows who bought them. Retire these SKUs, choose an \
-         earlier time, or agree to lose their orders with skus or all_skus.",
+         earlier time, or agree to lose their orders.",
         skus.join(", ")
     );
     Err(Reply::new(ProblemKind::HistoryInUse, detail).with(|problem| problem.sku = Some(first.clone())))

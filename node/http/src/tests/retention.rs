@@ -54,7 +54,7 @@ async fn confirmed_orders_are_dropped_only_if_their_sku_is_retired_or_named() {
         assert_eq!(shop.admin(json("POST", &format!("/v1/skus/tee/{step}"), &[], "{}")).await.status, 200);
     }
     for is_changed in [true, false] {
-        let done = dropping(&shop, value!({ "before": cut })).await.body;
+        let done = dropping(&shop, value!({ "before": cut, "skus": if is_changed { value!([]) } else { value!(["tee"]) } })).await.body;
         assert_eq!(fields(&done, "applied changed history_begin"), value!([true, is_changed, preview["history_begin"]]));
     }
     assert_eq!(preview["history_begin"]["at"], value!(cut));
@@ -105,7 +105,8 @@ async fn lists_exports_the_audit_log_and_reports_say_where_history_begins() {
     }
     assert!(shop.get("/v1/orders?limit=1").await.body.get("history_begin").is_none());
     let acts = shop.get("/v1/access/log").await.body;
-    assert_eq!(acts["acts"][0]["act"], format!("history drop: before index {}", begin["index"]));
+    let logged = acts["acts"][0]["act"].as_str().unwrap();
+    assert!(logged.starts_with("history drop: before=2001-09-11T") && logged.ends_with(&format!("index={}", begin["index"])), "{logged}");
     assert_eq!(shop.get(&format!("/v1/access/log?before={}", acts["next"])).await.body["history_begin"], begin);
     let report = shop.get("/v1/skus/tee/report").await.body["report"].clone();
     assert_eq!((&report["history_begin"], &report["total"]["sold"]), (&begin, &value!(3)));
