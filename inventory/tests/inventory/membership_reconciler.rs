@@ -132,7 +132,7 @@ impl Cluster {
                 None => return,
             }
         }
-        panic!("the steward does not come to an end: {:?}", self.look());
+        panic!("the reconciler does not come to an end: {:?}", self.look());
     }
 
     fn check(&mut self) {

@@ -23,6 +23,8 @@ pub(super) struct Summary {
     /// Known only if the state was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     history_begin: Option<HistoryBegin>,
+    #[serde(skip)]
+    is_state_read: bool,
     /// Of a stopped node only.
     log_end: Option<LogEnd>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,6 +54,7 @@ impl Summary {
             level: manifest.level.0,
             gaps: manifest.gaps.iter().map(|gap| [gap.from.0.0, gap.through.0]).collect(),
             history_begin: None,
+            is_state_read: false,
             log_end: manifest.log_end,
             folder: None,
         })
@@ -60,7 +63,7 @@ impl Summary {
     /// Of a backup whose state was read.
     pub(super) fn of_read(file: &Path, backup: &Backup) -> Result<Self, Failure> {
         let history_begin = backup.state.history_begin().map(|begin| HistoryBegin::new(begin.index.0, Time(begin.at.0)));
-        Ok(Self { history_begin, ..Self::of(file, &backup.manifest)? })
+        Ok(Self { history_begin, is_state_read: true, ..Self::of(file, &backup.manifest)? })
     }
 
     pub(super) fn and_folder(self, folder: FolderSummary) -> Self {
@@ -73,7 +76,11 @@ impl Summary {
 
     pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
         let gaps: Vec<String> = self.gaps.iter().map(|[from, through]| format!("{from} to {through}")).collect();
-        let kept = self.history_begin.map_or_else(|| "whole".into(), |begin| format!("begins at {begin}; older history was dropped"));
+        let kept = match self.history_begin {
+            Some(begin) => format!("begins at {begin}; older history was dropped"),
+            None if self.is_state_read => "whole".into(),
+            None => "has no gaps".into(),
+        };
         let mut fields = vec![
             ("backup", format!("{}, {} bytes, all checksums right", self.file, self.bytes)),
             ("made of", format!("node {} of cluster {}, at level {}", self.node, self.cluster_id, self.level)),

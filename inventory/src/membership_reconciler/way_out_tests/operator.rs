@@ -146,10 +146,10 @@ impl Operator {
                 Some(step) => self.records = taken(&self.records, &step),
             }
             if !has_majority(&self.records, &self.trouble.lost) {
-                return Err("the steward gave the majority away");
+                return Err("the reconciler gave the majority away");
             }
         }
-        Err("the steward does not come to an end")
+        Err("the reconciler does not come to an end")
     }
 
     fn end_waits(&mut self) -> GotOut {
