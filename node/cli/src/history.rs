@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 use holdfast_api::alarms::in_words;
-use holdfast_client::api::{ClusterHealth, DropHistory, HistoryBegin, HistoryDrop, HistoryGap, MemberHealth, Time, TimeError};
+use holdfast_client::api::{ClusterHealth, DropHistory, HistoryBegin, HistoryDrop, HistoryGap, MemberHealth, Time};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
