@@ -6,14 +6,15 @@ use std::ops::Deref;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Longest name that is stored inline. This fits a UUID with a prefix, and makes the whole type 48 bytes large.
+/// Longest name that is stored inline. That is enough for a UUID with a prefix, and makes a `BuyerName` 48 bytes large.
 const SHORT_BYTES: usize = 46;
 
 /// A buyer's name. It is serialized as a plain string.
 #[derive(Clone, PartialEq, Eq)]
 pub struct BuyerName(Stored);
 
-/// The length determines the variant, and unused bytes are zero. So the derived comparison treats equal names as equal.
+/// The bytes of a name, inline or on the heap. The name's length determines the variant, and unused inline bytes are zero. So the derived
+/// comparison treats equal names as equal.
 #[derive(Clone, PartialEq, Eq)]
 enum Stored {
     Short { bytes: [u8; SHORT_BYTES], len: u8 },

@@ -1,9 +1,10 @@
 //! Encodes and decodes everything that is stored or sent. This is the only file that uses `bincode`.
 //!
-//! The format is fixed: little-endian, variable-length integers, no type names, enum variants by number. So a serialized enum may only
-//! grow at its end, and a serialized struct never changes. A type that the code changes freely is serialized through a separate
-//! versioned struct, which `written_as!` connects to it: a new field then changes no stored byte. A type whose documentation says that
-//! its serialized layout is frozen is serialized directly. `tests/inventory/written` pins all bytes.
+//! The format is fixed: little-endian, variable-length integers, no type names, enum variants by number. So a serialized enum may only grow
+//! at its end, and a serialized struct never changes. A type that must be free to change is serialized through a separate versioned struct,
+//! such as `OrderV1` for `Order`. The macro `written_as!` connects the two, so that a new field changes no stored byte. A type whose
+//! documentation says that its serialized layout is frozen is serialized directly. The tests in `tests/inventory/written` fail if any
+//! encoding changes.
 
 use bincode::enc::write::{SizeWriter, Writer};
 use bincode::error::EncodeError;
@@ -43,9 +44,9 @@ pub enum CodecError {
     Version(u8),
 }
 
-/// Serializes `$live` through `$written`, a private struct with `#[serde(remote = "…")]` that lists the serialized fields. A new field
-/// of the live type does not compile until that struct lists it too. With `#[serde(skip)]` the field is not stored, and is read as its
-/// default.
+/// Implements `Serialize` and `Deserialize` for `$live`, a type that the code works with, through `$written`, a private struct with
+/// `#[serde(remote = "…")]` that lists the serialized fields. A new field of `$live` does not compile until `$written` lists it too. With
+/// `#[serde(skip)]` the field is not stored, and is read as its default.
 macro_rules! written_as {
     ($live:ty, $written:ident) => {
         impl serde::Serialize for $live {
@@ -87,7 +88,7 @@ pub fn encode_event_onto(event: &Event, bytes: &mut Vec<u8>) {
     plain_event::write(event, bytes);
 }
 
-/// Encodes `value` at the start of `room`, and returns the length.
+/// Encodes `value` at the start of the buffer `room`, and returns the number of bytes written.
 ///
 /// # Panics
 /// If `room` is too short.
@@ -145,7 +146,7 @@ fn all_used<T>(bytes: &[u8], used: usize, value: T) -> Result<T, CodecError> {
 /// Size of an entry's header, which holds the format version and the stamp.
 const ENTRY_HEAD_BYTES: usize = 9;
 
-/// Makes a log entry: version, leader's stamp, encoded command.
+/// Builds the bytes of a log entry: the format version, the leader's timestamp, and then the encoded command.
 pub fn stamp_entry(stamp: Stamp, command: &[u8]) -> Bytes {
     let mut entry = BytesMut::with_capacity(ENTRY_HEAD_BYTES + command.len());
     entry.put_u8(ENTRY_VERSION);

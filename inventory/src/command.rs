@@ -1,7 +1,7 @@
 //! The commands of the replicated log.
 //!
 //! Commands are serialized directly, so their layout is frozen: append variants, but never add a field to a command or its parts.
-//! [`Params`] and [`Settings`] also live in the state, and have separate serialized forms.
+//! [`Params`] and [`Settings`] are exceptions: the state keeps them too, and they are serialized through separate versioned structs.
 
 use std::borrow::Cow;
 
@@ -32,7 +32,7 @@ pub enum Command<'a> {
         /// `true` resumes, `false` stops.
         open: bool,
     },
-    /// Give a node the right to propose.
+    /// Open a session for a node, which gives it the right to propose batches of orders.
     OpenSession(OpenSession),
     /// Reclaim: fence a node by closing its session. Its slices return to the pool.
     CloseSession {
@@ -51,7 +51,8 @@ pub enum Command<'a> {
         /// The new mode of all these SKUs.
         mode: Mode,
     },
-    /// Advance the cluster clock. This removes expired records, at most `sweep_per_entry` of each kind.
+    /// Advance the cluster clock. This removes expired records, such as holds and idempotency keys: at most `Params::sweep_per_entry` of
+    /// each kind.
     Tick,
     /// Raise the cluster's level, once the builds of all members support it. A lower level than the current one changes nothing.
     RaiseLevel {
@@ -93,13 +94,13 @@ pub enum Command<'a> {
     By {
         /// The operator who issued the command.
         who: Who,
-        /// The command to carry out. Its outcome is the same as without an author.
+        /// The command to carry out. Recording the operator does not change the command's outcome.
         command: Box<OperatorCommand>,
     },
     /// Create, change, draw or end the waiting line of a SKU.
     Line(LineCommand),
-    /// Carry out an operator's command without an author. Every command from [`Level::L6_SAFEGUARDS`] on has only this form and
-    /// [`By`](Self::By).
+    /// Carry out an operator's command without recording who gave it. Operator commands that were introduced at [`Level::L6_SAFEGUARDS`] or
+    /// later have no variant of their own in this enum: they are always wrapped in this variant or in [`By`](Self::By).
     Operate(Box<OperatorCommand>),
 }
 
@@ -167,7 +168,7 @@ impl Command<'_> {
 pub struct Bootstrap {
     /// The replicated parameters, from `cluster.toml`.
     pub params: Params,
-    /// Key of all hashes and order ids: random bytes, never shown.
+    /// The secret key for all keyed hashes and for the MAC in order ids. It consists of random bytes and is never shown.
     pub secret: Secret,
 }
 
@@ -196,7 +197,7 @@ pub struct Settings {
     pub hold_ttl: Millis,
     /// What a confirm does after the hold has expired.
     pub late_confirm: LateConfirm,
-    /// The settings that have no field of their own.
+    /// Further, optional settings that have no field in this struct, such as presales or the longest hold time.
     pub options: SkuOptions,
 }
 
@@ -210,11 +211,11 @@ impl Settings {
 /// Longest title, in characters.
 pub const MAX_TITLE_CHARS: usize = 500;
 
-/// Longest title below [`Level::L1_SHOPS`], in characters.
+/// Longest SKU title, in characters, while the cluster's level is below [`Level::L1_SHOPS`].
 pub(crate) const RELEASED_TITLE_CHARS: usize = 200;
 
-/// The serialized form of [`Settings`], in snapshots and in the digest. From [`Level::L1_SHOPS`] on, both append the skipped `options`
-/// after it.
+/// The serialized form of [`Settings`], in snapshots and in the digest. It skips the field `options`. From [`Level::L1_SHOPS`] on,
+/// snapshots and the digest append the options separately, after this struct.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Settings")]
 struct SettingsV1 {
@@ -245,7 +246,7 @@ pub enum LateConfirm {
 pub enum Mode {
     /// Nodes sell from their slices.
     Sliced,
-    /// Every order draws from the pool in log order.
+    /// Every order takes its units from the pool, in the sequence of the log.
     Pooled,
 }
 
@@ -318,7 +319,8 @@ pub struct SetStock {
     pub stock: u64,
     /// If set, the command is refused unless the current stock equals this number.
     pub if_stock: Option<u64>,
-    /// If orders have more units than `stock`, remove all free units and stop the sale instead of refusing the command.
+    /// What happens if more units are held and confirmed than the new `stock`. If true, all free units are removed and the SKU stops
+    /// selling. If false, the command is refused.
     pub close_if_short: bool,
     /// The reason; 1–200 characters.
     pub reason: Box<str>,
@@ -328,14 +330,14 @@ pub struct SetStock {
     pub key: Box<str>,
 }
 
-/// Give a node the right to propose.
+/// Open a session for a node, which gives it the right to propose batches of orders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenSession {
     /// The node; must be a member.
     pub node: NodeId,
     /// Incarnation of the node's process.
     pub incarnation: Incarnation,
-    /// Number of the session within that process.
+    /// Counts the sessions that this process of the node has requested, from 1.
     pub attempt: Attempt,
 }
 
@@ -354,7 +356,7 @@ pub struct Grant {
 /// One log entry, as the Raft layer passes it to the state.
 #[derive(Clone, Debug)]
 pub enum Entry<'a> {
-    /// A leader's empty entry.
+    /// An entry without a command, which a Raft leader appends when it takes office.
     Blank,
     /// A membership change to these members, all of which vote.
     Members(Cow<'a, [NodeId]>),

@@ -1,6 +1,7 @@
 //! Events: the history that the order log keeps and the change feed sends.
 //!
-//! Their serialized layout is frozen: append variants, but never add a field. An [`Order`] has a separate serialized form.
+//! Their serialized layout is frozen: append variants, but never add a field. The [`Order`] struct inside an event may still change,
+//! because it is serialized through a separate struct, `OrderV1`.
 
 use std::sync::Arc;
 
@@ -10,10 +11,11 @@ use crate::{
     AuditEntry, Level, Lines, Optional, Order, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status,
 };
 
-/// One event of an entry.
+/// One of the events that applying a log entry has produced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// Position among the entry's events, from 0 without gaps. Part of an accepted order's identity.
+    /// Position among the entry's events, from 0 without gaps. An order is identified by the log index and this position of the event that
+    /// accepted it.
     pub position: u16,
     /// What happened.
     pub kind: EventKind,
@@ -26,9 +28,9 @@ pub struct Event {
 pub enum EventKind {
     /// An order was accepted.
     Accepted {
-        /// The order's content. `order.at` is this event's entry and position.
+        /// The accepted order. `order.at` holds the log index of this event's entry, and this event's position.
         order: Order,
-        /// Held or confirmed.
+        /// The status with which the order starts: held or confirmed.
         status: Status,
     },
     /// An order's status changed.
@@ -37,7 +39,7 @@ pub enum EventKind {
         order: OrderRef,
         /// The new status.
         status: Status,
-        /// The order's content, if the state still had it.
+        /// The order's data, such as its buyer and order lines, if the replicated state still had it.
         content: Option<Arc<Order>>,
     },
     /// Stock was adjusted.
@@ -53,12 +55,12 @@ pub enum EventKind {
         /// The operator's own reference.
         reference: Option<Box<str>>,
     },
-    /// Pool and slices of a SKU became empty.
+    /// A SKU has sold out: its pool and all its slices became empty.
     SoldOut {
         /// The SKU that sold out.
         sku: SkuId,
     },
-    /// The older form of [`Restocked`](Self::Restocked), written below [`Level::L6_SAFEGUARDS`].
+    /// The older form of [`Restocked`](Self::Restocked), written while the cluster's level is below [`Level::L6_SAFEGUARDS`].
     BackInStock {
         /// The SKU that has units again.
         sku: SkuId,
@@ -70,9 +72,10 @@ pub enum EventKind {
         /// The buyer's latest order.
         latest: OrderRef,
     },
-    /// The older serialized form of [`Annotated`](Self::Annotated), for the options of [`Level::L1_SHOPS`].
+    /// Stores the caller's reference and metadata with an order. This is the older serialized form of [`Annotated`](Self::Annotated), used
+    /// if all options already existed at [`Level::L1_SHOPS`].
     Noted {
-        /// The order that the texts belong to.
+        /// The order that the reference and the metadata belong to.
         order: OrderRef,
         /// See [`OrderOption::Reference`].
         reference: Option<Arc<str>>,
@@ -91,14 +94,14 @@ pub enum EventKind {
         left: Lines,
         /// The order's unchanged status: held or confirmed.
         status: Status,
-        /// The order's content after the return, if the state has it.
+        /// The order's data, such as its buyer and order lines, after the return, if the replicated state has it.
         content: Option<Arc<Order>>,
     },
     /// An audit entry: an operator's command was applied, or an operator returned units of an order. It comes after the events that the
     /// command caused.
     Acted(Box<AuditEntry>),
-    /// A place in a waiting line got its order. This comes directly after that order's acceptance event, or after the event with its
-    /// seats.
+    /// A place in a waiting line got its order. This event directly follows the order's `Accepted` event or, if the order has seats, the
+    /// `Annotated` event that lists them.
     Served {
         /// The place that was served.
         place: PlaceRef,
@@ -116,15 +119,16 @@ pub enum EventKind {
         /// The seed of the [`Shuffle`](crate::Shuffle) that orders the tickets.
         seed: [u8; 32],
     },
-    /// The options of a request that are stored with the order, and the order's seats. This comes directly after the event of that
-    /// request, or of an expiry.
+    /// An annotation: it adds to the preceding event the order's seats, and those options (optional fields) of the request that history
+    /// stores, such as a payment id. It directly follows the event that the request caused, or the event of a hold's expiry.
     Annotated {
         /// The order that the options belong to.
         order: OrderRef,
         /// Options that are added to the order's existing ones.
         options: OrderOptions,
     },
-    /// An order got options by a request that changed nothing else.
+    /// A request added options (optional fields) to an order and changed nothing else. An example is a confirm that supplies the payment id
+    /// of an order that is already confirmed.
     Amended {
         /// The order that got the options.
         order: OrderRef,
@@ -140,10 +144,10 @@ pub enum EventKind {
         /// Whether the SKU is open, not yet open, or closed.
         state: SaleState,
     },
-    /// Seats were blocked or unblocked. This comes directly after an [`Adjusted`](Self::Adjusted) event that has the reason. For a
-    /// train, that event's `delta` is zero.
+    /// Seats were blocked or unblocked. This event directly follows an [`Adjusted`](Self::Adjusted) event, which holds the reason for the
+    /// change. For a train, the `delta` of the `Adjusted` event is zero.
     Blocked {
-        /// The SKU that has the plan.
+        /// The SKU that has the seating plan.
         sku: SkuId,
         /// The seats, ascending.
         seats: Vec<Seat>,
@@ -153,13 +157,14 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// The event that annotates an order, in the oldest serialized form that can hold the options.
+    /// Builds the event that stores `options` with an order. It is the older variant `Noted` if that can hold the options, and `Annotated`
+    /// otherwise.
     #[allow(clippy::needless_pass_by_value, reason = "callers make the list for the event")]
     pub fn annotated(order: OrderRef, options: OrderOptions) -> Self {
         Self::annotated_with(order, options.iter())
     }
 
-    /// Like [`annotated`](Self::annotated). The event shares the texts of the options.
+    /// Like [`annotated`](Self::annotated), but takes borrowed options. Their texts are reference-counted, so the event does not copy them.
     #[inline]
     pub(crate) fn annotated_with<'a>(order: OrderRef, options: impl Iterator<Item = &'a OrderOption> + Clone) -> Self {
         if options.clone().any(|option| option.level() > Level::L1_SHOPS) {
@@ -176,7 +181,8 @@ impl EventKind {
         Self::Noted { order, reference, metadata }
     }
 
-    /// The options that this event attaches to the preceding event. Empty if this event is not an annotation.
+    /// The options that this event attaches to the preceding event. Empty unless this event is an annotation, that is, `Noted` or
+    /// `Annotated`.
     pub fn annotation(&self) -> OrderOptions {
         self.options().filter(|_| !matches!(self, Self::Amended { .. })).map(|(_, options)| options).unwrap_or_default()
     }

@@ -16,7 +16,7 @@ use crate::{
     Ticket, Transition, Version, Who, codec, seal, unseal,
 };
 
-/// One target for each format that this crate reads.
+/// One fuzz target (a check and its seed inputs) for each format that this crate reads.
 pub const TARGETS: &[Target] = &[
     Target { name: "log_entry", check: log_entry, seeds: log_entries },
     Target { name: "state_snapshot", check: state_snapshot, seeds: snapshots },
@@ -59,7 +59,7 @@ fn read(bytes: &[u8]) -> Result<Inventory, SnapshotError> {
     reader.finish()
 }
 
-/// Checks that a text is either rejected, or is the only valid spelling of its order's id.
+/// Checks that an order id has only one valid spelling: a text is either rejected, or encoding the decoded id gives the same text again.
 fn order_id(text: &[u8]) {
     let Ok(text) = std::str::from_utf8(text) else { return };
     if let Some((epoch, order)) = unseal(&SECRET, text) {
@@ -125,7 +125,7 @@ fn requests_of_shops() -> Vec<Request<'static>> {
     ]
 }
 
-/// A state with a SKU, a session and a held order.
+/// The basic sample state, on which the other states for fuzzing build. It has a SKU, a session and a held order.
 pub(crate) fn sold() -> Inventory {
     let mut state = Inventory::new();
     state.apply(LogIndex(1), &Entry::Members(Cow::Owned(vec![NodeId(1)])));
@@ -137,7 +137,7 @@ pub(crate) fn sold() -> Inventory {
     state
 }
 
-/// The state of `sold`, raised to [`Level::L1_SHOPS`], with a part of the order returned.
+/// A sample state for fuzzing: the result of `sold()`, raised to [`Level::L1_SHOPS`], with a part of the order returned.
 fn sold_in_shops() -> Inventory {
     let mut state = sold();
     let batch = Command::Batch(Batch { session: SessionId(3), seq: Seq(2), requests: requests_of_shops() });
@@ -163,7 +163,7 @@ fn member_commands() -> [Command<'static>; 5] {
     ]
 }
 
-/// The state of `sold_in_shops`, raised to [`Level::L2_MEMBERS`], with a joining member.
+/// A sample state for fuzzing: the result of `sold_in_shops()`, raised to [`Level::L2_MEMBERS`], with a joining member.
 fn with_members() -> Inventory {
     let mut state = sold_in_shops();
     for command in member_commands().into_iter().take(3) {
@@ -188,7 +188,7 @@ fn acts() -> [Command<'static>; 6] {
     ]
 }
 
-/// The state of `with_members`, raised to [`Level::L3_ACCESS`], with a policy.
+/// A sample state for fuzzing: the result of `with_members()`, raised to [`Level::L3_ACCESS`], with an access policy.
 fn governed() -> Inventory {
     let mut state = with_members();
     for command in [Command::RaiseLevel { to: Level::L3_ACCESS }].into_iter().chain(acts()) {
@@ -218,7 +218,7 @@ fn line_commands() -> [Command<'static>; 6] {
     ]
 }
 
-/// A state at [`Level::L4_LINES`], with a line that is drawn.
+/// A sample state for fuzzing, at [`Level::L4_LINES`], with a waiting line whose draw has taken place.
 fn lined() -> Inventory {
     let mut state = sold();
     for (stamp, command) in (1_000..1_004).zip(line_commands()) {
@@ -228,7 +228,8 @@ fn lined() -> Inventory {
     state
 }
 
-/// Commands for a state whose first order is confirmed and forgotten.
+/// Sample maintenance commands and cancels of an old order, as seeds for the fuzzer. They expect a state whose first order is confirmed and
+/// forgotten, which `aged()` sets up.
 fn upkeep() -> [Command<'static>; 6] {
     let (sku, by) = (SkuId(0), |command| Command::Operate(Box::new(command)).by(Some(Who::anyone())));
     let lines = |units| [Line { sku, units }].into_iter().collect::<Lines>();
@@ -249,7 +250,7 @@ fn upkeep() -> [Command<'static>; 6] {
     ]
 }
 
-/// A state at [`Level::L9_YEARS`], with an erased order of a retired SKU.
+/// A sample state for fuzzing, at [`Level::L9_YEARS`], with an erased order of a retired SKU.
 fn aged() -> Inventory {
     let mut state = sold();
     let confirm = Request::Confirm(Transition { order: ORDER, content: None, apply_before: Stamp(u64::MAX) });
@@ -267,7 +268,8 @@ fn aged() -> Inventory {
     state
 }
 
-/// Commands for the state of [`sold`].
+/// Sample commands that create a train, and block, hold and release its seats, as seeds for the fuzzer. They expect the state that [`sold`]
+/// returns.
 fn seat_commands() -> [Command<'static>; 6] {
     let row = Row { name: "A".into(), seats: ["1", "2", "3", "4"].map(Into::into).into(), at: Vec::new() };
     let (plan, sku, journey) = (Plan::new([row]).expect("a plan"), SkuId(1), Journey { from: 0, to: 1 });
@@ -297,7 +299,7 @@ fn seat_commands() -> [Command<'static>; 6] {
     ]
 }
 
-/// A state at [`Level::L10_SEATS`], with a train that has held and blocked seats.
+/// A sample state for fuzzing, at [`Level::L10_SEATS`], with a train that has held and blocked seats.
 fn seated() -> Inventory {
     let mut state = sold();
     for command in seat_commands().into_iter().take(5) {

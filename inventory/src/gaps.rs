@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{LogIndex, Stamp};
 
-/// Maximum number of accepted gaps. One node records at most 64 missing ranges.
+/// Maximum number of accepted gaps. For comparison, one node records at most 64 ranges of history that it lacks.
 pub const MAX_GAPS: usize = 1_024;
 
 /// Log entries whose events are lost. The serialized layout is frozen: never add a field.
@@ -67,8 +67,9 @@ impl AcceptedGaps {
         self.iter().find(|(accepted, _)| accepted.from <= gap.from && gap.through <= accepted.through).map(|(_, since)| since)
     }
 
-    /// Returns the accepted gaps after the entry `at` has declared `lost` to be the complete list. Entries from `at` on are ignored,
-    /// because the future cannot be lost.
+    /// Returns the list that replaces this one when the log entry at index `at` accepts exactly the gaps in `lost`. A gap that was already
+    /// accepted keeps its time of acceptance; the others get `now`. Indexes from `at` on are cut out of the gaps, because future entries
+    /// cannot be lost.
     pub(crate) fn replaced(&self, lost: &[Gap], at: LogIndex, now: Stamp) -> Self {
         let past = Gap { from: LogIndex(0), through: LogIndex(at.0.saturating_sub(1)) };
         let lost = Gap::merged(lost.iter().filter_map(|gap| gap.common(past)));

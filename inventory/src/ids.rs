@@ -41,7 +41,7 @@ number! {
     Incarnation(u64)
 }
 number! {
-    /// Number of a session within one process, from 1.
+    /// Counts the sessions that one process of a node has requested, from 1.
     Attempt(u64)
 }
 number! {
@@ -49,8 +49,8 @@ number! {
     SkuId(u32)
 }
 number! {
-    /// Epoch of a cluster: always 1 in this version. It is part of every order id, so that a restored cluster could get the next one and
-    /// reuse no id.
+    /// Epoch of a cluster: always 1 in this version. It is part of every order id, so that a cluster restored from a backup could get the
+    /// next epoch and would then reuse no order id.
     Epoch(u16)
 }
 number! {
@@ -58,7 +58,7 @@ number! {
     Version(u64)
 }
 number! {
-    /// Number of a place in its line, in order of joining, from 0 without gaps.
+    /// Number of a place in its waiting line, in order of joining, from 0 without gaps.
     Ticket(u32)
 }
 number! {
@@ -91,8 +91,8 @@ impl fmt::Display for OrderRef {
     }
 }
 
-/// Keyed 128-bit hash of caller, buyer and idempotency key. The state remembers this instead of the key. With 64 bits, one sale in 400,000
-/// would have a collision among ten million keys.
+/// Keyed 128-bit hash of caller, buyer and idempotency key. The state remembers this hash instead of the idempotency key. A 64-bit hash
+/// would be too short: among ten million keys, the chance of a collision would be about 1 in 400,000.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct KeyHash(pub u128);
 
@@ -100,6 +100,7 @@ pub struct KeyHash(pub u128);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct BuyerHash(pub u128);
 
-/// Keyed hash of an order request: buyer, lines, confirmed at once or held.
+/// Keyed hash of a request, which tells a retry from a different request with the same idempotency key. For an order it covers the buyer,
+/// the order lines, and whether the order is confirmed at once or held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Fingerprint(pub u64);

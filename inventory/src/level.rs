@@ -1,9 +1,9 @@
 //! The replicated level: a version number that fixes which formats a cluster may write and which rules `apply` follows.
 //!
-//! Three things make it necessary: a restart replays old entries with new code, replicas of two builds apply the same entries, and an
-//! old build stops at an entry that it cannot decode. So every new command, request, event, outcome, snapshot section and changed rule
-//! belongs to a level. Each level includes the earlier ones. Below a level, `apply`, the digest and all stored bytes are the same as in
-//! the builds that do not know that level.
+//! Three things make it necessary: a restart replays old entries with new code, replicas of two builds apply the same entries, and an old
+//! build stops at an entry that it cannot decode. So every new command, request, event, outcome, snapshot section and changed rule belongs
+//! to a level. Each level includes the earlier ones. Until the cluster reaches a level, the behaviour of `apply`, the digest and all stored
+//! bytes are the same as in the builds that do not know that level.
 //!
 //! The level starts at 0 and never falls. [`Command::RaiseLevel`](crate::Command::RaiseLevel) raises it. The leader proposes that
 //! command only when every member runs a build that knows the new level. From then on, peers and the data directory refuse older
@@ -18,63 +18,68 @@ use serde::{Deserialize, Serialize};
 pub struct Level(pub u16);
 
 impl Level {
-    /// What version 0.1.0 writes.
+    /// The initial level: the formats and rules of version 0.1.0.
     pub const L0_FIRST_RELEASE: Self = Self(0);
 
-    /// The state forgets a buyer's unit counts `buyer_retention` after the buyer's last idempotency key, unless a SKU with a buyer
-    /// limit needs them. Remembered adjustments get their own limit instead of `max_skus`. Orders may have their own hold time and
-    /// note, and can be returned in parts. SKUs can be removed, have a longest hold time, and take any visible text as name. Titles and
-    /// keys may be longer.
+    /// From this level on, the state forgets how many units a buyer has bought, once the time `buyer_retention` has passed since the
+    /// buyer's last idempotency key expired. It keeps the counts that a SKU with a buyer limit needs. The number of remembered stock
+    /// adjustments gets its own limit instead of `max_skus`.
+    ///
+    /// Orders may have their own hold time, a reference and metadata, and can be returned in parts. SKUs can be removed, have a longest
+    /// hold time, and take any visible text as name. Titles and idempotency keys may be longer.
     pub const L1_SHOPS: Self = Self(1);
 
     /// Members join, are drained, get or lose their vote, and are removed. The state has a [member record](crate::MemberRecords) for each,
-    /// with its weight. [`Command::RaiseWithMembers`](crate::Command::RaiseWithMembers) raises the level to this one, because the state
-    /// does not know the disks of the first members.
+    /// with its weight. [`Command::RaiseWithMembers`](crate::Command::RaiseWithMembers) raises the level to this one. That command carries
+    /// the first records, because the state does not know the disk ids of the existing members.
     pub const L2_MEMBERS: Self = Self(2);
 
     /// Operators set an [access policy](crate::Policy), and the audit log records their commands.
     pub const L3_ACCESS: Self = Self(3);
 
-    /// A SKU may have a [line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
+    /// A SKU may have a [waiting line](crate::LineTerms), which serves its buyers in the order of arrival or of a draw.
     pub const L4_LINES: Self = Self(4);
 
     /// Every unfinished membership change can be reverted, and an operator can accept a gap in history that no node can fill.
     pub const L5_REPAIRS: Self = Self(5);
 
-    /// An order keeps the id of its payment, and history records who ends an order. Nobody can bypass a waiting line or manipulate a
-    /// draw without leaving a trace. One buyer may fill only a share of the tables that all buyers use.
+    /// An order keeps the id of its payment, and history records who ends an order. Nobody can bypass a waiting line or manipulate a draw
+    /// without leaving a trace. One buyer may use only a share of the capacity for partial returns and for tickets in a waiting line.
     pub const L6_SAFEGUARDS: Self = Self(6);
 
-    /// A SKU may be a sale, whose capacity, limit, hours and line cover the SKUs under it. A SKU may have [presales](crate::Presale).
+    /// A SKU may be a sale, whose capacity, buyer limit, opening hours and waiting line apply to the SKUs under it. A SKU may have
+    /// [presales](crate::Presale).
     pub const L7_SALES: Self = Self(7);
 
-    /// The [policy](crate::Policy) may have keys of merchants, which an older build would refuse. `apply` decides as before.
+    /// The [policy](crate::Policy) may have API keys with the role `merchant`, which an older build would refuse. The rules of `apply` do
+    /// not change.
     pub const L8_MERCHANTS: Self = Self(8);
 
     /// A confirmed order can be cancelled [at any age](crate::OrderOption::Forgotten). Operators [change parameters](crate::ParamsPatch),
-    /// retire SKUs and [erase buyers](crate::Erasure). The policy may have keys for backups alone, and the state notes the newest backup.
-    /// Nodes with a cluster secret refuse plain connections of their peers.
+    /// retire SKUs and [erase buyers](crate::Erasure). The policy may have API keys that allow only backups, and the state records the
+    /// newest backup. Nodes with a cluster secret refuse unencrypted connections from their peers.
     pub const L9_YEARS: Self = Self(9);
 
-    /// A SKU may have a [plan](crate::Plan) of seats, and stops. Its orders get seats, and operators block some.
+    /// A SKU may have a [seating plan](crate::Plan) and, if it is a train, a list of stops. Its orders get seats, and operators can block
+    /// seats.
     pub const L10_SEATS: Self = Self(10);
 
-    /// An [erased order](crate::BuyerErasure) keeps its payment, its cancel window and its share of the buyer's limits. Before a SKU
-    /// opens, a late confirm must fit the presale of its own order. Operators can change [the capacities](crate::MoreParams) for seat
-    /// plans, seat maps and erased orders.
+    /// An [erased order](crate::BuyerErasure) keeps its payment and its cancel window, and its units count towards the buyer's limits until
+    /// it is cancelled. Before a SKU opens, a late confirm must stay within the limits of the presale in which its order was placed.
+    /// Operators can change [the capacities](crate::MoreParams) for seat plans, seat maps and erased orders.
     ///
     /// An order can [replace](crate::OrderOption::Replaces) another or take blocked seats, and a cancel can keep its units off sale. An
-    /// order that cannot get adjacent seats gets seats as close together as possible. Operators can [set a stock](crate::SetStock) to a
-    /// number, and remove plans.
+    /// order that cannot get adjacent seats gets seats as close together as possible. Operators can [set a stock](crate::SetStock) to an
+    /// absolute number, and remove seating plans.
     pub const L11_CHANGES: Self = Self(11);
 
-    /// A replaced order [records a late payment](crate::OrderOption::NewestOrder), a replacement can [hold for
-    /// longer](crate::OrderOption::CartBegan), and the audit log [names](crate::OrderOption::Audited) who sold directly or wrote units
-    /// off. When a line's order is exchanged, the buyer's place refers to the new order.
+    /// A replaced order [records a late payment](crate::OrderOption::NewestOrder), a replacement can
+    /// [hold for longer](crate::OrderOption::CartBegan), and the audit log [names](crate::OrderOption::Audited) who sold at the box office
+    /// or kept returned units off sale. When an order that came from a waiting line is replaced, the buyer's place refers to the new order.
     ///
-    /// No order can be exchanged for goods that are past their own closing time, and buyers who wait only for such goods block no
-    /// direct order. The refusal of a replacement counts the units that the old order frees. A reported shortfall of stock stops late
-    /// confirms.
+    /// No order can be exchanged for goods that are past their own closing time, and buyers who wait in a line only for such goods do not
+    /// block orders from outside the line. If a replacement is refused, the available units that the refusal reports include those that the
+    /// old order would free. A reported shortfall of stock stops late confirms.
     ///
     /// A SKU may have a waiting line before its presales have ended. Presale orders bypass the line, and history records an order's
     /// presale.

@@ -7,35 +7,36 @@
 //! * Refusals are values, never panics.
 //! * Conservation (`stock = pool + Σ slice + held + confirmed` for each SKU) is asserted after every command, also in release builds.
 //!
-//! *Architecture invariant:* nothing here does IO, reads a clock, draws a random number or spawns a task. Time comes in as a [`Stamp`] on
-//! the log entry (state) or as a [`MonotonicTime`] argument (Desk). No iteration order of a hash map reaches state, snapshots or digest.
+//! *Architecture invariant:* nothing here does IO, reads a clock, draws a random number or spawns a task. The state gets the time as a
+//! [`Stamp`] on each log entry, and the Desk gets it as a [`MonotonicTime`] argument. No iteration order of a hash map reaches state,
+//! snapshots or digest.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `ids`, `name`, `buyer_name`, `time` | ids, names and times, each a type of its own |
-//! | `level` | what a cluster may write, and by which rules it judges |
+//! | `level` | the cluster's version: which formats it may write, and which rules `apply` follows |
 //! | `params` | the replicated parameters, which `apply` reads |
 //! | `command`, `request` | what the log holds |
-//! | `options`, `with` | the optional fields of requests, events and SKUs; a request that has some |
-//! | `outcome`, `refusal`, `event` | the results of applying it |
+//! | `options`, `with` | the optional fields of requests, events and SKUs; the wrapper that adds them to a request |
+//! | `outcome`, `refusal`, `event` | the results of applying a log entry |
 //! | `order`, `token` | an order's content and status; its public id |
 //! | `members` | the members: what the cluster knows of them, and what its operators want |
 //! | `gaps` | lost history that an operator has accepted |
-//! | `access` | the policy of who may ask what; the acts of operators |
-//! | `sale` | SKUs above others: implied lines, presales, bounds |
-//! | `seat` | plans, journeys and the seats of orders |
-//! | `line` | the line of a SKU: its terms, places and board; the draw |
-//! | `upkeep` | changes of parameters and their bounds; erasures and what history shows after them |
+//! | `access` | the access policy; operators' commands and their entries in the audit log |
+//! | `sale` | sales (SKUs with other SKUs under them): implied order lines, presales, limits |
+//! | `seat` | seating plans, train journeys and the seats of orders |
+//! | `line` | the waiting line of a SKU: its settings, places and public board; the draw |
+//! | `upkeep` | maintenance: changes of parameters and their bounds; erasing buyers, and how history shows their orders |
 //! | `state` | the replicated state, with one file for each command |
 //! | `view` | small copies of the state for the Desk |
 //! | `desk` | the node-local protocol: admits orders, sends them in batches, asks for refills |
-//! | `reconcile` | the leader's policy: grants, returns, reclaim, modes |
+//! | `reconcile` | the leader's decisions on stock: grants, returns, reclaims, switching SKUs between sliced and pooled |
 //! | `membership_reconciler` | the leader's membership reconciler: makes the membership follow the member records |
 //! | `codec` | encoding of everything that is written or sent |
 //! | `plain`, `plain_batch`, `plain_event` | hand-written codecs for the most frequent commands, events and records |
 //! | `cautious` | reads lists without trusting their announced length |
-//! | `planted` | bugs that tests plant; empty without its feature |
-//! | `fuzz` | promises about any bytes, for the fuzzer and for tests |
+//! | `planted` | deliberate bugs that tests must catch; empty without its Cargo feature |
+//! | `fuzz` | properties that must hold for any input bytes, checked by the fuzzer and by tests |
 
 mod access;
 mod buyer_name;

@@ -5,10 +5,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// Longest buyer name, in bytes: the longest `sub` that an identity provider may give.
+/// Longest buyer name, in bytes: the longest user id (the `sub` claim of a token) that an identity provider may give.
 pub const MAX_BUYER_BYTES: usize = 255;
 
-/// Longest buyer name below [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS), in bytes.
+/// Longest buyer name, in bytes, while the cluster's level is below [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS).
 pub const MAX_NAME_BYTES: usize = 64;
 
 /// Longest SKU name, in bytes.
@@ -36,7 +36,7 @@ pub enum NameError {
     /// A UTF-8 name has more bytes than this limit.
     #[error("must be at most {0} bytes")]
     TooManyBytes(usize),
-    /// The name has a character outside the allowed set, which the text describes.
+    /// The name has a character outside the allowed set, which the variant's string describes.
     #[error("may hold only {0}")]
     Character(&'static str),
     /// The name is `.` or `..`, which cannot be a segment of a URL path.
@@ -77,7 +77,7 @@ impl fmt::Display for SkuName {
     }
 }
 
-/// Checks a plain SKU name: 1–64 of `A–Z a–z 0–9 . _ -`.
+/// Checks a plain SKU name, the kind that version 0.1.0 accepts: 1–64 of `A–Z a–z 0–9 . _ -`.
 pub fn check_sku(name: &str) -> Result<(), NameError> {
     check_length(name, RELEASED_NAME_BYTES)?;
     if name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-')) {

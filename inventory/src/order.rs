@@ -1,4 +1,4 @@
-//! An order's content, which never changes, and its status, which does.
+//! An order's content (its buyer, order lines and so on), which never changes, and its status, which does.
 //!
 //! [`Order`] is serialized as `OrderV1`: in order logs, in snapshots and between nodes.
 
@@ -30,9 +30,9 @@ pub struct Order {
     pub buyer: BuyerName,
     /// SKUs and units.
     pub lines: Lines,
-    /// Stamp of the accepting entry.
+    /// Cluster time of the log entry that accepted the order.
     pub created: Stamp,
-    /// The node that admitted the order, or [`BY_THE_LINE`](crate::BY_THE_LINE).
+    /// The node that admitted the order, or the placeholder [`BY_THE_LINE`](crate::BY_THE_LINE) if a waiting line created the order.
     pub node: NodeId,
     /// Hash of the order's idempotency key.
     pub key: KeyHash,
@@ -41,7 +41,7 @@ pub struct Order {
 }
 
 impl Order {
-    /// Whether [`mask`](crate::mask) has removed the buyer's name from this order.
+    /// Whether this order's buyer was erased, that is, [`mask`](crate::mask) has removed the buyer's name from it.
     pub fn is_erased(&self) -> bool {
         self.buyer.as_bytes().is_empty()
     }

@@ -1,8 +1,8 @@
 //! Outcomes of commands.
 //!
-//! The digest hashes outcomes, snapshots store those of each session's last batch, and nodes send them to each other. Converting each
-//! to a separate serialized type would slow every request down, so these types are serialized directly. Their layout is frozen: append
-//! variants, but never add a field.
+//! The digest hashes outcomes, snapshots store the outcomes of each session's last batch, and nodes send outcomes to each other. Converting
+//! every outcome to a separate serialized type would slow every request down, so these types are serialized directly. Their layout is
+//! frozen: append variants, but never add a field.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub struct Applied {
 /// Outcome of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CommandOutcome {
-    /// The entry has no result: it is a blank entry, a tick, a grant, a change of mode or the bootstrap.
+    /// The entry has no result: it is a leader's empty entry, a tick, a grant, a switch between sliced and pooled, or the bootstrap.
     Done,
     /// A membership entry was applied.
     MembersSet,
@@ -67,7 +67,7 @@ pub enum SessionOpened {
         node: NodeId,
         /// Incarnation of the process that asked for the session.
         incarnation: Incarnation,
-        /// Number of the session within that process.
+        /// Counts the sessions that this process has requested, from 1.
         attempt: Attempt,
         /// The session's id.
         session: SessionId,
@@ -76,7 +76,8 @@ pub enum SessionOpened {
         /// Whether the session is open. A repeated command may find it already closed.
         open: bool,
     },
-    /// The node has already requested a session with a higher (incarnation, attempt). The command had no effect.
+    /// The node has already requested a newer session: one with a higher incarnation, or with the same incarnation and a higher attempt.
+    /// The command had no effect.
     Outdated,
     /// The node is not a member, or it is drained or being removed. No effect.
     NotMember,
@@ -100,9 +101,10 @@ pub struct BatchApplied {
 pub enum BatchResult {
     /// This entry processed the batch. There is one outcome for each request, in order.
     Judged(Arc<BatchOutcomes>),
-    /// The batch repeats the session's last one. It had no effect, and these are the original outcomes.
+    /// The batch has the same sequence number as the session's last batch, so it is a repeat. It had no effect, and these are the original
+    /// outcomes.
     Repeated(Arc<BatchOutcomes>),
-    /// The batch is older than the session's last one, and had no effect.
+    /// The batch has a lower sequence number than the session's last batch, and had no effect.
     Outdated,
     /// The batch skips a sequence number, and had no effect.
     Gap,
@@ -128,7 +130,7 @@ pub enum Outcome {
     Accepted {
         /// The new order's identity. `order.index` is the entry that accepted it.
         order: OrderRef,
-        /// Held or confirmed.
+        /// The status with which the order starts: held or confirmed.
         status: Status,
     },
     /// The request is a retry: an order with this idempotency key exists already. It had no effect.
@@ -136,18 +138,18 @@ pub enum Outcome {
         /// The order that was accepted first.
         order: OrderRef,
     },
-    /// The order has the requested status.
+    /// A status change, such as a confirm or a release, has succeeded, or the order already had the requested status.
     Transitioned(Transitioned),
     /// Units went from the slice back to the pool.
     Returned {
         /// The SKU whose units were returned.
         sku: SkuId,
-        /// Number of units: the requested ones, or all that the slice had.
+        /// Number of units returned: as many as requested, or the whole slice if it had fewer.
         units: u64,
     },
     /// The request was refused.
     Refused(Refusal),
-    /// The buyer has joined or left a line.
+    /// The buyer has joined or left a waiting line.
     Placed {
         /// The buyer's place.
         place: PlaceRef,

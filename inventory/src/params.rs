@@ -18,23 +18,23 @@ pub struct Params {
     pub idempotency_after_end: Millis,
     /// How long a confirmed order is remembered, and can be cancelled without [`OrderOption::Forgotten`](crate::OrderOption::Forgotten).
     pub cancel_window: Millis,
-    /// How long units per buyer are remembered after their SKU closed.
+    /// How long the state remembers each buyer's number of units of a SKU, which buyer limits need, after that SKU has closed.
     pub buyer_retention: Millis,
     /// Maximum number of orders that the state remembers: those with an idempotency key record, plus finished orders without one.
     pub max_orders: u64,
     /// Maximum number of remembered idempotency keys of one buyer.
     pub max_orders_per_buyer: u32,
-    /// Hold time of a SKU that sets none.
+    /// How long an order is held if its SKU has no hold time of its own.
     pub default_hold_ttl: Millis,
     /// Longest hold time that a SKU may set.
     pub max_hold_ttl: Millis,
     /// Maximum number of SKUs in the cluster.
     pub max_skus: u32,
-    /// Most stock of one SKU.
+    /// Maximum stock of one SKU, in units.
     pub max_stock: u64,
     /// Maximum number of units in one order line.
     pub max_line_units: u32,
-    /// Most lines in one order.
+    /// Maximum number of order lines in one order.
     pub max_lines: u8,
     /// Maximum number of requests in one entry. This matters because a node with one worker thread answers no heartbeat while it
     /// applies an entry.
@@ -43,9 +43,9 @@ pub struct Params {
     pub max_entry_bytes: u32,
     /// Maximum number of expired records that one entry removes, counted separately for holds, idempotency keys and finished orders.
     pub sweep_per_entry: u32,
-    /// A SKU becomes pooled when `pool + Σ slice` is below this many units per member.
+    /// A SKU becomes pooled when its available units (the pool plus all slices) fall below this number times the number of members.
     pub pooled_below_per_node: u64,
-    /// A SKU becomes sliced again when `pool + Σ slice` is at least this many units per member.
+    /// A SKU becomes sliced again when its available units (the pool plus all slices) reach this number times the number of members.
     pub sliced_above_per_node: u64,
     /// A hash of the whole state is added to the digest once in this many log entries.
     pub state_hash_every: u64,

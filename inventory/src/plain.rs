@@ -1,5 +1,5 @@
-//! Primitives of the hand-written encoders and decoders. Numbers, texts and lists have the same bytes as with serde and bincode. There
-//! are also fields of fixed width.
+//! Primitives of the hand-written encoders and decoders. They encode numbers, texts and lists to the same bytes as serde with bincode does.
+//! The `chunk` methods write and read raw fields of a fixed width.
 
 use crate::{Line, Lines, LogIndex, OrderRef, SkuId};
 
@@ -82,7 +82,7 @@ impl<'a> Rest<'a> {
         }
     }
 
-    /// Reads a number of a type narrower than eight bytes. None if it was written as a number of a wider type.
+    /// Reads an integer of a type `T` that is narrower than eight bytes. Returns `None` if the encoded integer is wider than `T`.
     #[inline]
     pub(crate) fn narrow<T: TryFrom<u64>>(&mut self) -> Option<T> {
         let written = match self.0.first()? {
@@ -125,13 +125,15 @@ impl<'a> Rest<'a> {
         if text.is_empty() { Some("") } else { std::str::from_utf8(text).ok() }
     }
 
-    /// Reads order lines. The list grows as they come, whatever its announced length.
+    /// Reads order lines. The list grows as the lines are read. The length in the input is untrusted, so nothing is allocated for it in
+    /// advance.
     #[inline(always)]
     #[allow(clippy::inline_always, reason = "a call would return the lines through memory")]
     pub(crate) fn lines(&mut self) -> Option<Lines> {
         let count = self.number()?;
         if count == 1 {
-            // Build the list in one step: moving a list right after a push would stall the processor on those stores.
+            // Build the list in one step, without a push. Moving the list right after a push would make the processor wait for the push's
+            // writes to memory.
             return Some(Lines::from_buf_and_len([self.line()?; 2], 1));
         }
         let mut lines = Lines::new();
@@ -166,7 +168,7 @@ pub(crate) mod testing {
 
     use crate::{KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderRef, SkuId, Stamp};
 
-    /// Numbers of every encoded length.
+    /// Generates numbers that cover every width of the variable-length integer encoding.
     pub(crate) fn number() -> impl Strategy<Value = u64> + Clone {
         prop_oneof![0_u64..300, any::<u16>().prop_map(u64::from), any::<u32>().prop_map(u64::from), any::<u64>()]
     }

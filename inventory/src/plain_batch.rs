@@ -1,7 +1,7 @@
 //! A hand-written codec for batches of orders and status changes, which make up nearly all entries. It decodes such batches, and
 //! encodes orders and confirms, several times faster than serde.
 //!
-//! The decoder returns either the same value as serde, or `None`. The caller then falls back to serde, which decodes the remaining
+//! The decoder returns either the same value as serde, or `None`. After `None`, the caller falls back to serde, which decodes the remaining
 //! cases and reports errors.
 
 use std::borrow::Cow;
@@ -13,14 +13,16 @@ use crate::{
     codec,
 };
 
-/// Longest command that this decoder handles. The general decoder's size limit counts eight bytes for each number, and no command up to
-/// this length can reach that limit. So both decoders accept the same commands.
+/// Longest command that this decoder handles, in bytes. The serde decoder has a size limit, `codec::MAX_DECODED_BYTES`, against which it
+/// counts eight bytes for each number. No command up to this length can reach that limit, so this decoder accepts no command that serde
+/// would refuse as too large.
 const MOST_BYTES: usize = 1 << 20;
 
-/// Nearly every request takes at least this many bytes. This bounds the pre-allocation for an untrusted request count.
+/// Nearly every request takes at least this many bytes. The decoder uses this to limit how many requests it allocates memory for in
+/// advance, because the count in the input is untrusted.
 const REQUEST_BYTES: usize = 5;
 
-/// The numbers of the variants [`Request::Order`] and [`Request::Confirm`].
+/// The serialized variant numbers of [`Request::Order`] and [`Request::Confirm`].
 const ORDER: u8 = 0;
 const CONFIRM: u8 = 1;
 
@@ -35,7 +37,8 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Command<'_>> {
     let count = usize::try_from(rest.number()?).ok()?;
     let mut requests = Vec::with_capacity(count.min(rest.0.len() / REQUEST_BYTES));
     for _ in 0..count {
-        // Fast path: nearly all requests are plain orders, which this branch moves from registers straight into the list.
+        // Fast path: nearly all requests are orders without options. This branch writes such an order from CPU registers straight into
+        // `requests`.
         if let [ORDER, order @ ..] = rest.0 {
             rest.0 = order;
             requests.push(Request::Order(rest.order_request()?));

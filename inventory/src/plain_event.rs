@@ -15,7 +15,7 @@ pub(crate) fn write(event: &Event, bytes: &mut Vec<u8>) {
     write_kind(&event.kind, bytes);
 }
 
-/// Appends an event without its position.
+/// Appends the encoding of an event without its `position` field.
 pub(crate) fn write_kind(kind: &EventKind, bytes: &mut Vec<u8>) {
     let mut onto = Onto(bytes);
     match kind {

@@ -7,14 +7,15 @@ use thiserror::Error;
 
 use crate::{BeaconFormat, MapRefusal, Millis, PlaceRef, SaleRefusal, SeatRefusal, SkuId, Stamp, Status, Version};
 
-/// Why a buyer's request was refused. Of several reasons the one with the lowest [`precedence`](Refusal::precedence) is given.
+/// Why a buyer's request was refused. If several reasons apply, the one with the lowest [`precedence`](Refusal::precedence) is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refusal {
     /// The idempotency key was already used for a different request.
     KeyReused,
-    /// The entry's stamp is at or after `apply_before`.
+    /// The request has missed its deadline: the log entry's stamp is at or after the request's `apply_before`.
     TooLate,
-    /// The bound on remembered orders is reached.
+    /// A capacity limit is reached: the state cannot remember more orders or partial returns, or the log entry cannot process more
+    /// requests.
     Capacity {
         /// True if the buyer's limit was reached, false if the cluster's.
         of_buyer: bool,
@@ -45,8 +46,8 @@ pub enum Refusal {
         /// Units that the buyer has, held and confirmed.
         bought: u32,
     },
-    /// A temporary refusal. Either other nodes have the units, and a refill takes milliseconds, or this entry has used up its budget
-    /// for seat searches.
+    /// A temporary refusal. Either the units are in other nodes' slices, and a refill of this node's slice takes milliseconds. Or this log
+    /// entry has already done the most seat searching that one entry may do.
     Refilling {
         /// The SKU whose units or seats are temporarily unavailable.
         sku: SkuId,
@@ -74,7 +75,7 @@ pub enum Refusal {
     },
     /// A confirm or extension came after the hold had ended.
     HoldExpired {
-        /// The buyer may have paid, so the caller must refund.
+        /// True if the buyer may have paid, so that the caller must refund the payment.
         refund_required: bool,
     },
     /// The order asks for a longer hold than a SKU allows.
@@ -84,8 +85,9 @@ pub enum Refusal {
         /// The SKU's longest hold. Zero if the SKU allows no holds.
         most: Millis,
     },
-    /// Part of the order was returned after the request's [`Content`](crate::Content) had been read. For a forgotten order, this means
-    /// only that units may have been returned since. Read the order again and retry.
+    /// The copy of the order in the request ([`Content`](crate::Content)) is outdated: part of the order was returned after the node had
+    /// read it. If the state has forgotten the order, this means only that units may have been returned since. Read the order again and
+    /// retry.
     OrderChanged,
     /// The order has fewer units left than the request returns.
     MoreThanLeft {
@@ -94,8 +96,8 @@ pub enum Refusal {
         /// Units of that SKU that the order still has.
         left: u32,
     },
-    /// Buyers wait in the SKU's line, and a direct order may not bypass them. Also given if the units are reserved for a draw, even one
-    /// that nobody has joined yet.
+    /// Buyers wait in the SKU's waiting line, and an order from outside the line may not bypass them. Also given if the units are reserved
+    /// for a draw, even one that nobody has joined yet.
     InLine {
         /// The SKU that has the waiting line.
         sku: SkuId,
@@ -107,72 +109,73 @@ pub enum Refusal {
         /// The SKU that the request named.
         sku: SkuId,
     },
-    /// The line, or the whole cluster, has reached its maximum number of places.
+    /// The waiting line, or the whole cluster, has reached its maximum number of places.
     LineFull {
         /// The SKU that has the waiting line.
         sku: SkuId,
     },
-    /// A join asks for no unit, or for more than the line allows.
+    /// A request to join a waiting line asks for zero units, or for more than the line allows.
     TooManyUnits {
         /// The SKU that has the waiting line.
         sku: SkuId,
-        /// Most units of one place.
+        /// Maximum number of units that one place in this line may ask for.
         most: u32,
     },
-    /// The buyer already has a live place in this line, which asks for something different.
+    /// The buyer already has a place in this waiting line that is still waiting, or whose order is held or confirmed. That place differs
+    /// from the request in its quantity, its chosen goods or its `confirm` flag.
     OtherPlace {
         /// The buyer's existing place.
         place: PlaceRef,
     },
-    /// No such place.
+    /// The waiting line has no such place.
     UnknownPlace,
-    /// The buyer cannot leave the place, because it has already got its order.
+    /// The buyer cannot give up the place in the waiting line, because the place has already got its order.
     PlaceServed {
         /// The place that was served.
         place: PlaceRef,
     },
     /// A different payment has already confirmed the order. The caller must refund the new payment.
     OtherPayment,
-    /// The buyer has used up the tickets that one buyer may get in this line.
+    /// The buyer has joined this waiting line too often, and has used up the tickets (positions in the line) that one buyer may get.
     TicketsUsed {
         /// The SKU that has the waiting line.
         sku: SkuId,
         /// Maximum number of tickets per buyer.
         most: u32,
     },
-    /// The place cannot be changed: it has ended without an order.
+    /// The place in the waiting line cannot be changed: it has ended without an order.
     PlaceOver {
         /// The place that has ended.
         place: PlaceRef,
     },
-    /// An order or a choice names a sale. Only the goods under it can be bought.
+    /// An order, or a buyer's choice of goods in a waiting line, names a sale. Only the SKUs under a sale can be bought.
     NotGoods {
         /// The sale that was named instead of goods.
         sku: SkuId,
     },
-    /// A join names a choice that does not belong to the sale with the waiting line.
+    /// A request to join a waiting line chooses a SKU that is not under the sale that has the line.
     NotAChoice {
         /// The SKU that was chosen.
         sku: SkuId,
         /// The SKU that has the waiting line.
         sale: SkuId,
     },
-    /// A request to join the line of a sale names no goods.
+    /// A request to join the waiting line of a sale does not say which of the sale's SKUs the buyer wants.
     NoChoice {
         /// The sale that has the waiting line.
         sku: SkuId,
     },
-    /// The order would exceed the ceiling of its presale.
+    /// The order would raise the SKU's held and confirmed units above the limit of its presale, `Presale::up_to`.
     PresaleFull {
         /// The SKU that has the presale.
         sku: SkuId,
         /// When the SKU opens for everybody.
         opens_at: Stamp,
     },
-    /// The order's buyer was erased, so the order can only be cancelled in full: the idempotency key of a partial return is hashed with
-    /// the buyer's name.
+    /// The order's buyer was erased, so the order can only be cancelled in full. A partial return needs the buyer's name, because its
+    /// idempotency key is hashed with that name.
     Erased,
-    /// The order does not get its seats, or cannot return them.
+    /// The seats that an order asks for cannot be assigned, or the seats that it gives back cannot be returned.
     Seats {
         /// The SKU that has the seat map. If there is no map, the SKU of the order line.
         sku: SkuId,
@@ -183,18 +186,19 @@ pub enum Refusal {
     Replaced,
     /// The order to replace is an offer from a waiting line, and is not confirmed yet.
     Offered,
-    /// The units of a train, and of goods without a limit, cannot be kept off sale.
+    /// The request asks to keep returned units off sale (a write-off). That is not possible for the seats of a train, or for a SKU in a
+    /// sale that has no stock limit of its own.
     NoWriteOff {
         /// The SKU of the order line.
         sku: SkuId,
     },
-    /// A replacement asks to keep the units that it gives up off sale, but it gives up none.
+    /// A replacement asks to keep off sale the units that the old order has and the new order lacks, but there are no such units.
     NothingGivenUp,
 }
 
 impl Refusal {
-    /// The refusal's rank. Of several reasons, the one with the lowest rank is given. The exception is a replacement, which checks its
-    /// old order before its own lines.
+    /// The refusal's precedence: if several reasons apply, the one with the lowest number is given. The exception is a replacement, for
+    /// which the old order is checked before the new order's lines.
     pub fn precedence(&self) -> u8 {
         match self {
             Refusal::KeyReused | Refusal::OtherPlace { .. } => 0,
@@ -213,8 +217,8 @@ impl Refusal {
             Refusal::Refilling { .. } => 8,
             Refusal::InsufficientStock { .. } => 9,
             Refusal::SoldOut { .. } => 10,
-            // Ranked after the shortages of units: a sold-out sale has nothing left for its opening, so "sold out" is the more useful
-            // reason.
+            // These rank after `InsufficientStock` and `SoldOut`. `PresaleFull` points the buyer to the general opening, but a sold-out SKU
+            // has nothing left to sell then, so "sold out" is the more useful reason.
             Refusal::PresaleFull { .. } | Refusal::HoldTooLong { .. } => 11,
             Refusal::UnknownOrder | Refusal::UnknownPlace => 12,
             Refusal::OrderChanged => 13,
@@ -233,7 +237,8 @@ impl Refusal {
     }
 }
 
-/// Why an operator's command on a SKU was refused. Of several reasons the earliest variant is given, but `Capacity` before `KeyReused`.
+/// Why an operator's command on a SKU was refused. If several reasons apply, the variant that is declared first is given, except that
+/// `Capacity` takes precedence over `KeyReused`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum SkuRefusal {
     /// The bootstrap has not been applied yet.
@@ -257,13 +262,13 @@ pub enum SkuRefusal {
     /// The idempotency key was already used for a different adjustment.
     #[error("the key belongs to another adjustment")]
     KeyReused,
-    /// The pool has fewer units than the adjustment removes.
+    /// The command would remove more units than are free.
     #[error("only {takeable} units are free")]
     AdjustmentRefused {
-        /// Units in the pool.
+        /// Units that can be removed: the pool for `AdjustStock`, the pool plus all slices for `SetStock`.
         takeable: u64,
     },
-    /// The bound on remembered adjustments is reached.
+    /// The state already remembers the maximum number of stock adjustments, which it keeps to recognise retries.
     #[error("too many adjustments were made lately")]
     Capacity,
     /// The SKU cannot be removed, or enter or leave a sale, because it has held or confirmed units.
@@ -274,17 +279,17 @@ pub enum SkuRefusal {
         /// Units of confirmed orders.
         confirmed: u64,
     },
-    /// The SKU has no line, or it has ended.
+    /// The SKU has no waiting line, or its line has ended.
     #[error("it has no line")]
     NoLine,
-    /// The command would change something that buyers rely on: the serving order or a quantity after the first join, a completed draw,
-    /// or the end of the line.
+    /// The command would change something about a waiting line that buyers rely on. Once a buyer has joined, the order of serving cannot
+    /// change, the maximum quantity cannot be lowered, and an ended line cannot be set up again. A completed draw cannot change either.
     #[error("the line is fixed")]
     LineFixed,
     /// A beacon number was entered for a first-come, first-served line, or for a draw without a beacon.
     #[error("the line names no beacon")]
     NoBeacon,
-    /// A number was entered while buyers can still join the draw.
+    /// The beacon's number, which decides the draw, was entered while buyers can still join the draw.
     #[error("the draw has not closed yet")]
     DrawEarly {
         /// When the draw closes.
@@ -310,7 +315,7 @@ pub enum SkuRefusal {
     /// The command would shorten the hold time of offers after the draw has closed.
     #[error("the time of offers cannot fall once the draw has closed")]
     OfferShortened,
-    /// The number is not spelled in the format of its beacon.
+    /// The number that was entered for a draw is not written in the format that the draw's beacon requires.
     #[error("the number is not in the format {format}")]
     Misspelled {
         /// The format that the beacon requires.
@@ -331,7 +336,7 @@ pub enum SkuRefusal {
     /// The command would break a rule of seat maps.
     #[error(transparent)]
     Map(#[from] MapRefusal),
-    /// The stock is not the one that the caller has seen.
+    /// The stock has changed since the caller read it: it differs from `SetStock::if_stock`.
     #[error("the stock has changed since it was read: it is {stock} now")]
     StockStale {
         /// The current stock.

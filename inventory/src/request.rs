@@ -27,11 +27,13 @@ pub enum Request<'a> {
     /// Buy units, or hold them.
     #[serde(borrow)]
     Order(OrderRequest<'a>),
-    /// Confirm a held order. With `content`, `apply` can take the units of an expired order again.
+    /// Confirm a held order. If the request carries a copy of the order (`Transition::content`), `apply` can also confirm an expired order,
+    /// by taking its units again.
     Confirm(Transition<'a>),
-    /// Return a held order.
+    /// Give back all units of a held order.
     Release(Transition<'a>),
-    /// Return a confirmed order. Needs `content`, and beyond `cancel_window` also [an option](crate::OrderOption::Forgotten).
+    /// Give back all units of a confirmed order. The request must carry a copy of the order (`Transition::content`). After the cancel
+    /// window, it also needs [the option `Forgotten`](crate::OrderOption::Forgotten).
     Cancel(Transition<'a>),
     /// Extend a hold, once.
     Extend(Transition<'a>),
@@ -42,15 +44,16 @@ pub enum Request<'a> {
         /// Number of units. If the slice has fewer, all of it is returned.
         units: u64,
     },
-    /// The older serialized form of [`Request::With`], for an order with the options of [`Level::L1_SHOPS`].
+    /// The older serialized form of [`Request::With`], for an order that has only the options of [`Level::L1_SHOPS`]: a hold time, a
+    /// reference or metadata.
     OrderWith(#[serde(borrow, with = "crate::with::three_fields")] Box<With<'a>>),
     /// Return a part of a held order.
     ReleasePart(Box<Part<'a>>),
     /// Return a part of a confirmed order.
     CancelPart(Box<Part<'a>>),
-    /// Take a place in a line.
+    /// Take a place in a waiting line.
     Join(Join<'a>),
-    /// Give up a place that waits.
+    /// Give up a place in a waiting line that has not been served yet.
     Leave {
         /// The place to give up.
         place: PlaceRef,
@@ -60,7 +63,7 @@ pub enum Request<'a> {
     /// Wraps another request and adds options. Requests without options stay unwrapped, which is faster to decode and apply.
     #[serde(borrow)]
     With(Box<With<'a>>),
-    /// Remove a place, or lower its quantity.
+    /// Remove a place from a waiting line, or lower the number of units that it asks for.
     ChangePlace(ChangePlace),
 }
 
@@ -78,8 +81,8 @@ impl Request<'_> {
         }
     }
 
-    /// The request's deadline: the first stamp at which it is refused without effect. `None` for a return of units, which has no
-    /// deadline.
+    /// The request's deadline: the first stamp at which it is refused without effect. `None` for `Request::Return` (units from a slice to
+    /// the pool), which has no deadline.
     pub fn apply_before(&self) -> Option<Stamp> {
         match self {
             Request::Order(order) => Some(order.apply_before),
@@ -134,7 +137,7 @@ pub struct OrderRequest<'a> {
 /// A request to return part of an order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part<'a> {
-    /// The order, with its current content, which supplies the buyer and the remaining units.
+    /// Names the order, and carries a current copy of it, from which `apply` reads the buyer and the remaining units.
     #[serde(borrow)]
     pub step: Transition<'a>,
     /// Id of the caller's access key; empty if anonymous. The idempotency key is scoped to this caller.
@@ -153,15 +156,16 @@ pub struct Part<'a> {
 pub struct Transition<'a> {
     /// The order to change.
     pub order: OrderRef,
-    /// The order's content from the node's order log, needed if the state has forgotten it. `apply` validates it against the remembered
-    /// fingerprint.
+    /// A copy of the order's data from the node's order log, needed if the state no longer keeps that data. `apply` validates the copy
+    /// against the fingerprint (a hash) that the state remembers.
     #[serde(borrow)]
     pub content: Option<Content<'a>>,
     /// The deadline: an entry with this stamp or a later one refuses the request without effect.
     pub apply_before: Stamp,
 }
 
-/// The content of a finished order. Commands carry it because apply reads no disk.
+/// A copy of the data of an order that is no longer held. Commands carry it because the state keeps only a hash of that data, and `apply`
+/// never reads from disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Content<'a> {
     /// The buyer's name.
@@ -170,7 +174,7 @@ pub struct Content<'a> {
     /// SKUs and units.
     #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: Lines,
-    /// Stamp of acceptance.
+    /// The cluster time at which the order was accepted.
     pub created: Stamp,
     /// The node that admitted the order.
     pub node: NodeId,

@@ -1,11 +1,12 @@
-//! Time in the state and the Desk. Neither reads a clock.
+//! The types for time in the replicated state and in the Desk. Neither of them reads a clock: the time is always passed in.
 
 use std::fmt;
 use std::ops::{Add, Sub};
 
 use serde::{Deserialize, Serialize};
 
-/// Cluster time of a log entry: milliseconds since 1970-01-01 UTC by the leader's steered clock.
+/// Cluster time of a log entry: milliseconds since 1970-01-01 UTC by the leader's cluster clock, which follows the wall clocks of a
+/// majority of the voters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stamp(pub u64);
 
@@ -20,7 +21,7 @@ pub struct MonotonicTime(pub u64);
 impl Add<Millis> for Stamp {
     type Output = Stamp;
 
-    /// Saturates: a deadline beyond the range never passes.
+    /// Saturates at the maximum stamp, so a deadline that would overflow never passes.
     fn add(self, rhs: Millis) -> Stamp {
         Stamp(self.0.saturating_add(rhs.0))
     }

@@ -1,12 +1,13 @@
-//! Public ids of orders and places, authenticated with a MAC.
+//! Public ids of orders and of places in waiting lines, authenticated with a MAC.
 //!
 //! An order's id has sixteen bytes, big-endian: epoch (2), log index (6), position (2), and the first six bytes of SipHash-2-4-128
 //! under the replicated secret. It is printed as 26 characters of Crockford's base 32, lower case. Finding an order takes one look-up
 //! and no index. A mistyped or guessed id is rejected as malformed instead of naming somebody else's order. The drawback is the length
 //! of 26 characters.
 //!
-//! A place's id has SKU (4), ticket (4), a keyed hash of the buyer (3) and a MAC (5). A cluster that was restored from a backup issues
-//! lost ticket numbers again. The buyer's hash prevents an old id from accessing the new owner's place.
+//! A place's id also has sixteen bytes: SKU (4), ticket (4), a keyed hash of the buyer (3) and a MAC (5). A cluster that was restored from
+//! a backup issues the ticket numbers that it has lost again, to other buyers. The buyer's hash prevents an old id from accessing the new
+//! owner's place.
 
 use std::hash::Hasher;
 
@@ -14,7 +15,7 @@ use siphasher::sip128::{Hasher128, SipHasher24};
 
 use crate::{Epoch, LogIndex, OrderRef, PlaceRef, Secret, SkuId, Ticket};
 
-/// Length of an id.
+/// Length of the public id of an order or a place, in characters.
 pub const TOKEN_CHARS: usize = 26;
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
@@ -30,14 +31,14 @@ const DIGITS: [Option<u8>; 256] = {
 const MAX_INDEX: u64 = (1 << 48) - 1;
 const PLACE_MAC_BITS: u32 = 40;
 
-/// Makes the id of `order` in `epoch`.
+/// Builds the public id of `order`, with the cluster's `epoch` and a MAC under `secret`.
 pub fn seal(secret: &Secret, epoch: Epoch, order: OrderRef) -> String {
     debug_assert!(order.index.0 <= MAX_INDEX, "a log index fits 48 bits");
     let plain = (u128::from(epoch.0) << 112) | (u128::from(order.index.0) << 64) | (u128::from(order.position) << 48);
     spell(plain | u128::from(mac(secret, plain)))
 }
 
-/// Reads an id. `None` if [`seal`] did not make it under this secret.
+/// Decodes an order's public id. `None` if [`seal`] did not make it under this secret.
 #[allow(clippy::cast_possible_truncation)] // Cuts each part out of the wide number.
 pub fn unseal(secret: &Secret, token: &str) -> Option<(Epoch, OrderRef)> {
     let value = read(token)?;
@@ -50,21 +51,21 @@ pub fn unseal(secret: &Secret, token: &str) -> Option<(Epoch, OrderRef)> {
     Some((epoch, OrderRef { index, position: (value >> 48) as u16 }))
 }
 
-/// Makes the id of a buyer's place.
+/// Builds the public id of a buyer's place in a waiting line.
 pub fn seal_place(secret: &Secret, place: PlaceRef, buyer: &str) -> String {
     let number = u64::from(place.sku.0) << 32 | u64::from(place.ticket.0);
     spell(with_place_mac(secret, u128::from(number) << 64 | u128::from(keyed(secret, b"buyer", buyer.as_bytes()))))
 }
 
-/// Reads the id of a place. `None` if [`seal_place`] did not make it under this secret. Only
-/// [`Inventory::place_by_id`](crate::Inventory::place_by_id) checks the buyer.
+/// Reads the id of a place. `None` if [`seal_place`] did not make it under this secret. This function does not check the buyer's hash in
+/// the id; [`Inventory::place_by_id`](crate::Inventory::place_by_id) does.
 #[allow(clippy::cast_possible_truncation)] // Cuts each part out of the wide number.
 pub fn unseal_place(secret: &Secret, token: &str) -> Option<PlaceRef> {
     let value = read(token).filter(|value| with_place_mac(secret, *value) == *value)?;
     Some(PlaceRef { sku: SkuId((value >> 96) as u32), ticket: Ticket((value >> 64) as u32) })
 }
 
-/// Replaces the last bits of `value` by the MAC of the others.
+/// Replaces the lowest `PLACE_MAC_BITS` bits of `value` with the MAC of its other bits.
 fn with_place_mac(secret: &Secret, value: u128) -> u128 {
     let plain = value >> PLACE_MAC_BITS << PLACE_MAC_BITS;
     plain | u128::from(keyed(secret, b"place", &plain.to_be_bytes()) >> (u64::BITS - PLACE_MAC_BITS))

@@ -14,9 +14,9 @@ pub struct SkuView {
     pub mode: Mode,
     /// All units: in pool and slices, held and confirmed.
     pub stock: u64,
-    /// Units that no node has.
+    /// Units in the pool: free units that are in no node's slice.
     pub pool: u64,
-    /// Units in the slice of the given session; zero without one.
+    /// Units in the slice of the session for which this view was made. Zero if the view was made without a session.
     pub slice: u64,
     /// Units in all slices together.
     pub slices: u64,
@@ -28,7 +28,7 @@ pub struct SkuView {
     pub opens_at: Option<Stamp>,
     /// First stamp at which the SKU no longer sells.
     pub closes_at: Option<Stamp>,
-    /// Whether its owner has stopped the sale.
+    /// Whether an operator has stopped the sale of this SKU.
     pub stopped: bool,
     /// Most units that one buyer may have, held and confirmed.
     pub per_buyer_limit: Option<u32>,
@@ -38,7 +38,7 @@ pub struct SkuView {
     pub late_confirm: LateConfirm,
     /// Version of the settings.
     pub version: Version,
-    /// Number of places that wait in the SKU's line.
+    /// Number of places that wait in the SKU's waiting line.
     pub waiting: u32,
     /// Whether the SKU is a sale. If so, its held and confirmed units are the sums over the SKUs under it.
     pub is_sale: bool,
@@ -50,7 +50,7 @@ pub struct SkuView {
     pub has_plan: bool,
 }
 
-/// Whether a SKU sells at a stamp. The serialized layout is frozen: append variants, but never add a field.
+/// Whether a SKU is on sale at a given cluster time. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SaleState {
     /// The SKU is on sale.
@@ -60,7 +60,7 @@ pub enum SaleState {
         /// First stamp at which the SKU sells.
         opens_at: Stamp,
     },
-    /// The sale is over, or its owner has stopped it.
+    /// The sale is over, or an operator has stopped it.
     Closed,
 }
 
@@ -79,7 +79,8 @@ impl SkuView {
         self.pool.saturating_add(self.slices)
     }
 
-    /// Whether the SKU sells at `stamp`. "Not open" comes before "closed", as in the precedence of refusals.
+    /// Whether the SKU sells at `stamp`. If it is both not yet open and closed or stopped, the result is `NotOpen`, as in
+    /// `Refusal::precedence`.
     pub fn sale_state(&self, stamp: Stamp) -> SaleState {
         match (self.opens_at, self.closes_at) {
             (Some(opens_at), _) if stamp < opens_at => SaleState::NotOpen { opens_at },

@@ -1,4 +1,4 @@
-//! A request with options, and its two serialized forms.
+//! A request with options (optional fields), and its two serialized forms: `Request::With` and the older `Request::OrderWith`.
 
 use serde::de::value::{EnumAccessDeserializer, U32Deserializer};
 use serde::de::{DeserializeSeed, EnumAccess, Error, VariantAccess, Visitor};
@@ -21,7 +21,8 @@ pub struct With<'a> {
 }
 
 impl<'a> Request<'a> {
-    /// Returns the request with its options replaced by `options`, in the oldest serialized form that can hold them.
+    /// Returns the request with its options replaced by `options`, in the oldest variant of `Request` that can hold them, so that it needs
+    /// the lowest cluster level.
     #[must_use]
     pub fn with(self, options: OrderOptions) -> Self {
         match self {
