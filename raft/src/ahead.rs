@@ -1,5 +1,5 @@
-//! The stage before apply: hashes the orders of a large entry on another thread, while the entry is synced and replicated. In a replay it
-//! hashes the next entries while one is applied.
+//! The stage before apply: hashes the orders of a large entry on another thread, while the entry is synced and replicated. When committed
+//! entries are replayed from the log, it hashes the following entries while the current one is applied.
 //!
 //! This stage changes neither the results nor the sequence of entries. If hashing has not begun when an entry is due, apply hashes the
 //! entry itself, so apply never waits for a free thread. Entries are hashed in parallel, so this stage does not limit the rate of a node.
@@ -18,16 +18,16 @@ use openraft::EntryPayload;
 use crate::types::{LogEntry, LogId};
 use crate::{blocking, limits};
 
-/// Processor time of hashing entries ahead in this process.
+/// The processor time that this process has spent on hashing the orders of entries before they are applied.
 pub static HASH_TIME: CpuTime = CpuTime::zero();
 
-/// The entries that are hashed ahead; a cheap handle.
+/// The jobs that hash the orders of log entries before those are applied. Clones share the jobs.
 #[derive(Clone, Default)]
 pub(crate) struct Ahead(Arc<Mutex<Jobs>>);
 
 #[derive(Default)]
 struct Jobs {
-    /// The key of the hashes. `None` until the cluster's bootstrap command has been applied.
+    /// The secret key with which orders are hashed. `None` until the cluster's bootstrap command has been applied.
     secret: Option<Secret>,
     /// The jobs by log index. The job of a truncated entry stays until that index is appended again or applied.
     by_index: BTreeMap<u64, (LogId, Arc<Mutex<Job>>)>,
@@ -45,7 +45,7 @@ impl Ahead {
         locked(&self.0).secret = state.is_bootstrapped().then(|| *state.secret());
     }
 
-    /// Begins to hash the entry, if it is a large batch and there is room.
+    /// Begins to hash the entry on another thread, if it is a large batch and fewer than `limits::AHEAD_ENTRIES` jobs exist.
     pub(crate) fn start(&self, entry: &LogEntry) {
         if let Some(job) = self.add(entry) {
             tokio::spawn(blocking(move || run(&job)));
@@ -156,7 +156,7 @@ mod tests {
         assert_eq!(after(BatchHashes::of(Secret([99; 16]), command)), expected);
     }
 
-    /// A state with the session 3 and a SKU.
+    /// A bootstrapped state with one SKU, in which node 1 has opened the session with id 3.
     fn opened() -> Inventory {
         let mut state = Inventory::new();
         let commands = [

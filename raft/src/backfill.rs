@@ -1,8 +1,9 @@
 //! Fetches missing pages of the order log from any peer that has them. Pages are missing when this node has installed a snapshot instead of
 //! applying the entries that produce them.
 //!
-//! Each block is durable before the next is requested, so that a restart continues where this stopped. Sales do not wait for the peer. But
-//! applying may wait for a read of the order log, whose unwritten items are locked while a fetched page is merged with newer statuses.
+//! Pages are fetched in blocks. Each block is durable before the next is requested, so that a restart continues where fetching stopped.
+//! Sales do not wait for the peer. But applying entries may wait for one read of the order log, because the log's unwritten items are
+//! locked while a fetched page is merged with newer order statuses.
 
 use std::io;
 use std::sync::Arc;
@@ -66,7 +67,7 @@ async fn held_again(calls: &Calls, dialer: &Dialer, peers: &[u64], missing: Miss
     first
 }
 
-/// Fetches one block from the first peer that has it. Returns false if none has.
+/// Fetches and stores the next block of the `missing` pages, from the first peer that has it. Returns false if no peer has it.
 async fn fill(orders: &OrderLog, calls: &Calls, peers: &[u64], missing: Missing) -> io::Result<bool> {
     let limit = Duration::from_millis(limits::BACKFILL_CALL_MS);
     for peer in peers {

@@ -1,15 +1,15 @@
 //! Removes erased texts from the Raft log and the snapshots of a running node. No entry and no vote is rewritten: the files are replaced.
 //!
-//! 1. The log stops reusing files, and removes its spare ones.
-//! 2. It continues in a new file.
-//! 3. Two snapshots are made after that point, so that a start still has one to fall back on. They replace the older ones. In a quiet
-//!    cluster each waits for the leader's next tick.
+//! 1. The Raft log stops reusing old files, and removes the spare files that it kept for reuse.
+//! 2. The Raft log continues in a new file.
+//! 3. Two snapshots are made after that point, so that a start still has one to fall back on. They replace the older snapshots. In an idle
+//!    cluster, each of the two waits for the leader's next tick.
 //! 4. The log is purged up to that point, once no member is catching up from before it. That removes its old files.
 //! 5. When all removals are durable, the node notes which erasures they cover.
-//! 6. From level 12 on, the order log scrubs itself of the same erasures. Not earlier: now every start knows them, and so masks the pages
-//!    that it fetches from a peer.
+//! 6. From level 12 on, the order log scrubs itself of the same erasures. This step comes last, because only now does every restart know
+//!    these erasures, and so remove their texts from the pages that it fetches from a peer.
 //!
-//! A restart begins again with the first step. Snapshots slow a busy node, so the next cleaning waits for
+//! These steps are called a *cleaning*. A restart begins again with step 1. Snapshots slow a busy node, so the next cleaning waits for
 //! [`clean_every_ms`](crate::SnapshotPolicy::clean_every_ms), or for a restart.
 
 use std::io;
@@ -28,18 +28,19 @@ use crate::limits::{CLEAN_QUIET_MOST_MS, CLEAN_QUIET_MS};
 use crate::replica::Replica;
 use crate::stores::last_purged;
 
-/// What a cleaning needs from consensus.
+/// What the removal of erased texts needs openraft to do next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Need {
     Snapshot,
-    /// A purge of so many entries, counted from the first of the log.
+    /// A purge of the log up to this number of entries, counted from the first entry that the log ever had.
     Purge(u64),
 }
 
 #[derive(Clone, Copy)]
 enum Step {
     Clean,
-    /// A cleaning is due, and waits until erasures pause so that it covers a whole series. This node saw the `last` erasure at `seen`.
+    /// A cleaning has been due `since` that moment. It waits until erasures pause, so that it covers a whole series of them. `last` is the
+    /// log index of the latest erasure, which this node noticed at `seen`.
     Due {
         since: Instant,
         last: LogIndex,
@@ -57,7 +58,7 @@ enum Step {
     },
 }
 
-/// The state machine that carries out the steps of a cleaning.
+/// Carries out a cleaning, step by step: removes erased texts from the Raft log and the snapshots.
 pub(crate) struct Cleaner {
     data: DataDir,
     replica: Replica,

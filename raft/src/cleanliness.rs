@@ -7,14 +7,14 @@ use holdfast_inventory::{EntryAt, LogIndex, Stamp};
 use holdfast_storage::CleaningNote;
 use serde::{Deserialize, Serialize};
 
-/// How far the parts of a data directory are free of erased texts. Nodes exchange this type, so the serialized layout is frozen: never add
-/// a field.
+/// Up to which log index the files of a data directory are free of erased buyers' texts. Nodes exchange this type, so the serialized layout
+/// is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cleanliness {
     /// The status of the Raft log and the snapshots, which the running node cleans.
     pub log: Cleaned,
-    /// The order log, and what was set aside as damaged. A [`scrub`](crate::scrub()) cleans them; from level 12 on the running
-    /// node cleans the order log.
+    /// The status of the order log, and of damaged files that were set aside. A [`scrub`](crate::scrub()) of the stopped node cleans both.
+    /// From level 12 on, the running node cleans the order log itself.
     pub orders: Cleaned,
 }
 
@@ -28,7 +28,7 @@ pub struct Cleaned {
     pub due_since: Option<Stamp>,
 }
 
-/// What the task that cleans shares with the rest of the node.
+/// The progress of removing erased texts, which the `Cleaner` shares with the rest of the node.
 #[derive(Default)]
 pub(crate) struct Cleaning {
     /// The progress of cleaning, as stored in the data directory.
@@ -63,8 +63,9 @@ impl Cleaning {
     }
 }
 
-/// Updates `note` with the oldest erasure that each part has not been cleaned of. The state knows only the latest erasure. Measured by that
-/// one, the cleaning of a shop that erases every day would never be overdue.
+/// Updates `note` with the oldest erasure whose texts the Raft log, and the order log, may still hold. The note must remember those,
+/// because the state knows only the `last` erasure. Measured from the last one, the cleaning of a shop that erases every day would never be
+/// overdue.
 pub(crate) fn up_to_date(note: CleaningNote, scrubbed: LogIndex, last: Option<EntryAt>) -> CleaningNote {
     let last = last.map(|last| (last.index, last.stamp));
     let due = |noted: Option<(LogIndex, Stamp)>, through| noted.into_iter().chain(last).find(|(index, _)| *index > through);

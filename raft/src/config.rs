@@ -18,9 +18,9 @@ pub struct PeerNode {
     pub api: String,
     /// `host:port` of the member's admin listener.
     pub admin: String,
-    /// Its disk id: 0 in a configuration, set when the cluster is founded.
+    /// The id of the member's disk. It is 0 in a configuration, and is set when the cluster is founded.
     pub disk: u128,
-    /// Its share of the slices, relative to the other members.
+    /// The member's share of the stock that goes into slices, relative to the other members.
     pub weight: u32,
 }
 
@@ -47,21 +47,22 @@ pub struct RaftConfig {
     pub listener: PeerListener,
     /// Found a new cluster if the data directory is empty. No effect otherwise.
     pub bootstrap: bool,
-    /// Join a running cluster if the data directory is empty. No effect otherwise. `members` then has this node and at least one member.
+    /// Join a running cluster if the data directory is empty. No effect otherwise. To join, `members` must list this node and at least one
+    /// member of that cluster.
     pub join: Option<Join>,
     /// Parameters of a new cluster.
     pub params: Params,
     /// The highest level at which a new cluster begins. Only tests ask for less than [`Level::NEWEST`].
     pub founding_level: Level,
-    /// The cluster's name. Its id depends on it, and nodes with another name are refused.
+    /// The cluster's name. The cluster's id depends on the name, and nodes with another name are refused.
     pub cluster_name: String,
-    /// Authenticates peer connections, which are encrypted unless it is empty. Every other member must accept it.
+    /// The secret that authenticates peer connections. Every other member must accept it. If it is empty, connections are not encrypted.
     pub cluster_secret: String,
     /// A second secret for a rotation. This node accepts it from peers, but never authenticates itself with it.
     pub other_secret: Option<String>,
     /// If there is a secret, neither make nor accept unencrypted connections at any level. This prevents a downgrade attack on founders.
     pub tls_only: bool,
-    /// The id of a restored cluster that supersedes this one. This node ignores that claim and keeps selling.
+    /// The id of a restored cluster that claims to have replaced this cluster. This node ignores that claim and keeps selling.
     pub ignore_successor: Option<ClusterId>,
     /// Heartbeat and election timeouts.
     pub timing: Timing,
@@ -127,21 +128,21 @@ impl Default for Timing {
 /// When snapshots are made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotPolicy {
-    /// A snapshot is made after this many entries. After a [large](limits::SNAPSHOT_SMALL_BYTES) snapshot they must also reach a
-    /// [part](limits::SNAPSHOT_TAIL_PART) of its size.
+    /// A snapshot is made after this many entries. If the newest snapshot is [large](limits::SNAPSHOT_SMALL_BYTES), the bytes of these
+    /// entries must also reach a [fraction](limits::SNAPSHOT_TAIL_PART) of that snapshot's size.
     pub every_entries: u64,
     /// A snapshot is made after this many bytes of log, or a [part](limits::SNAPSHOT_TAIL_PART) of the newest snapshot's size if that is
     /// more.
     pub tail_bytes: u64,
-    /// Entries that are kept in the log although the newest snapshot holds them, for members that lag a little. The log always goes back to
-    /// the snapshot before, if `keep_bytes` allows.
+    /// How many entries stay in the log although the newest snapshot covers them, for members that lag a little. In addition, the log
+    /// reaches back to the second newest snapshot, if `keep_bytes` allows.
     pub keep_entries: u64,
     /// Maximum size of the log in bytes. Snapshots are made often enough that at most a [fraction](limits::SNAPSHOTS_IN_LOG) of this size
     /// follows the newest snapshot. With a [small snapshot](limits::LOG_KEEP_SMALL_BYTES), less log is kept.
     pub keep_bytes: u64,
     /// A new member has caught up when it lags by no more entries than this. Must be above `every_entries`.
     pub lag_entries: u64,
-    /// Shortest time between two cleanings of log and snapshots after erasures. Each makes two snapshots.
+    /// Shortest time between two cleanings. A cleaning removes erased texts from the log and the snapshots, and makes two snapshots.
     pub clean_every_ms: u64,
 }
 

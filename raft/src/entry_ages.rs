@@ -1,8 +1,9 @@
-//! When this process appended each entry to its log, so that a leader can say how old the oldest entry is that a member lacks.
+//! Records when this process appended each entry to its log. A leader uses that to report a member's lag as a time: the age of the oldest
+//! entry that the member lacks.
 //!
-//! Entries share a span with their neighbours, and old spans are merged. An age is too low by [`limits::AGE_GRAIN_MS`] or by a
-//! [part](limits::AGE_ERROR_PART) of it at most. The stamps in the log would not do: entries of Raft itself have none, and the log is
-//! purged.
+//! To bound memory, neighbouring entries share one record (a *span*), and old spans are merged. So a reported age may be too low, by at
+//! most [`limits::AGE_GRAIN_MS`] or a [fraction](limits::AGE_ERROR_PART) of the age. The stamps in the log cannot replace this record:
+//! Raft's own entries have no stamp, and old entries are purged.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -15,7 +16,7 @@ use crate::limits;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EntryAges(Arc<Mutex<Vec<Span>>>);
 
-/// The entries from `index` up to the next span.
+/// The entries from `index` up to the next span. They were appended between the moments `first` and `last`.
 #[derive(Clone, Copy, Debug)]
 struct Span {
     index: u64,
@@ -24,7 +25,7 @@ struct Span {
 }
 
 impl EntryAges {
-    /// Entries from `index` on are appended now. They replace any that had those indexes.
+    /// Records that the entries from `index` on are appended now. They replace any earlier entries with those indexes.
     pub(crate) fn appended(&self, index: u64) {
         let (mut spans, now) = (self.lock(), Instant::now());
         while spans.pop_if(|span| span.index >= index).is_some() {}

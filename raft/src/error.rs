@@ -149,10 +149,10 @@ pub enum MemberError {
     /// The member records do not allow the change.
     #[error(transparent)]
     Refused(MemberRefusal),
-    /// Another change of votes is not complete.
+    /// Another change of the set of voters is still in progress.
     #[error("{}", Objection::Busy(*.0))]
     Busy(Pending),
-    /// The change could not be completed now, and might leave the cluster unable to commit or without its order history.
+    /// The change would have to wait, perhaps for ever. Making it now might leave the cluster unable to commit or without its history.
     #[error("{0}")]
     Blocked(Pending),
     /// Fewer than three voters would be left, so the cluster would survive no failure.
@@ -164,7 +164,7 @@ pub enum MemberError {
     /// These members run a build that does not know the new level.
     #[error("{} an older build: upgrade every node first", Nodes(.0, "runs", "run"))]
     OlderMembers(Vec<NodeId>),
-    /// The leadership goes only to a voter.
+    /// The requested leader is not a voter, and only a voter can lead.
     #[error("node {node} has no vote: promote it first")]
     NotVoter {
         /// The requested leader.
@@ -190,7 +190,7 @@ pub enum MemberError {
         limits::PASSED_OVER_MS / 1_000
     )]
     SilentMembers(Vec<NodeId>),
-    /// No other member sells.
+    /// The change would stop the last member that sells.
     #[error("{}", Objection::LastSeller { node: *.node })]
     LastSeller {
         /// The member that would stop selling.
@@ -227,7 +227,7 @@ impl MemberError {
     }
 }
 
-/// Nodes as the subject of a sentence, with the verb for one and for several.
+/// Formats a list of nodes followed by a verb, such as "nodes 1 and 2 run". The texts are the verb's singular and plural.
 struct Nodes<'a>(&'a [NodeId], &'a str, &'a str);
 
 impl fmt::Display for Nodes<'_> {

@@ -35,8 +35,8 @@ pub const TARGETS: &[Target] = &[
     },
 ];
 
-/// A frame is refused, or it is a message that survives encoding and converts to openraft's type. The first byte is the kind. The frame is
-/// also tried with a correct checksum, because otherwise almost nothing would pass it.
+/// Checks that a peer's frame is either refused, or is a message that survives encoding again and converts to openraft's type. The first
+/// byte is the frame's kind. The bytes are also tried with a correct checksum, because almost no random input has one.
 fn peer_frame(bytes: &[u8]) {
     let Some((&kind, body)) = bytes.split_first() else { return };
     let raw = BytesMut::from(bytes);
@@ -114,7 +114,8 @@ fn body(message: &impl Serialize) -> Vec<u8> {
     codec::encode(message)
 }
 
-/// A record is refused, or it is an entry that survives encoding. The first byte is the length of the head.
+/// Checks that a Raft log record is either refused, or is an entry that survives encoding again. The first byte is the length of the
+/// record's head.
 fn log_record(bytes: &[u8]) {
     let Some((&length, content)) = bytes.split_first() else { return };
     let (head, payload) = content.split_at(usize::from(length).min(content.len()));
@@ -138,7 +139,7 @@ fn log_records() -> Vec<Vec<u8>> {
     records().into_iter().map(flat).collect()
 }
 
-/// A value is refused, or it survives encoding and the conversion to openraft's type and back.
+/// Checks that a stored value is either refused, or survives encoding again and the conversion to openraft's type and back.
 fn on_disk<T, V>(bytes: &[u8])
 where
     T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug,

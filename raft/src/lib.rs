@@ -5,7 +5,7 @@
 //! * When [`RaftNode::propose`] returns an outcome, a quorum has made the entry durable and this node has applied it.
 //! * The [`Observer`] gets every applied entry once, in log order.
 //! * No vote and no append is sent or answered before both nodes have proved cluster, disk, incarnation and secret to each other.
-//! * With a secret, traffic between nodes is encrypted. Only older builds talk plainly, until the level excludes them.
+//! * With a secret, traffic between nodes is encrypted. Only older builds connect without TLS, until the cluster's level excludes them.
 //!
 //! *Architecture invariant:* only this crate names openraft. openraft's types appear neither in its public names nor, by their serde
 //! layout, on disk or wire: `mirror` defines what is written.
@@ -123,10 +123,10 @@ pub use status::*;
 
 /// Log targets with needless lines, and the level at which each is still useful.
 ///
-/// When a node stops, openraft's heartbeat workers end a moment after its core and log that as an error. [`RaftNode::fatal`] reports a core
-/// that ends because of a fault. The other targets log every failed attempt to reach a peer that is down, or to get its vote, twenty times
-/// a second. This crate logs an unreachable peer once in five seconds, and when it is back. A responder warns if a proposer has stopped
-/// waiting, which is normal on slow disks.
+/// When a node stops, openraft's heartbeat workers end a moment after its core task and log that as an error. No fault is hidden, because
+/// [`RaftNode::fatal`] reports a core that ends with one. The replication and core targets log every failed attempt to reach a peer that is
+/// down, or to get its vote, twenty times a second. This crate instead logs an unreachable peer once in five seconds, and again when it is
+/// back. The responder target warns if a proposer has stopped waiting, which is normal on slow disks.
 pub const NEEDLESS_LOGS: [(&str, &str); 5] = [
     ("openraft::raft::responder", "error"),
     ("openraft::core::heartbeat", "off"),

@@ -11,7 +11,7 @@ pub const SNAPSHOT_TAIL_BYTES: u64 = 128 << 20;
 /// is written in full.
 pub const SNAPSHOT_TAIL_PART: u64 = 8;
 
-/// A snapshot below this size is cheap: the next one is made after `SNAPSHOT_EVERY_ENTRIES`, however few bytes they are.
+/// After a snapshot below this size, the next one follows after `SNAPSHOT_EVERY_ENTRIES`, however small they are, because it is cheap.
 pub const SNAPSHOT_SMALL_BYTES: u64 = 64 << 20;
 
 /// Most bytes of log that are kept once a snapshot holds the older entries.
@@ -24,13 +24,13 @@ pub const LOG_KEEP_SMALL_BYTES: u64 = 512 << 20;
 /// Interval between two checks of the log's size.
 pub const TRIM_EVERY_MS: u64 = 1_000;
 
-/// Default of the shortest time between two cleanings of log and snapshots after erasures: a day.
+/// Default of the shortest time between two cleanings, which remove erased texts from the log and the snapshots: a day.
 pub const CLEAN_EVERY_MS: u64 = 86_400_000;
 
-/// A cleaning begins when nothing was erased for this long. A buyer with many orders takes several entries.
+/// The removal of erased texts begins once nothing was erased for this long, because erasing one buyer may take several entries.
 pub const CLEAN_QUIET_MS: u64 = 3_000;
 
-/// Longest time that a cleaning waits for erasures to pause.
+/// Longest time that the removal of erased texts from the log waits for a series of erasures to pause.
 pub const CLEAN_QUIET_MOST_MS: u64 = 600_000;
 
 /// Entries that stay in the log although a snapshot covers them, so that a slightly lagging member needs no snapshot.
@@ -39,10 +39,10 @@ pub const LOG_KEEP_ENTRIES: u64 = 10_000;
 /// Longest entry that can be proposed, with its stamp. Frames and the codec allow more.
 pub const MAX_ENTRY_BYTES: usize = 4 << 20;
 
-/// Bytes of entries in one append. A longer entry is sent alone.
+/// Most bytes of entries that the leader sends a member in one append message. A longer entry is sent alone.
 pub const APPEND_BYTES: usize = 2 << 20;
 
-/// Entries in one append.
+/// Most entries that the leader sends a member in one append message.
 pub const APPEND_ENTRIES: u64 = 1_024;
 
 /// Rate at which a new member gets the log: some 50,000 orders a second.
@@ -64,11 +64,11 @@ pub const APPLY_CHUNK: usize = 64;
 /// reaches this size is applied whole. An entry of 2,048 orders is larger.
 pub const APPLY_BYTES: usize = 128 << 10;
 
-/// Shortest entry whose orders another thread hashes before it is applied: some 300 orders. For fewer, waking the thread costs much of
-/// what it saves. A simulation's batches are small.
+/// Smallest entry whose orders another thread hashes before it is applied: some 300 orders. With fewer orders, waking the thread costs much
+/// of the time that it saves. The bound is lower in a simulation, whose batches are small.
 pub const AHEAD_BYTES: usize = if cfg!(feature = "simulation") { 128 } else { 16 << 10 };
 
-/// Most entries that are hashed ahead and not yet applied. The hashes of an order take 48 bytes.
+/// Most entries whose orders are hashed in advance and that are not applied yet. The hashes of an order take 48 bytes.
 pub const AHEAD_ENTRIES: usize = 16;
 
 /// How many committed entries after the current one are hashed ahead, during a replay or a backlog.
@@ -80,7 +80,7 @@ pub const APPLY_EVENT_BYTES: usize = 64;
 /// Longest frame during the handshake.
 pub const MAX_HELLO_BYTES: usize = 1_024;
 
-/// Longest frame after the handshake: an append of one longest entry or of `APPEND_BYTES`, with room to spare.
+/// Longest frame after the handshake. It holds an append of `APPEND_BYTES`, or of one entry of the maximum size, with room to spare.
 pub const MAX_FRAME_BYTES: usize = 12 << 20;
 
 /// Longest body of a call to another node.
@@ -92,21 +92,21 @@ pub const WRITE_BUFFER_BYTES: usize = 256 << 10;
 /// Bytes that a connection with TLS reads at once.
 pub const READ_BUFFER_BYTES: usize = 64 << 10;
 
-/// A connection ends if a TLS record has begun, and neither its end nor [`RECORD_PROGRESS_BYTES`] arrive within this time. TCP repeats a
-/// lost packet twice in less.
+/// A connection ends if a TLS record has begun, and neither its end nor [`RECORD_PROGRESS_BYTES`] arrive within this time. The time is long
+/// enough for TCP to retransmit a lost packet twice.
 pub const RECORD_STALL_MS: u64 = 1_000;
 
 /// Bytes that count as progress of an incomplete TLS record. This is more than a peer's retries add up to in [`RECORD_STALL_MS`], and less
 /// than any usable link carries in that time.
 pub const RECORD_PROGRESS_BYTES: usize = 4 << 10;
 
-/// Entries that are appended within this time have the same age.
+/// Entries that are appended within this time of each other count as equally old when the leader reports a member's lag.
 pub const AGE_GRAIN_MS: u64 = 100;
 
 /// The reported age of an old entry is too low by at most the age divided by this number.
 pub const AGE_ERROR_PART: u32 = 16;
 
-/// Spans of entries whose age is kept before old ones are merged. After ten years, merging leaves some 700 at most.
+/// `entry_ages` merges its old records of append times when it has this many. Even after ten years, a merge leaves some 700 at most.
 pub const AGE_SPANS: usize = 1_024;
 
 /// The typical duration of a disk sync is the median of this many samples.
@@ -118,7 +118,7 @@ pub const COALESCED_FRAMES: usize = 64;
 /// Bytes of a snapshot in one frame.
 pub const SNAPSHOT_PART_BYTES: usize = 512 << 10;
 
-/// Parts of a snapshot that wait between disk and network.
+/// Most parts of a snapshot, each of `SNAPSHOT_PART_BYTES`, that are buffered between disk and network.
 pub const SNAPSHOT_PARTS_AHEAD: usize = 4;
 
 /// Chunks of a snapshot file that are read and checked while earlier ones are decoded.
@@ -130,7 +130,7 @@ pub const SNAPSHOT_STALL_MS: u64 = 10_000;
 /// Pause before a snapshot is sent again to a node that refused it, probably because its disk is full.
 pub const SNAPSHOT_REFUSED_PAUSE_MS: u64 = 5_000;
 
-/// If the refused attempt was quick, the pause is only this multiple of its duration. So one failed write costs a small node little time.
+/// Shortens the pause after a refused snapshot to this multiple of the attempt's duration, so that a small snapshot is retried soon.
 pub const SNAPSHOT_REFUSED_PAUSE_FACTOR: u32 = 4;
 
 /// Shortest pause before a refused snapshot is sent again.
@@ -148,7 +148,7 @@ pub const CONNECT_MS: u64 = 5_000;
 /// If a connection attempt takes longer than this, a second attempt starts in parallel.
 pub const SECOND_DIAL_MS: u64 = 1_000;
 
-/// Time limit for connecting alone. Linux repeats its attempt after 1 s and 3 s, so a new attempt finds a healed link sooner.
+/// Time limit for the TCP connect alone. Linux retries only after 1 s and 3 s, so a fresh attempt finds a healed link sooner.
 pub const TCP_CONNECT_MS: u64 = 2_000;
 
 /// Longest wait for the addresses of a host name that has never been resolved.
@@ -160,7 +160,7 @@ pub const LOOKUP_BEFORE_SOURCE_MS: u64 = 100;
 /// Shortest interval between two lookups of one host name.
 pub const LOOKUP_EVERY_MS: u64 = 250;
 
-/// Longest wait for the response to a heartbeat, a request for a vote or a transfer.
+/// Longest wait for the response to a heartbeat, a request for a vote, or a request to take over the leadership.
 pub const CONTROL_RESPONSE_MS: u64 = 3_000;
 
 /// Pause between two pings to one member.
@@ -172,16 +172,16 @@ pub const PING_AGAIN_MS: u64 = 250;
 /// Padding of a large ping and of its response: more than a jumbo frame, and less than TCP sends before it waits for an acknowledgement.
 pub const PING_BYTES: usize = 9_000;
 
-/// A link that has been bad for this long is an alarm.
+/// A link to another member raises an alarm once it has been bad (unreachable, lossy or too slow) for this long.
 pub const LINK_ALARM_MS: u64 = 5_000;
 
 /// How long the alarm lasts after a handshake with a node of another cluster. Running nodes dial each other far more often.
 pub const MEETING_ALARM_MS: u64 = 30_000;
 
-/// Most idle connections of one purpose to one peer.
+/// Most idle connections to one peer for each `Purpose` (entries, heartbeats, calls and so on).
 pub const SPARE_CONNECTIONS: usize = 2;
 
-/// Interval at which a voter replaces the spare connections that were used or closed.
+/// Interval at which a voter opens new idle connections to its peers, in place of those that were used or closed.
 pub const SPARES_EVERY_MS: u64 = 250;
 
 /// A refused pre-vote is repeated after a random pause between this time and twice as much.
@@ -196,7 +196,7 @@ pub const FALTER_MEMORY_MS: u64 = 30_000;
 /// After a leader has led for this long, earlier failed elections no longer lengthen the next one.
 pub const STEADY_MS: u64 = 1_000;
 
-/// Time that a new leader has for its first commit, before a lack of progress counts against it.
+/// Time that a new leader has for its first commit. Only after that can a lack of progress make it hand the leadership over.
 pub const FIRST_ANSWERS_MS: u64 = 3_000;
 
 /// Longest time that a leader without progress stays in office because a voter is catching up, perhaps from a snapshot.
@@ -233,8 +233,7 @@ pub const LATE_TIMER_MS: u64 = 25;
 /// A node is short of processor time if this many of its election timer's latest 64 wake-ups were late.
 pub const LATE_LOOKS: u32 = 48;
 
-/// Pause between two attempts to send entries to an unreachable peer. Without it, a node would dial a dead peer thousands of times a
-/// second.
+/// Pause between two attempts to send entries to an unreachable peer. Without it, a node would dial thousands of times a second.
 pub const REDIAL_MS: u64 = 50;
 
 /// Shortest interval between two warnings about one unreachable peer.
@@ -248,15 +247,15 @@ pub const NOTICE_DELAY_MS: u64 = 2;
 /// [`NOTICE_DELAY_MS`] does not matter.
 pub const BATCH_AWAITED_MS: u64 = 100;
 
-/// A stream of entries ends if a response takes longer than this. A sync of a slow disk takes less.
+/// The leader's stream of entries to a member ends if a response takes longer than this. Even a slow disk syncs in less time.
 pub const APPEND_RESPONSE_MS: u64 = 10_000;
 
 /// TCP keepalive probes a connection after this long without data.
 pub const TCP_IDLE_MS: u64 = 10_000;
 
-/// A connection ends when bytes that it sent are unacknowledged for this long, so that a node that was cut off is reached again soon after
-/// the cut. A peer that accepts no more bytes counts too: one that is paused, or whose log waits for its disk. Its connection is made
-/// again, and some mebibytes are sent twice. A receiver of a snapshot may wait for its disk for longer, and would have to begin again: see
+/// A connection ends when bytes that it sent are unacknowledged for this long, so that a node is reached again soon after a network cut.
+/// This also hits a peer that accepts no more bytes because it is paused or waits for its disk: the node reconnects, and sends some
+/// mebibytes twice. Snapshot transfers get more time, because the receiver may wait longer for its disk and would have to begin again: see
 /// [`SNAPSHOT_STALL_MS`].
 pub const UNACKNOWLEDGED_MS: u64 = 3_000;
 
@@ -288,17 +287,18 @@ pub const BACKFILL_PAUSE_MS: u64 = 500;
 /// Pause between two attempts of a new leader to propose the first command of a cluster.
 pub const FIRST_COMMAND_RETRY_MS: u64 = 100;
 
-/// At most the log's size limit divided by this number may follow the newest snapshot. The log reaches back to the previous snapshot, so it
-/// holds two such parts, plus what is appended while a snapshot is written.
+/// The log after the newest snapshot may take at most the log's size limit divided by this number. The log reaches back to the previous
+/// snapshot, so it holds two such stretches, plus what is appended while a snapshot is written.
 pub const SNAPSHOTS_IN_LOG: u64 = 3;
 
 /// Interval at which the leader checks whether the membership follows the member records. A changed record wakes it at once.
 pub const RECONCILE_MEMBERSHIP_EVERY_MS: u64 = 200;
 
-/// A member that is behind by more entries gets no vote, and does not count towards the majorities that a change of votes needs.
+/// A member that lags by more entries than this is not made a voter. It also does not count towards the majorities that a change of the
+/// voters needs.
 pub const NEAR_ENTRIES: u64 = 1_000;
 
-/// A voter that is behind by more entries cannot take the leadership over: the old leader takes no orders until it has them.
+/// A voter that lags by more entries than this cannot take over the leadership, because no orders are taken until it has caught up.
 pub const LEVEL_ENTRIES: u64 = 100;
 
 /// How long a drained or leaving member may finish its orders before the leader closes its session.
@@ -307,7 +307,7 @@ pub const DRAIN_MS: u64 = 10_000;
 /// Replaces [`DRAIN_MS`] for a member that has already returned its units. By default, a request times out sooner.
 pub const REST_MS: u64 = 3_000;
 
-/// A change or a transfer is refused for a silent member only if it stays silent for this long: on a busy machine an answer may be late.
+/// A membership change or a handover is refused because of a silent member only after this long: a busy machine may answer late.
 pub const SILENCE_MS: u64 = 1_000;
 
 /// Longest wait for one step of a membership change. After a timeout, the membership reconciler's next round finds out whether the step
@@ -336,8 +336,8 @@ pub const HISTORY_MS: u64 = 1_000;
 /// nothing, and has no connection left on which it could receive an entry that an older build cannot read.
 pub const PASSED_OVER_MS: u64 = APPEND_RESPONSE_MS + CONNECT_MS;
 
-/// A member that is removed or replaced, and has not answered for this long, is assumed to have lost its disk. If no other member has some
-/// range of history either, no change of votes waits for that range.
+/// A member that is being removed or replaced, and has not answered for this long, is assumed to have lost its disk. A change of the voters
+/// then no longer waits for a range of the order log that no other member has.
 pub const LOST_MS: u64 = 60_000;
 
 /// Interval at which a member without a vote or a leader asks whether it was removed.
@@ -357,16 +357,16 @@ const _: () = assert!(MAX_ENTRY_BYTES + APPEND_BYTES < MAX_FRAME_BYTES && MAX_CA
 const _: () = assert!(holdfast_inventory::MAX_PLAN_BYTES < APPEND_BYTES && APPEND_BYTES < MAX_ENTRY_BYTES);
 const _: () = assert!(MAX_FRAME_BYTES < holdfast_inventory::codec::MAX_DECODED_BYTES);
 
-/// Bytes of order pages in one part of a backup, and of entries in one part of a log file.
+/// Bytes of order-log pages in one part of a backup file, and of entries in one part of a continuous backup's log file.
 pub const BACKUP_PAGES_BYTES: usize = 256 << 10;
 
-/// Longest part of a backup. The longest order page fits.
+/// Longest part of a backup file. The longest page of the order log fits into one part.
 pub const BACKUP_PART_BYTES: u32 = 4 << 20;
 
-/// Longest part of a log file. The longest entry fits.
+/// Longest part of a continuous backup's log file. The longest Raft entry fits into one part.
 pub const BACKUP_LOG_PART_BYTES: u32 = 12 << 20;
 
-/// Longest time for which an applied entry is kept for a continuous backup. That delays a cleaning after an erasure by as much.
+/// Longest time that the log keeps an applied entry for a continuous backup. The removal of erased texts may be delayed by as much.
 pub const BACKUP_HOLD_MS: u64 = 600_000;
 
 /// Most continuous backups that a node keeps entries for.

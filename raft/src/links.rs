@@ -1,11 +1,11 @@
 //! How well each link to another member works, from the results of `pings`. It reads no clock.
 //!
-//! Heartbeats are small, and go one way. They pass a link that loses large packets, that one side cannot dial, or whose round trip uses up
-//! the leader's lease. Such a link is *bad*. All thresholds are fractions of the lease, so a cluster with longer timeouts tolerates slower
-//! links.
+//! Heartbeats are small, and only the leader sends them. So they still get through on a link that loses large packets, that one side cannot
+//! dial, or whose round trip uses up the leader's lease. Such a link is *bad*. All thresholds are fractions of the lease, so a cluster with
+//! longer timeouts tolerates slower links.
 //!
-//! Between *good* and *bad* lies a gap. A leader is replaced only if its links are bad and the others' are good, so a cluster that is
-//! equally slow or busy everywhere never meets both conditions.
+//! A link that is neither *good* nor *bad* is *fair*. A leader is replaced only if its links are bad and the others' are good. Because of
+//! the margin between the two, a cluster that is equally slow or busy everywhere never meets both conditions.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -44,7 +44,7 @@ pub struct BadLink {
     pub is_inbound: bool,
 }
 
-/// The result of a small and a large ping.
+/// The quality of a link, judged by the round trips of a small and a large ping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Grade {
     /// A leader could commit over this link with time to spare.
@@ -63,11 +63,11 @@ pub(crate) struct Links {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Link {
-    /// The latest grade, and when the current run of similar grades began.
+    /// The latest grade, and since when the link has had that grade or a similar one without a break (see `Grade::continues`).
     grade: Option<(Grade, Instant)>,
     /// When the link was last seen bad.
     bad_at: Option<Instant>,
-    /// The first and the last of the peer's own pings, without a long pause in between.
+    /// When the first and the last ping arrived in the peer's latest series of pings. A long pause starts a new series.
     pinged: Option<(Instant, Instant)>,
     /// The lasting fault that the peer reports from its own pings, and when it first reported one.
     inbound: Option<(LinkFault, Instant)>,
@@ -91,8 +91,8 @@ impl Grade {
         }
     }
 
-    /// Whether this grade continues the run of `before`. The first response after an outage starts a new run, because it is late by the
-    /// length of the outage.
+    /// Whether this grade counts as the same condition of the link as the grade `before`. The first response after an outage does not count
+    /// as a continuation of the outage, even if it is slow, because it is late by the length of the outage.
     fn continues(self, before: Self) -> bool {
         match (before, self) {
             (Self::Bad(LinkFault::Unreachable), now) => now == before,
@@ -118,7 +118,7 @@ impl Links {
         Self { own, timing, all: Arc::default() }
     }
 
-    /// Records the grade of the pings that started at `began`. Returns when the current run of similar grades began.
+    /// Records the grade of the pings that started at `began`. Returns since when the link has had this grade or a similar one.
     pub(crate) fn record(&self, peer: u64, grade: Grade, began: Instant, now: Instant) -> Instant {
         let mut all = self.lock();
         let link = all.entry(peer).or_default();
@@ -147,7 +147,7 @@ impl Links {
         link.pinged = Some((first.map_or(now, |(first, _)| first), now));
     }
 
-    /// Records what the peer's pings show of this link.
+    /// Records the fault that the peer reports for this link from its own pings, or that it reports none.
     pub(crate) fn told(&self, peer: u64, fault: Option<LinkFault>, now: Instant) {
         let mut all = self.lock();
         let link = all.entry(peer).or_default();
@@ -204,7 +204,7 @@ impl Links {
     }
 }
 
-/// Whether the voters that `counts` accepts are a majority; of both sets while the voters change.
+/// Whether the voters for which `counts` is true are a majority. While the voters change, they must be one in the old and the new set.
 pub(crate) fn is_majority(members: &Membership, counts: impl Fn(u64) -> bool) -> bool {
     members.get_joint_config().iter().all(|voters| 2 * voters.iter().filter(|voter| counts(**voter)).count() > voters.len())
 }

@@ -31,14 +31,14 @@ use crate::types::{LogEntry, LogId, TypeConfig, Vote};
 #[derive(Clone)]
 pub(crate) struct Log {
     store: LogStore,
-    /// First index of a log that was never purged: 0 in a cluster, any in openraft's test suite.
+    /// The first index of the log until it is purged for the first time. Always 0 in a cluster; openraft's test suite begins at any index.
     begin: Arc<AtomicU64>,
     pub(crate) syncs: SyncTimes,
     pub(crate) ages: EntryAges,
     pub(crate) ahead: Ahead,
 }
 
-/// The head of a record.
+/// The head of a Raft log record: the term and the leader that wrote the entry, and the entry's kind.
 #[derive(Serialize, Deserialize)]
 struct HeadV1 {
     term: u64,
@@ -54,7 +54,7 @@ enum KindV1 {
 }
 
 impl Log {
-    /// The log of the storage crate.
+    /// The underlying Raft log, as the storage crate implements it.
     pub(crate) fn store(&self) -> &LogStore {
         &self.store
     }

@@ -1,13 +1,13 @@
 //! The state machine: applies committed entries to the state, writes their events to the order log, and notifies the observer.
 //!
-//! Each batch of entries updates in turn: the state (one lock for each entry, so that readers wait for one entry at most), the memory of
-//! the order log, the observer, the proposers. Nothing of it is durable by itself. After a crash the newest snapshot and the log produce
-//! the same again, and the order log skips what it already has.
+//! Applying entries updates four things in turn: the state (locked once for each entry, so that readers wait for one entry at most), the
+//! order log's memory, the observer, and the proposers. None of these updates is durable by itself. After a crash, the newest snapshot and
+//! the Raft log produce the same results again, and the order log skips what it already has.
 //!
 //! The orders of a large entry are hashed before it gets here: see `ahead`.
 //!
-//! The order log gets the erased set under the lock of the state, and before the state of a snapshot. So no reader finds an order erased in
-//! the state and then its texts in the log.
+//! The order log learns which orders are erased while the state is still locked, and before a snapshot's state is installed. So no reader
+//! finds an order erased in the state and then its texts in the order log.
 //!
 //! If an entry cannot be decoded, or an assertion of the state fails on it, the node stops. A node that skipped an entry which others apply
 //! would diverge from them.
@@ -17,8 +17,8 @@
 //! requests at most, unless configured, and the machine yields after [`limits::APPLY_BYTES`]. `block_in_place` would not help, because
 //! readers of the state wait for its lock anyway. The price:
 //!
-//! * A call of 8,192 orders takes four or five rounds through the log, because a node has one batch in flight. On two cores that costs a
-//!   tenth of its response time and no throughput. Where a commit takes 20 ms, a node sells 100,000 orders a second at most.
+//! * A call of 8,192 orders takes four or five commits in sequence, because a node has one batch in flight. On two cores that adds a tenth
+//!   to its response time and costs no throughput. Where a commit takes 20 ms, a node sells 100,000 orders a second at most.
 //! * Such a call may be accepted in part: orders that still wait after `request_ttl_ms` get `overloaded`.
 //!
 //! **No worker thread waits for a disk.** A node on few cores has one worker thread, and all its buyers wait for whatever that thread waits
@@ -43,7 +43,7 @@ use crate::snapshot::{self, SnapshotBuilder, SnapshotFile};
 use crate::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, log_index, to_state_entry};
 use crate::{blocking, limits, retention};
 
-/// Processor time of applying entries in this process, with that of the observer.
+/// The processor time that this process has spent on applying entries, including the calls of the observer.
 pub static APPLY_TIME: CpuTime = CpuTime::zero();
 
 /// The running consensus of this node.
@@ -52,7 +52,7 @@ pub(crate) type Consensus = openraft::Raft<TypeConfig, Machine>;
 /// Committed entries that are ready together.
 type Chunk = std::vec::IntoIter<io::Result<EntryResponder<TypeConfig>>>;
 
-/// The state machine.
+/// Raft's state machine: applies committed entries and installs snapshots.
 pub(crate) struct Machine {
     pub(crate) replica: Replica,
     last: Option<LogId>,
@@ -60,11 +60,11 @@ pub(crate) struct Machine {
     level: Level,
     /// The member records that were published last.
     records: Arc<MemberRecords>,
-    /// The version of the erased orders that the order log was last given.
+    /// The version of the set of erased orders that was last passed to the order log.
     erased: (LogIndex, usize),
     /// Bytes applied since the last yield, counted as [`limits::APPLY_BYTES`] says.
     applied_bytes: usize,
-    /// The state of the newest snapshot, which a start reads while it checks the file.
+    /// The state that the start decoded from the newest snapshot while it checked the file. Kept until openraft installs that snapshot.
     pub(crate) loaded: Option<Box<Loaded<Inventory>>>,
 }
 
@@ -136,7 +136,7 @@ impl Machine {
         }
     }
 
-    /// Applies entries from the front of `chunk`, until it is empty or other work is due.
+    /// Applies entries from the front of `chunk`, until it is empty or so many bytes were applied that the thread must yield.
     fn apply_front(&mut self, chunk: &mut Chunk) -> io::Result<()> {
         let _timed = APPLY_TIME.start();
         let mut batch = Vec::with_capacity(chunk.len());
@@ -192,8 +192,8 @@ impl Machine {
         Ok(())
     }
 
-    /// Replaces the state with that of a snapshot. Before the state changes, the file is durable and listed, and the order log has recorded
-    /// its gap. After a crash in between, the next start comes here again with the stored file.
+    /// Replaces the state with that of a snapshot. Before the state changes, the file is durable and in the list of snapshots, and the
+    /// order log has recorded the history that it skips as a gap. After a crash in between, the next start installs the stored file again.
     pub(crate) async fn install(&mut self, meta: &SnapshotMeta, file: SnapshotFile) -> io::Result<()> {
         // openraft has truncated a log that contradicts the snapshot. The truncation must be durable before the snapshot is listed: a start
         // that finds the snapshot beside the old log would take the two for corruption.

@@ -88,7 +88,8 @@ impl Names {
         });
         if is_due {
             let (resolve, address, result) = (self.resolve, address.to_owned(), name.clone());
-            // Not in Tokio's pool: a lookup may hang for a minute, and a stopping node would wait for it.
+            // Use a separate thread, not Tokio's blocking pool: a lookup may hang for a minute, and a stopping node would wait for that
+            // pool.
             if let Err(error) = std::thread::Builder::new().name("resolver".into()).spawn(move || record(&result, resolve(&address))) {
                 record(&name, Err(error));
             }

@@ -5,14 +5,13 @@
 //! seconds), and all nodes' batches may be dropped at once. So this crate does two things:
 //!
 //! * [`RaftNode::propose_unwatched`] refuses at once when the metrics show no quorum. The proposer then tries again after 20 ms.
-//! * Consensus may take up a queued proposal later than that check. Where one thread runs the node, an entry of 2,048 orders occupies it
-//!   for 50 to 130 ms; the responses that would extend the lease wait unread. On a slow network the lease also lapses between two
-//!   responses. So each proposal carries a callback that
-//!   reports the drop, and the leader proposes again every 20 ms as long as it leads. After a change of leader, each node asks the new one
-//!   itself.
+//! * openraft may process a queued proposal well after that check, and drop it then. If one thread runs the node, an entry of 2,048 orders
+//!   occupies it for 50 to 130 ms, and the responses that would extend the lease wait unread. On a slow network the lease also lapses
+//!   between two responses. So each proposal carries a callback that reports the drop, and the leader proposes again every 20 ms as long as
+//!   it leads. After a change of leader, each node sends its batch to the new leader itself.
 //!
-//! The price: one allocation and one entry in openraft's list for each batch, and a batch may be logged twice. The second one changes
-//! nothing.
+//! The price: one allocation and one entry in openraft's list for each batch. Also, a batch may be logged twice, but the second copy
+//! changes nothing.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -116,7 +115,7 @@ impl RaftNode {
         self.0.tasks.lock().unwrap_or_else(PoisonError::into_inner).push(AbortOnDropHandle::new(task));
     }
 
-    /// Whether the cluster has its parameters.
+    /// Whether this node has applied the bootstrap command, which sets the cluster's replicated parameters.
     pub(crate) fn is_bootstrapped(&self) -> bool {
         self.0.inventory.read().unwrap_or_else(PoisonError::into_inner).is_bootstrapped()
     }
@@ -172,17 +171,17 @@ impl RaftNode {
         self.0.consensus.client_write_ff(payload, Some(callback)).await.map_err(|_| ProposeError::Stopped)
     }
 
-    /// On the leader: `peer` has sent a batch, and needs to know at once when that is committed.
+    /// On the leader: notes that `peer` has sent a batch, so that commit notifications to that peer are not held back for a while.
     pub fn peer_awaits_batch(&self, peer: NodeId) {
         self.0.waiting.waits(peer.0, Duration::from_millis(limits::BATCH_AWAITED_MS));
     }
 
-    /// On the leader: `peer` has asked for a read index, and needs to know at once what is committed now.
+    /// On the leader: notes that `peer` has asked for a read index, so that the current commit index is sent to that peer without delay.
     pub fn peer_awaits_read(&self, peer: NodeId) {
         self.0.waiting.waits(peer.0, Duration::from_millis(limits::NOTICE_DELAY_MS));
     }
 
-    /// On the leader: all nodes need to know at once what is committed now.
+    /// On the leader: sends all nodes the current commit index without the usual delay.
     pub fn announce_commits(&self) {
         self.0.waiting.all_wait();
     }
@@ -245,7 +244,7 @@ impl RaftNode {
         &self.0.inventory
     }
 
-    /// The order log. Its calls block.
+    /// The order log. Its methods may block on the disk.
     pub fn orders(&self) -> &OrderLog {
         &self.0.orders
     }
@@ -284,7 +283,7 @@ impl RaftNode {
         self.0.dialer.gate.strangers.watch()
     }
 
-    /// Another cluster with the same name and secret that this node has met lately.
+    /// The id of another cluster with the same name and secret, if this node has recently had a handshake with one of its nodes.
     pub fn other_cluster(&self) -> Option<ClusterId> {
         self.0.dialer.gate.strangers.met()
     }

@@ -15,13 +15,13 @@ pub enum Planted {
     BelieveAnyDisk,
     /// The log is purged although a learner is catching up from it.
     PurgeUnderLearner,
-    /// The order log does not get the erased set of a snapshot.
+    /// When a snapshot is installed, the order log does not learn which orders are erased in it.
     ForgetMaskAtInstall,
     /// Nodes that support TLS connect without it, even at the level that forbids that.
     FallBackAtLevel,
     /// The handshake's HMACs are not bound to the TLS connection.
     ProofWithoutExporter,
-    /// A node expects its peer's frames to be numbered by its own secret.
+    /// A node decides by its own secret, instead of the peer's, how the peer's frames are numbered.
     SequenceByOwnSecret,
     /// A control connection is used again after a timeout, so that the late response counts for the next request.
     CountLateResponse,
@@ -29,17 +29,17 @@ pub enum Planted {
     KeepBadLeader,
     /// No bad link is reported.
     HideBadLinks,
-    /// A caller is admitted without an inquiry at its address.
+    /// A connecting peer is admitted without calling it back at its known address to check that it is not a copy.
     AdmitAnyCaller,
     /// A node stops when any caller refuses its disk, without verifying that caller.
     ObeyAnyCaller,
-    /// A node asks what a peer remembers of its disk only on a connection that records its start.
+    /// A node asks what a peer remembers of its disk only on a connection that makes the peer record this start, even that of a copy.
     RecordBeforeAsking,
     /// Each delay of a follower's timer lengthens its wait for the leader, without a bound.
     WaitWithoutBound,
     /// A leader that commits nothing stays, unless a majority has bad links to it.
     KeepStuckLeader,
-    /// A log file has entries that the node has not applied.
+    /// A log file of a continuous backup contains entries that the node has not applied.
     ShipUncommitted,
     /// A restore continues after a missing log file.
     SkipMissingFile,

@@ -1,8 +1,9 @@
 //! Makes the cluster accept the directory of a stopped node that it refuses as an older copy.
 //!
-//! The copy may have voted, or led, in terms that this directory does not know. If the node won one of those terms again, it would write
-//! other entries under the same ids, and replicas would differ unnoticed. So its term leaps past all of them. That also causes one
-//! election, after which no leader counts on entries that only the copy has acknowledged.
+//! Another copy of this directory has run in the cluster, and may have voted, or led, in terms that this directory does not know. If the
+//! node won one of those terms again, it would write other entries under the same ids, and replicas would differ unnoticed. So readmission
+//! raises the stored term past all of them. That also causes one election, after which no leader counts on entries that only the other copy
+//! has acknowledged.
 
 use std::sync::mpsc;
 

@@ -5,16 +5,17 @@ use holdfast_storage::{LogStore, Snapshots};
 use crate::config::SnapshotPolicy;
 use crate::limits;
 
-/// Most bytes of log after the newest snapshot, which has `newest` bytes. Beyond them another snapshot is due.
+/// How many bytes may be logged after the newest snapshot, whose size is `newest`, before another snapshot is due.
 pub(crate) fn tail_bytes(newest: u64, policy: SnapshotPolicy) -> u64 {
     policy.tail_bytes.max(part_of(newest)).min(policy.keep_bytes / limits::SNAPSHOTS_IN_LOG)
 }
 
-/// The number of entries, counted from the first of the log, that neither a start nor another node needs.
+/// The number of entries, counted from the first that the log ever had, that neither a restart nor another node needs.
 ///
-/// * A start may need those after the older snapshot. `older` and `newest` count their entries; `older` is 0 if there is none.
+/// * A restart may need the entries after the older snapshot. `older` and `newest` are the numbers of entries that the two snapshots cover;
+///   `older` is 0 if there is no older snapshot.
 /// * A node that lags a little needs the last [`SnapshotPolicy::keep_entries`] before the newest snapshot.
-/// * A member that is catching up by a snapshot needs those after the first `least`.
+/// * A member that is catching up from a snapshot already has `least` entries, and needs all later ones.
 pub(crate) fn unneeded((older, newest): (u64, u64), least: Option<u64>, policy: SnapshotPolicy) -> u64 {
     older.min(newest.saturating_sub(policy.keep_entries)).min(least.unwrap_or(u64::MAX))
 }
@@ -27,8 +28,9 @@ pub(crate) fn keep_bytes(newest: u64, is_catching_up: bool, policy: SnapshotPoli
     enough.min(policy.keep_bytes)
 }
 
-/// Whether a snapshot now would cost more than the log that it saves a start from reading, however many entries there are. Each snapshot is
-/// written whole. With millions of orders, entries alone would trigger one every minute, and each slows orders to a third for seconds.
+/// Whether it is too early for a snapshot: whether writing one would cost more than replaying the log since the last one, however many
+/// entries that has. Each snapshot is written in full. With millions of orders, the entry count alone would trigger one every minute, and
+/// each cuts the rate of orders to a third for seconds.
 pub(crate) fn is_early(log: &LogStore, snapshots: &Snapshots, policy: SnapshotPolicy) -> bool {
     let Some(newest) = snapshots.newest().filter(|newest| newest.file_bytes >= limits::SNAPSHOT_SMALL_BYTES) else { return false };
     let needed = part_of(newest.file_bytes).min(policy.keep_bytes / limits::SNAPSHOTS_IN_LOG);
@@ -78,7 +80,7 @@ mod tests {
         );
     }
 
-    /// Otherwise a start could not fall back on the older snapshot.
+    /// The log must hold everything after the older snapshot, so that a restart can use that snapshot if the newest is damaged.
     #[test]
     fn the_log_has_room_for_all_entries_after_the_older_snapshot() {
         for snapshot in [0, 1 << 30, 3 << 30, 1 << 40] {

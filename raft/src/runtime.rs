@@ -10,7 +10,7 @@ use openraft_rt_tokio::TokioRuntime;
 
 use crate::chance;
 
-/// Processor time of openraft's core in this process: the one task through which every entry passes.
+/// The processor time that this process has spent in openraft's core: the one task through which every entry passes.
 pub static CONSENSUS_TIME: CpuTime = CpuTime::zero();
 
 /// Whether the future `T` is openraft's core task. openraft does not name its tasks, so this checks the type name. A test of `holdfast

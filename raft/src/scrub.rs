@@ -1,7 +1,7 @@
 //! Removes the texts of erased orders from the order log of a stopped node.
 //!
-//! The erased set is that of the last entry which the log marks as committed. So the node needs no fresh snapshot, and its next start knows
-//! the whole set again before it fetches any page from a peer.
+//! A scrub covers the orders that are erased as of the last entry which the Raft log marks as committed. So the node needs no fresh
+//! snapshot, and its next start knows all those erasures again before it fetches any page from a peer.
 
 use std::io;
 

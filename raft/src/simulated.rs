@@ -26,7 +26,8 @@ pub trait Network {
     /// Connects the node that is running now to the listener at `address`.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Stream>>;
 
-    /// Notes that the node that is running now sends a pre-vote. That changes no status, and TLS hides it on the wire.
+    /// Tells the simulation that the currently running node sends a pre-vote. It could not see that otherwise: a pre-vote changes no
+    /// status, and TLS hides it on the wire.
     fn note_pre_vote(&self);
 }
 
@@ -74,7 +75,7 @@ pub struct PeerListener(Listener);
 /// A handle of a [`PeerListener`].
 pub(crate) type Listener = Arc<Accepting>;
 
-/// The receiving end of the channel.
+/// The receiving end of the channel through which a simulated listener gets its connections.
 pub struct Accepting(Mutex<mpsc::Receiver<Stream>>);
 
 impl fmt::Debug for PeerListener {

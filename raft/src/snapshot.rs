@@ -109,7 +109,7 @@ fn copy(from: &mut impl io::Read, to: &mut SnapshotReceiver) -> io::Result<()> {
 /// because the disk is not at fault.
 pub(crate) fn read_state(chunks: &mut StoredReader) -> io::Result<Inventory> {
     let mut reader = SnapshotReader::new();
-    // The file bypasses the page cache, so the kernel reads nothing ahead.
+    // The file bypasses the page cache, so the kernel reads nothing ahead. Another thread does that instead.
     threads::ahead(chunks, limits::SNAPSHOT_CHUNKS_AHEAD, |chunks| {
         let mut pushed = Ok(());
         // Read to the end even after a decoding error, so that corruption in a chunk that was read ahead is still reported.

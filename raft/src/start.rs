@@ -1,10 +1,11 @@
 //! Starts a node, in this order:
 //!
-//! 1. The incarnation is durable and the stores are open.
+//! 1. The node's incarnation is incremented and durable, and the stores are open.
 //! 2. Peers can complete a handshake; nothing else is served yet.
-//! 3. The roster is durable, if the cluster or this member is new.
-//! 4. No member that can be reached knows a later start or state of this disk. None has recorded this start yet.
-//! 5. Consensus runs, and members of older builds are asked for the state too.
+//! 3. If the cluster or this member is new, the roster (the founders and their disks) is made durable.
+//! 4. The node asks all reachable members whether they know a later start or state of this disk, which would make it an outdated copy. No
+//!    member has recorded this start yet.
+//! 5. Consensus runs, and members of older builds are also asked what they know of this disk's state.
 //! 6. Peers are served.
 
 use std::collections::BTreeMap;
@@ -194,7 +195,7 @@ fn check(config: &RaftConfig, data: &DataDir) -> Result<(), StartError> {
     }
 }
 
-/// Founds a cluster with the other members, or joins one. The roster is durable here when this returns.
+/// Founds a cluster with the other members, or joins one. When this returns, the roster (the founders and their disks) is durable.
 async fn become_member(
     config: &RaftConfig,
     data: &DataDir,
@@ -232,7 +233,7 @@ async fn until_refused<T>(host: &Host, work: impl Future<Output = Result<T, Star
     }
 }
 
-/// Persists the roster with the cluster's id, and only then starts admitting peers by it.
+/// Persists the roster (the cluster's id, its founders and their disks), and only then starts admitting peers according to it.
 fn settle(data: &DataDir, identity: &mut Identity, host: &Host, roster: &Roster) -> Result<(), StartError> {
     data.set_roster(identity, roster.clone())?;
     host.bootstrap.write().unwrap_or_else(PoisonError::into_inner).roster = Some(bootstrap::to_wire(roster));
@@ -240,7 +241,8 @@ fn settle(data: &DataDir, identity: &mut Identity, host: &Host, roster: &Roster)
     Ok(())
 }
 
-/// Joins a running cluster. The members are durable before the cluster's id, because with the id this node is a member.
+/// Stores this node's admission to a running cluster. The list of members is made durable before the cluster's id, because a directory with
+/// that id counts as a member's.
 fn enter(
     config: &RaftConfig,
     data: &DataDir,
@@ -261,8 +263,9 @@ fn enter(
     Ok(())
 }
 
-/// Asks all other members in parallel whether this disk is an older copy, and stops this node if so. Thus one member that knows better
-/// stops the copy before another records its start. Members that do not respond in time are asked before the first connection to them.
+/// Asks all other members in parallel whether this disk is an older copy, and stops this node if so. Thus one member that has seen a later
+/// start stops the copy before another member records the copy's start. Members that do not respond in time are asked before the first
+/// connection to them.
 async fn inquire(dialer: &Dialer) {
     let limit = Duration::from_millis(limits::INQUIRY_MS);
     join_all(dialer.others().into_iter().map(|id| tokio::time::timeout(limit, dialer.inquire(id, "")))).await;
@@ -287,7 +290,8 @@ fn settings(config: &RaftConfig) -> openraft::Config {
         election_timeout_max: config.timing.lease_ms(),
         heartbeat_min_interval: None,
         enable_pre_vote: Some(true),
-        // This probe would also silence a leader that was only paused. Instead, `changes::stuck` hands over if another voter can lead.
+        // openraft's probe for a lost quorum would also silence a leader that was only paused. Instead, `changes::stuck` hands the
+        // leadership over if another voter can lead.
         quorum_loss_probe_interval: None,
         // A leader that resumed its term after a restart would have lost proposals without notice to their proposers.
         enable_leader_restore: Some(false),
@@ -341,8 +345,8 @@ fn spawn_tasks(
     (leader, tasks.map(AbortOnDropHandle::new).into())
 }
 
-/// Writes a raised level into the data directory, so that an older build refuses the directory with its reason instead of stopping at a log
-/// entry that it cannot read. The level is in the log already: after a crash in between, the next start comes here again.
+/// Writes a raised level into the data directory. An older build then refuses the directory and says why, instead of stopping at a log
+/// entry that it cannot read. The level is already in the log, so after a crash before this write the next start repeats it.
 async fn record_level(data: DataDir, mut used: watch::Receiver<Level>, alarm: Alarm) {
     // Run once immediately, because startup may already have applied an entry that raises the level.
     used.mark_changed();

@@ -47,7 +47,7 @@ pub struct MemberStatus {
     /// Leader only: how many entries this member is behind the leader's log.
     pub lag: Option<u64>,
     /// Leader only: the age of the oldest entry that this member lacks; 0 if it lacks none. For a member that has never answered this
-    /// leader it counts from the election.
+    /// leader, it is the time since the leader's election.
     pub lag_ms: Option<u64>,
     /// Leader only: milliseconds since the last response of this member.
     pub last_heard_ms: Option<u64>,
@@ -107,7 +107,8 @@ pub struct LinkStatus {
 /// The member records of the cluster. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordList {
-    /// The leader that gave the list. None if it did not answer: then the list is what this node has applied, without progress.
+    /// The leader that gave the list. `None` if the leader did not answer: the list then shows the records that this node has applied, and
+    /// lacks what only the leader knows.
     pub leader: Option<NodeId>,
     /// All member records by node, with those of removed members.
     pub records: Vec<RecordStatus>,

@@ -1,6 +1,6 @@
 //! Opens the stores of a data directory, and refuses those that do not belong together.
 //!
-//! A start and `verify --data` both go through [`Stores::begin`] and [`Stores::refuse`], so whatever the one refuses, the other reports.
+//! A start and `verify --data` both call [`Stores::begin`] and [`Stores::refuse`], so `verify` reports whatever a start would refuse.
 
 use holdfast_inventory::{Inventory, LogIndex, NodeId};
 use holdfast_storage::{DATABASE_HANGS, DataDir, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, Snapshots};
@@ -47,7 +47,8 @@ impl Stores {
         Self::read_after(data, || Ok(())).map(|((), stores)| stores)
     }
 
-    /// Calls `first` before the logs are opened. The snapshot is read meanwhile: with millions of orders both take seconds.
+    /// Calls `first`, then opens the Raft log and the order log. Another thread reads the snapshot meanwhile, because with millions of
+    /// orders each of the two jobs takes seconds.
     fn read_after<T: Send>(data: &DataDir, first: impl FnOnce() -> Result<T, OpenError> + Send) -> Result<(T, Self), OpenError> {
         let open_logs = || -> Result<_, OpenError> { Ok((first()?, data.log()?, data.orders()?)) };
         let (logs, snapshots) = threads::both(open_logs, || data.snapshots_read(read_state));
@@ -55,7 +56,7 @@ impl Stores {
         Ok((found, Self { log, orders, snapshots, loaded: loaded.map(Box::new) }))
     }
 
-    /// Fails if the stores do not belong to this disk, or not together.
+    /// Fails if the newest snapshot belongs to another cluster, or if entries are missing between that snapshot and the Raft log.
     pub(crate) fn refuse(&self, identity: &Identity, data: &DataDir) -> Result<(), StartError> {
         self.refuse_foreign(identity)?;
         refuse_gap(&self.log, &self.snapshots, data)
@@ -77,7 +78,8 @@ impl Stores {
         let Some(Loaded { info, value }) = self.loaded.as_deref() else { return Ok(()) };
         let meta: SnapshotMetaV1 = from_disk(&info.meta).map_err(|error| StartError::Raft(format!("{}: {error}", info.path.display())))?;
         let Some(roster) = &identity.cluster else { return Err(StartError::ForeignSnapshot(info.path.display().to_string())) };
-        // One common disk is enough, because members come and go. The founders' member records stay in the state for ever.
+        // The snapshot is this cluster's if it names one founder's disk. One is enough, because members come and go. The founders' member
+        // records stay in the state for ever.
         let is_founder = |(node, disk): (NodeId, DiskId)| roster.members.get(&node) == Some(&disk);
         let members = meta.disks().into_iter().map(|(node, disk)| (NodeId(node), DiskId(disk)));
         let mut disks = members.chain(value.member_records().iter().map(|record| (record.node, record.disk)));

@@ -91,7 +91,7 @@ async fn the_machine_yields_between_large_entries() {
     while applying.as_mut().now_or_never().is_none() {
         seen.push(*progress.borrow());
     }
-    // All small entries together with the first large one, then each large one alone.
+    // The machine yields once after all small entries and the first large one, and then after each further large entry.
     assert_eq!(seen, ids.iter().map(log_index).collect::<Vec<_>>());
 }
 

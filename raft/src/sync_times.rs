@@ -1,4 +1,5 @@
-//! How long this node's log takes to sync, and when the node last took part in an election. The log records both, and timers follow them.
+//! How long this node's log takes to sync, and when the node last took part in an election. The log records both, and the election timer
+//! adapts to them.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -65,7 +66,7 @@ impl SyncTimes {
         self.lock().election
     }
 
-    /// For how long the disk has completed no write, if that is more than a slow disk takes.
+    /// How long writes have been pending without the disk completing any. `None` below `limits::DISK_STALL_MS`, which a slow disk may take.
     pub(crate) fn stall(&self) -> Option<Duration> {
         let times = self.lock();
         let waited = times.progress.filter(|_| times.unsynced_writes > 0)?.elapsed();

@@ -53,11 +53,11 @@ pub(crate) fn history() -> (Inventory, Vec<LogEntry>, Vec<Applied>) {
     (state, log, events)
 }
 
-/// The SKUs of a [`Seller`]. Both have one row of six seats, and the train has four stops.
+/// The two SKUs that a [`Seller`] creates, `HALL` and `TRAIN`. Both have one row of six seats, and the train has four stops.
 pub(crate) const HALL: SkuId = SkuId(1);
 pub(crate) const TRAIN: SkuId = SkuId(2);
 
-/// Continues the [`history`] with seats. Every request must have an event.
+/// Builds a test history that continues [`history`] with orders for seats. Every request must produce an event.
 pub(crate) struct Seller {
     pub(crate) state: Inventory,
     pub(crate) events: Vec<Applied>,
@@ -65,7 +65,7 @@ pub(crate) struct Seller {
     seq: u64,
 }
 
-/// An order with one line.
+/// An order that a `Seller` has placed, with the seats of its only line.
 #[derive(Debug)]
 pub(crate) struct Sold {
     order: OrderRef,

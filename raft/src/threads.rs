@@ -15,7 +15,8 @@ pub(crate) fn both<A: Send, B>(other: impl FnOnce() -> A + Send, own: impl FnOnc
     (other(), own())
 }
 
-/// Passes `items` to `take`, while another thread makes up to `most` of them ahead. Items that `take` leaves may be lost.
+/// Passes the `items` to `take`, while another thread produces up to `most` of them in advance. Items that were produced but that `take`
+/// does not consume are lost.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn ahead<T: Send, R>(
     mut items: impl Iterator<Item = T> + Send,

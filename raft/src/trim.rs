@@ -1,7 +1,7 @@
-//! Keeps the Raft log within its size, and a start within its time.
+//! Purges the Raft log and triggers snapshots, to bound the log's size and the time that a restart takes.
 //!
-//! openraft would count entries, whose sizes differ a thousandfold, and would purge log that is still needed. So it purges nothing by
-//! itself before a snapshot is installed, and this task looks after three things:
+//! openraft would decide by the number of entries, whose sizes differ a thousandfold, and would purge log that is still needed. So openraft
+//! is configured to purge only when it installs a snapshot, and this task does three things:
 //!
 //! * A start applies all entries after the newest snapshot. If they exceed a size, the task triggers a snapshot.
 //! * Entries that neither a start nor another node needs are purged: `retention` says which. A start needs those after the older of the two
@@ -10,10 +10,10 @@
 //!
 //! It also makes the snapshots and the purge that `clean` needs after an erasure.
 //!
-//! A new member may receive the log from its first entry on, without a snapshot. What it still lacks is kept too, as long as it makes
-//! progress. So is what a continuous backup lacks, for a bounded time (`backup::source`).
+//! A new member may receive the log from its first entry on, without a snapshot. The entries that it still lacks are kept too, as long as
+//! it makes progress. The entries that a continuous backup lacks are also kept, for a bounded time (`backup::source`).
 //!
-//! A snapshot is listed only when the order log is durable up to it, so no purged entry is missing there.
+//! A snapshot counts only once the order log is durable up to it, so the order log never lacks the events of a purged entry.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -50,7 +50,7 @@ struct Progress {
     newest_bytes: u64,
 }
 
-/// How many entries each member without a vote has, and since when.
+/// For each learner: how many entries it has, and when that number last grew.
 #[derive(Default)]
 struct Learners(BTreeMap<u64, (u64, Instant)>);
 

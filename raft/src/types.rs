@@ -1,4 +1,4 @@
-//! openraft's type parameters, and names for its types with them.
+//! openraft's type parameters, and aliases for the openraft types that take them.
 //!
 //! Node ids are bare numbers here, because openraft needs `From<u64>`. They do not appear in the public names of this crate.
 
@@ -87,13 +87,13 @@ pub(crate) fn log_index(id: &LogId) -> LogIndex {
     LogIndex(id.index() + 1)
 }
 
-/// The membership as the state knows it.
+/// Converts openraft's membership to the type that the replicated state uses.
 pub(crate) fn to_state_membership(membership: &Membership) -> holdfast_inventory::Membership {
     let voters = membership.get_joint_config().iter().map(|voters| voters.iter().copied().map(NodeId).collect());
     holdfast_inventory::Membership { members: membership.nodes().map(|(id, _)| NodeId(*id)).collect(), voters: voters.collect() }
 }
 
-/// The entry as the state applies it.
+/// Decodes an openraft entry into the type that the replicated state applies.
 pub(crate) fn to_state_entry(entry: &LogEntry) -> Result<Entry<'_>, CodecError> {
     Ok(match &entry.payload {
         EntryPayload::Blank => Entry::Blank,

@@ -51,7 +51,8 @@ fn no_node_leads_before_its_vote_is_durable() {
     on_a_runtime(async {
         let (mut cluster, disk) = node_of_one(QUICK, SnapshotPolicy::default()).await;
         cluster.stop(NodeId(1)).await;
-        // The last thread of a stopped node still writes a mark. Held in that sync, it would keep the directory locked.
+        // Wait until the stopped node releases its directory. Its last thread still writes to the log, and if the disk were blocked during
+        // that sync, the directory would stay locked.
         drop(opened(cluster.dirs[&NodeId(1)].path()).await);
         let hold = Hold::of(&disk);
         let mut view = cluster.try_start(NodeId(1), false).await.unwrap().node.leader();

@@ -14,7 +14,7 @@ use crate::limits::OWN_DESCRIPTORS;
 pub(crate) struct Share {
     pub(crate) api: usize,
     pub(crate) admin: usize,
-    /// Per listener: further connections that are answered `overloaded` before they are closed.
+    /// How many connections beyond its maximum each listener accepts at a time, only to answer `overloaded` and close them.
     pub(crate) refusals: usize,
 }
 

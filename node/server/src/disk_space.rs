@@ -43,7 +43,7 @@ fn lacks_inodes(stat: &StatVfs) -> bool {
 pub(crate) struct Headroom {
     /// The free bytes, plus what an unfinished snapshot has written so far, because the reserve already accounts for that snapshot.
     pub(crate) free_bytes: u64,
-    /// Room for the next snapshot and for the logs.
+    /// The free bytes that the node needs to go on: room for the next snapshot, and for the logs to grow.
     pub(crate) reserve_bytes: u64,
 }
 
@@ -65,13 +65,14 @@ impl Headroom {
                 _ => {}
             }
         }
-        // In a fast sale millions of orders arrive between two snapshots, so the last one says little.
+        // Also estimate from the order count: in a fast sale millions of orders arrive between two snapshots, so the last one's size says
+        // little.
         let next = (largest + largest / SPACE_SNAPSHOT_GROWTH_PART).max(orders * SPACE_ORDER_BYTES);
         Self { free_bytes: free_bytes.saturating_add(unfinished.min(next)), reserve_bytes: next + SPACE_RESERVE_BYTES }
     }
 
-    /// Whether free space is below the reserve. A node that `was_short` needs a little extra to recover, so that sales do not stop and
-    /// resume with every file.
+    /// Whether free space is below the reserve. If the node `was_short` of space at the last check, it needs a little extra to recover, so
+    /// that sales do not stop and resume with every file that is written or removed.
     pub(crate) fn is_short(self, was_short: bool) -> bool {
         self.free_bytes < self.reserve_bytes + if was_short { SPACE_RESUME_BYTES } else { 0 }
     }

@@ -3,7 +3,8 @@
 use std::fs::read_to_string;
 use std::path::Path;
 
-/// The files of a control group's limit, usage and statistics, and the statistic of the page cache that the kernel would drop first.
+/// Where one version of Linux's control groups has its memory figures. `limit` and `usage` are file names. `cache` is the label, in
+/// `memory.stat`, of the page cache that the kernel would drop first.
 struct Layout {
     folder: &'static str,
     limit: &'static str,

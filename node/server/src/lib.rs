@@ -6,7 +6,7 @@
 //! * A stop finishes what was accepted. After a fault of disk, log or state nothing more is answered.
 //! * No lock is held across an await, and only `runtime::clock` reads a clock for the protocol.
 //!
-//! The handlers are generic over the node, so they are compiled here.
+//! The HTTP handlers are generic over the node's type, so their machine code is generated in this crate.
 //!
 //! | module | holds |
 //! |---|---|

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-/// Most members of a cluster, and so in its configuration.
+/// Most members that a cluster, and so its configuration file, may have.
 pub const MAX_MEMBERS: usize = 64;
-/// Most members that vote, and so most founders. With more, a commit waits for too many disks.
+/// Most members that vote. All founders vote, so this also limits a new cluster. With more voters, a commit waits for too many disks.
 pub const MAX_VOTERS: usize = 7;
 /// Highest weight of a member.
 pub const MAX_WEIGHT: u32 = 1_000;
@@ -16,8 +16,8 @@ pub const MIN_SECRET_BYTES: usize = 16;
 /// File descriptors that a node reserves for its own files and its peers, but at most half of its limit. Client connections get the rest.
 pub const OWN_DESCRIPTORS: usize = 512;
 
-/// Free space that a node needs besides room for a snapshot: a segment of the Raft log, and the history of the holds that end after new
-/// orders have stopped.
+/// Free space that a node needs besides room for a snapshot. It covers one file of the Raft log, and the order log's events for the holds
+/// that end after new orders have stopped.
 pub const SPACE_RESERVE_BYTES: u64 = 96 << 20;
 
 /// The next snapshot is expected to exceed the largest one by at most that size divided by this number.

@@ -75,7 +75,7 @@ impl Entrances {
         let (api, admin) = listeners;
         let bounds = ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving: leaving.clone(), ..common.clone() };
         let api = listen::serve(api, Cors::new(origins, self.api.clone()), Cors::new(origins, self.fast.clone()), bounds, stop.clone());
-        // Without a grace period, so that an operator always gets in.
+        // On the admin listener, a new connection may replace an idle one without a grace period, so that an operator always gets in.
         let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, grace: Duration::ZERO, ..common.clone() };
         let admin = listen::serve(admin, self.admin.clone(), NoFastPath, bounds, stop.clone());
         tokio::spawn(async move {
@@ -101,8 +101,8 @@ async fn run(options: ServeOptions) -> Result<(), ServeError> {
     refuse_many_founders(&options, &data)?;
     let listeners = bind(&options).await?;
     let reachable = listeners.reachable();
-    // After the lock, so that a refused second process does not overwrite the file of the running node. After the bind, so that a
-    // process id in the file proves that this process answers at the addresses.
+    // Write the process id file after the directory is locked, so that a refused second process does not overwrite the file of the running
+    // node. Write it after the bind, so that a process id in the file proves that this process answers at the addresses.
     let pid = PidFile::create(&options.data).inspect_err(|error| tracing::warn!(%error, "cannot write the process id file"));
     let http = &options.config.http;
     let drain_limit = duration(http.drain_timeout_ms);
@@ -247,7 +247,8 @@ mod tests {
     use crate::runtime::limits::HAND_OVER_WITHIN;
     use holdfast_node_process::limits::LOG_WRITTEN_WITHIN;
 
-    /// At shutdown the stores flush their buffers. A write that exceeds their time limit counts as failed, which bounds the stop.
+    /// systemd must not kill a node that is still stopping cleanly. The last part of a stop is that the stores flush their buffers. That
+    /// takes at most `STALL_LIMIT_MS`, because a longer write counts as failed.
     #[test]
     fn the_systemd_unit_waits_for_the_longest_clean_stop() {
         let unit = include_str!("../../../deploy/systemd/holdfast@.service");

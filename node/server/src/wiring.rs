@@ -56,7 +56,7 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
     }
 }
 
-/// The replicated parameters that the file names, with its values.
+/// The replicated parameters that the configuration file sets explicitly, each with the file's value.
 pub(crate) fn named_params(config: &Config) -> Vec<(&'static str, u64)> {
     params_by_name(&config.params()).into_iter().filter(|(key, _)| config.named_keys.iter().any(|named| named == key)).collect()
 }
@@ -145,7 +145,7 @@ pub(crate) fn listen_config(http: &HttpSection) -> ListenConfig {
 mod tests {
     use super::*;
 
-    /// The tests of listeners and handlers use the defaults of their own crates.
+    /// The tests of listeners and handlers use the defaults of their own crates, so those must equal the defaults that a real node gets.
     #[test]
     fn the_components_have_the_defaults_of_the_configuration() {
         let config = Config::default();

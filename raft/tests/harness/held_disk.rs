@@ -37,7 +37,7 @@ impl Syncer for HeldDisk {
     }
 }
 
-/// Blocks the disk until it is dropped, also by a failed assertion. Otherwise the node would never stop.
+/// A guard that blocks the disk's syncs until it is dropped. A failed assertion drops it too; otherwise the node would never stop.
 pub struct Hold(Arc<HeldDisk>);
 
 impl Hold {

@@ -41,7 +41,7 @@ pub async fn settled(cluster: &Cluster, wanted: &[u64], voting: &[u64]) -> Recor
     }
 }
 
-/// Repeats a change until it has a leader that takes it.
+/// Asks node `by` to change the member record of `node`. The call retries until a leader accepts the change.
 pub async fn set(cluster: &Cluster, by: u64, node: u64, change: RecordChange) {
     cluster.node(by).set_member(NodeId(node), change, false, None).await.expect("the change is taken");
 }
@@ -76,7 +76,7 @@ pub async fn is_known_at(cluster: &Cluster, node: NodeId, peer: &str) {
     .await;
 }
 
-/// Four voters, of which one may change and another one dies.
+/// A cluster of four voters in which node 3 does not lead. So a test can change node 3's membership and stop the leader.
 pub async fn four() -> Cluster {
     let mut cluster = Cluster::started(3).await;
     cluster.add(4);

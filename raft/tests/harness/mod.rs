@@ -84,13 +84,13 @@ pub struct Running {
 /// Members with their directories, running or not.
 pub struct Cluster {
     pub members: BTreeMap<NodeId, PeerNode>,
-    /// Nodes that are in no configuration but their own.
+    /// Nodes that were added after the founding. The other nodes' configurations do not list them.
     pub joined: BTreeMap<NodeId, PeerNode>,
     pub dirs: BTreeMap<NodeId, TempDir>,
     pub running: BTreeMap<NodeId, Running>,
     pub secret: String,
     pub other_secret: Option<String>,
-    /// Level 0 unless a test asks for more, so that the level has to rise.
+    /// The level of a new cluster: 0 unless a test asks for more, so that tests also cover raising the level.
     pub founding_level: Level,
     /// The time of all nodes.
     pub clock: Arc<Counter>,
@@ -101,7 +101,7 @@ pub struct Cluster {
     listeners: BTreeMap<NodeId, TcpListener>,
 }
 
-/// Long enough for a busy machine.
+/// Timeouts that are long enough to avoid needless elections on a busy test machine.
 pub const CALM: Timing = Timing { heartbeat_ms: 100, election_min_ms: 500, election_max_ms: 1_000 };
 
 impl Cluster {
@@ -124,7 +124,7 @@ impl Cluster {
         }
     }
 
-    /// A running cluster that has its parameters.
+    /// Starts a new cluster, and waits until every node has applied the bootstrap command.
     pub async fn started(size: u64) -> Self {
         let mut cluster = Self::new(size);
         cluster.start_all(true).await;
@@ -156,7 +156,7 @@ impl Cluster {
         self.listeners.insert(id, listener);
     }
 
-    /// Starts a node that asks for a member record.
+    /// Starts the node `id`, which asks to join the running cluster.
     pub async fn try_join(&mut self, id: u64, join: Join) -> Result<Running, StartError> {
         let config = RaftConfig { join: Some(join), ..self.config(NodeId(id), false) };
         let running = start_on(config, self.dirs[&NodeId(id)].path(), self.disk.clone(), Arc::clone(&self.clock)).await?;
@@ -273,7 +273,7 @@ impl Cluster {
     }
 }
 
-/// At a loopback address of its own: at a common one, another test could take the port while its node is down.
+/// Binds a listener at a random loopback address. At a shared address, another test could take the port while this node is down.
 fn listener() -> TcpListener {
     TcpListener::bind((Ipv4Addr::new(127, rand::random_range(1..255), rand::random(), rand::random()), 0)).unwrap()
 }
@@ -287,7 +287,7 @@ pub async fn start(config: RaftConfig, path: &Path) -> Result<Running, StartErro
     start_on(config, path, Disk::default(), Arc::default()).await
 }
 
-/// Starts a directory that must be refused, at its start or soon after. Returns the reason, or nothing if the node runs on.
+/// Starts a node on a directory that must be refused, at the start or soon after. Returns the reason, or an empty text if it runs on.
 pub async fn refused(config: RaftConfig, dir: &TempDir) -> String {
     match start(config, dir.path()).await {
         Ok(running) => {
@@ -347,7 +347,7 @@ pub fn copy_dir(from: &Path, to: &Path) {
     }
 }
 
-/// All that is below `dir` but its lock. A directory has no content, and comes before its files.
+/// Reads everything below `dir` except the lock file. A directory maps to `None`, and sorts before its files.
 fn read_tree(dir: &Path) -> std::io::Result<BTreeMap<PathBuf, Option<Vec<u8>>>> {
     let mut tree = BTreeMap::new();
     for entry in std::fs::read_dir(dir)? {

@@ -1,4 +1,4 @@
-//! Copies and images of a member's disk, beside the original and in its place.
+//! Tests with copies and images of a member's disk, which run beside the original or in its place.
 
 use holdfast_inventory::NodeId;
 use tempfile::TempDir;
@@ -19,14 +19,14 @@ async fn production() -> Cluster {
     cluster
 }
 
-/// The directory of a node that is idle or stopped.
+/// Copies the data directory of a node that is idle or stopped.
 fn image(cluster: &Cluster, id: u64) -> TempDir {
     let image = tempfile::tempdir().unwrap();
     harness::copy_dir(cluster.dirs[&NodeId(id)].path(), image.path());
     image
 }
 
-/// No node has stopped, each can restart, and all work together.
+/// Checks that no node has stopped, that each can restart, and that all still reach the same state.
 async fn is_unharmed(cluster: &mut Cluster) {
     let has_stopped = |running: &Running| running.node.fatal().borrow().is_some();
     assert!(!cluster.running.values().any(has_stopped), "a sound node has stopped");
@@ -65,7 +65,8 @@ async fn a_clone_that_nobody_can_dial_is_not_recorded_while_its_original_is_down
     is_unharmed(&mut cluster).await;
 }
 
-/// The copy of node 1 has seen a later start of node 2 in a test cluster. Then it gets the real address of node 2.
+/// A copy of a member must not be able to stop a real member by calling it outdated. The copy of node 1 runs in a test cluster, where it
+/// sees a later start of node 2. Then it is given the address of the real node 2.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_that_has_seen_a_later_start_stops_no_member() {
     let (mut cluster, mut test) = (production().await, Cluster::new(3));
@@ -81,7 +82,7 @@ async fn a_copy_that_has_seen_a_later_start_stops_no_member() {
     harness::eventually("the stray's claim", || has_claimed().then_some(())).await;
     all_agree(&cluster, "meanwhile").await;
 
-    // Without the original, nothing refutes the claim.
+    // While the real node 1 is down, node 2 cannot refute the copy's claim that it is outdated. It must raise an alarm, and not stop.
     cluster.stop(NodeId(1)).await;
     let is_doubt = |alarm: &String| alarm.contains("a caller that claims to be node 1");
     let has_noticed = || cluster.node(2).alarms().iter().any(is_doubt) || cluster.node(2).fatal().borrow().is_some();
@@ -105,7 +106,8 @@ async fn a_refused_image_leaves_the_way_open_for_the_real_disk() {
     is_unharmed(&mut cluster).await;
 }
 
-/// The images have no address of node 4, so they cannot check its claim.
+/// Nodes 1 to 3 are started from images made before node 4 joined. They must stop when node 4 says that they are outdated, although they
+/// have no address of node 4 at which to check that claim.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_joined_later_stops_a_majority_of_old_images() {
     let mut cluster = production().await;
@@ -151,7 +153,7 @@ async fn a_readmitted_disk_catches_up_with_what_its_copy_acknowledged_and_the_co
     is_unharmed(&mut cluster).await;
 }
 
-/// Node 3 has only the old address of the leader, so it cannot call back.
+/// Node 3 knows only the leader's old address, so it cannot call the leader back to verify it. It must follow that leader anyway.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_was_away_follows_a_leader_that_has_moved() {
     let mut cluster = production().await;

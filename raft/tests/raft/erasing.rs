@@ -10,7 +10,7 @@ use holdfast_storage::ClusterId;
 
 use crate::harness::{Cluster, DEADLINE, eventually, opened};
 
-/// Part of every text of the buyer.
+/// A marker that every text of the erased buyer contains, so that tests can search files for it.
 const SECRET: &[u8] = b"-secret";
 
 /// A cluster at the newest level, with a SKU.
@@ -59,7 +59,7 @@ async fn buy_and_erase(cluster: &Cluster) -> OrderRef {
     order
 }
 
-/// Whether the order log and a backup are without the texts.
+/// Whether the node's order log returns `order` as erased, and a backup of the node contains none of the buyer's texts.
 fn is_masked(node: &RaftNode, order: OrderRef) -> bool {
     let state = node.inventory().read().unwrap().clone();
     let backup: Vec<u8> = BackupChunks::new(ClusterId(1), NodeId(1), state, node.orders().clone()).flat_map(Result::unwrap).collect();
@@ -71,7 +71,7 @@ fn has_secret(bytes: &[u8]) -> bool {
     bytes.windows(SECRET.len()).any(|window| window == SECRET)
 }
 
-/// The names in a node's directory below which a file has the texts.
+/// The top-level files and folders of a node's data directory that still contain the erased buyer's texts.
 fn parts_with_texts(cluster: &Cluster, id: u64) -> BTreeSet<String> {
     fn has_texts(path: &Path) -> bool {
         match std::fs::read_dir(path) {
@@ -93,7 +93,8 @@ async fn until_cleaned(cluster: &Cluster) {
     }
 }
 
-/// At level 11. Node 2 is scrubbed before it has made any snapshot, node 1 after its cleaning. Node 3 is down until all is over.
+/// Runs at level 11, where only the scrub of a stopped node cleans the order log. Node 2 is scrubbed before it has made any snapshot, and
+/// node 1 after it has cleaned its Raft log. Node 3 is down during the erasure, and must not get the texts when it catches up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_texts_leave_every_file_and_do_not_come_back_from_a_peer() {
     let mut cluster = started_at(Level::L11_CHANGES, 3, SnapshotPolicy::default()).await;
@@ -175,7 +176,7 @@ async fn an_order_log_that_was_set_aside_outlasts_scrubs_while_history_is_missin
     tick(&cluster, 1).await;
     let due = || cluster.node(1).cleanliness().orders.due_since;
     assert!(cluster.node(1).orders().scrubbed_index() >= erased && due().is_some(), "the damaged log has the texts");
-    // The first scrub has added a note on the history that the new log lacks.
+    // Remove everything that was set aside. That includes a note, added by the first scrub, on the history that the new log lacks.
     let dir = cluster.dirs[&NodeId(1)].path();
     for name in holdfast_storage::set_aside_in(dir) {
         std::fs::remove_dir_all(dir.join(name)).unwrap();

@@ -38,13 +38,13 @@ async fn a_wiped_disk_is_refused() {
     let without_flag = cluster.try_start(NodeId(3), false).await.err().unwrap();
     assert!(matches!(without_flag, StartError::EmptyDirectory), "{without_flag}");
     let refused = cluster.try_start(NodeId(3), true).await.err().unwrap();
-    // It asks the other founders, and they call it: either may be first to say so.
+    // The wiped node asks the other founders, and they call it. The refusal may come on either connection, so check only what both say.
     assert!(refused.refused() && refused.to_string().contains("wiped"), "{refused}");
     let index = cluster.create_sku("ticket").await;
     cluster.everyone_has(index).await;
 }
 
-/// The snapshot has a higher index than the log, which would be purged behind it.
+/// The foreign snapshot has a higher index than the node's own log. Installing it would purge that log, so the start must refuse it first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_of_another_cluster_is_refused_before_anything_changes() {
     let (mut own, mut other) = (Cluster::new(1), Cluster::new(1));
@@ -108,7 +108,7 @@ async fn an_older_copy_of_a_disk_is_refused() {
     cluster.stop(NodeId(3)).await;
 
     cluster.dirs.insert(NodeId(3), copy);
-    // Each attempt counts as a start of the copy, so its count passes the one that the others have recorded.
+    // Try several times. Each attempt raises the copy's incarnation, until it exceeds the one that the other nodes have recorded.
     for _ in 0..3 {
         let refused = cluster.try_start(NodeId(3), false).await.err().expect("an older copy started");
         assert!(matches!(&refused, StartError::RefusedDisk(reason) if reason.contains("older copy")), "{refused}");

@@ -15,7 +15,7 @@ use crate::harness::{CALM, Cluster, eventually};
 
 const FAR: NodeId = NodeId(3);
 
-/// Stands before a node, delays its traffic and keeps a copy.
+/// A TCP proxy in front of a node, which delays the node's traffic and keeps a copy of it.
 #[derive(Default)]
 struct Tap {
     delay: Duration,
@@ -24,7 +24,7 @@ struct Tap {
 }
 
 impl Tap {
-    /// The other nodes of a cluster that has not started reach [`FAR`] through the tap.
+    /// Puts a proxy in front of node [`FAR`], through which the other nodes reach it. Call this before the cluster starts.
     async fn before_far(cluster: &mut Cluster, delay: Duration) -> Arc<Self> {
         let (tap, listener) = (Arc::new(Self { delay, ..Self::default() }), TcpListener::bind("127.0.0.1:0").await.unwrap());
         let target = std::mem::replace(&mut cluster.members.get_mut(&FAR).unwrap().peer, listener.local_addr().unwrap().to_string());
@@ -105,7 +105,7 @@ async fn a_distant_member_keeps_its_connections_and_lags_only_while_it_is_down()
     let round_trip = eventually("a round trip", || leader.links().round_trips.get(&FAR).copied()).await;
     assert!(round_trip >= 2 * one_way && leader.links().sync.is_some(), "{:?}", leader.links());
 
-    // Each of the two other voters may still dial three spares.
+    // Allow six new connections: each of the two other voters may still open three idle ones for later use.
     let (before, quiet) = (tap.connections.load(Ordering::SeqCst), Duration::from_millis(1_500));
     sleep(quiet).await;
     assert!(tap.connections.load(Ordering::SeqCst) - before <= 6, "heartbeats that take longer than their interval reconnect");

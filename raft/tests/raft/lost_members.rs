@@ -25,7 +25,8 @@ async fn a_lost_disk_is_replaced_and_never_comes_back() {
     all_agree(&cluster, "still").await;
 }
 
-/// The cluster's first change of members greets the lost node, and the new one answers.
+/// The new node has the lost node's address. The cluster's first membership change contacts the lost node there, and the new node answers
+/// instead. The replacement must still complete.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_disk_is_replaced_on_the_same_machine() {
     let mut cluster = Cluster::started(3).await;
@@ -36,7 +37,8 @@ async fn a_lost_disk_is_replaced_on_the_same_machine() {
     all_agree(&cluster, "after").await;
 }
 
-/// It waits for the founders that it knows, and those are gone. The members of today know where to call it.
+/// The wiped node 3 waits for the other founders, which have been replaced. The current members know its address, and must refuse it when
+/// they call it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wiped_founder_whose_fellow_founders_are_gone_is_refused_by_those_who_came() {
     let mut cluster = Cluster::started(3).await;
@@ -54,7 +56,8 @@ async fn a_wiped_founder_whose_fellow_founders_are_gone_is_refused_by_those_who_
     all_agree(&cluster, "after").await;
 }
 
-/// It has recorded no members, and the others look for it where it was founded.
+/// Node 3 was down while the level rose, so it has stored no member records, and the others know only its original address. They must still
+/// learn its new one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_founder_that_moved_while_the_level_rose_is_found_again() {
     let mut cluster = Cluster::started(3).await;
@@ -83,7 +86,8 @@ async fn two_lost_disks_among_five_are_replaced() {
     all_agree(&cluster, "after").await;
 }
 
-/// The leader is stuck for long enough to look for a successor, and may take the last follower for one.
+/// Without a majority, the leader is stuck for long enough to look for a successor, and may choose its only running follower. The cluster
+/// must recover all the same.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_of_four_voters_go_on_when_a_third_one_returns() {
     let mut cluster = four().await;

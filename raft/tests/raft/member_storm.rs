@@ -1,4 +1,5 @@
-//! Random changes of members, while nodes stop and start. Every entry is kept, and in the end the members are those that are wanted.
+//! Random changes of members, while nodes stop and start. No entry may be lost, and in the end the membership must match the member
+//! records.
 
 use std::time::Duration;
 
@@ -64,7 +65,7 @@ impl Storm {
         self.cluster.running.values().next().expect("a node runs").node.member_records().await
     }
 
-    /// A refused change is as good as any.
+    /// Makes one random membership change, or stops or starts a node. The cluster may refuse the change, which is no failure.
     async fn step(&mut self) {
         let (asked, node) = (self.any(), self.any());
         let asked = self.cluster.running[&asked].node.clone();

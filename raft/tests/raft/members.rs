@@ -17,7 +17,7 @@ async fn a_node_joins_and_is_promoted_and_demoted_and_everyone_restarts_after_ea
     assert_eq!(cluster.node(1).inventory().read().expect("no holder panicked").level(), Level::L2_MEMBERS);
     restart_all(&mut cluster, "joined").await;
 
-    // Asks a node that does not lead, and the new one.
+    // Ask the new node 4 to promote itself. It does not lead, so it must forward the request.
     set(&cluster, 4, 4, RecordChange::Vote(true)).await;
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     restart_all(&mut cluster, "promoted").await;
@@ -100,7 +100,7 @@ async fn the_leadership_goes_to_the_voter_that_is_named() {
     all_agree(&cluster, "after").await;
 }
 
-/// The member that was away knows neither the new voter nor, from its file, that there is one.
+/// Node 4 joins and becomes the leader while node 3 is down. Node 3 knows it neither from its log nor from its configuration file.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_was_away_follows_a_leader_that_it_has_never_heard_of() {
     let mut cluster = Cluster::started(3).await;
@@ -112,7 +112,7 @@ async fn a_member_that_was_away_follows_a_leader_that_it_has_never_heard_of() {
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     assert_eq!(cluster.node(1).transfer_leader(Some(NodeId(4))).await, Ok(NodeId(4)));
     cluster.stop(NodeId(1)).await;
-    // Two of four voters are no majority.
+    // Only two of the four voters run now, which is no majority. So the next commit needs node 3.
     cluster.try_start(NodeId(3), false).await.expect("it is a member");
     all_agree(&cluster, "after").await;
 }
@@ -170,7 +170,7 @@ async fn a_member_that_moved_is_found_again() {
     cluster.try_join(4, VOTER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3, 4]).await;
     cluster.stop(NodeId(4)).await;
-    // The new leader looks for it at its old address, and it asks the old leader.
+    // Change the leader while node 4 is down. The new leader then dials node 4's old address, and node 4 contacts the old leader.
     let old = cluster.leader().await;
     assert_ne!(cluster.node(1).transfer_leader(None).await.expect("another can lead"), old);
     cluster.relocate(NodeId(4));
@@ -180,7 +180,8 @@ async fn a_member_that_moved_is_found_again() {
     is_known_at(&cluster, NodeId(4), &peer).await;
 }
 
-/// Whether the leader has reached or passed the point at which it stops. Some states last for a moment only.
+/// Whether the leader has reached or passed the stage of a membership change at which the test stops it. A later stage counts too, because
+/// some stages last only for a moment.
 type Point = fn(&Running) -> bool;
 
 fn records<T>(running: &Running, read: impl FnOnce(&MemberRecords) -> T) -> T {
@@ -210,7 +211,7 @@ async fn stop_at(leader: Running, point: Point) {
     leader.node.shutdown().await;
 }
 
-/// The next leader completes it.
+/// Stops the leader at each stage of replacing node 3 by node 5. The next leader must complete the replacement.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replacement_completes_although_the_leader_dies_at_any_point() {
     let points: [(&str, Point); 4] = [
@@ -248,7 +249,7 @@ async fn a_removal_and_a_demotion_complete_although_the_leader_dies_at_any_point
                 asked.set_member(NodeId(3), RecordChange::Vote(false), false, None).await
             }
         };
-        // The answer may be lost with the leader; the wish is not.
+        // The answer may be lost when the leader stops, but the requested change must not be.
         drop(tokio::join!(change, stopped));
         cluster.running.remove(&leader);
         cluster.try_start(leader, false).await.expect("it is a member");

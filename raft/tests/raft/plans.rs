@@ -1,4 +1,4 @@
-//! The largest plan as a call to the leader, as an entry, in snapshots and in backups.
+//! Tests that seating plans of the maximum size fit into a call to the leader, a log entry, snapshots and backups.
 
 use holdfast_inventory::*;
 use holdfast_raft::backup::{Backup, BackupChunks};
@@ -7,10 +7,10 @@ use holdfast_storage::ClusterId;
 
 use crate::harness::{Cluster, DEADLINE, eventually, opened};
 
-/// Together more than a part of a backup takes.
+/// The number of seating plans. Together they are larger than one part of a backup file.
 const PLANS: usize = 5;
 
-/// A plan of nearly the most bytes.
+/// A seating plan whose encoding is close to the maximum size. `number` makes it differ from the others.
 fn largest(number: usize) -> Plan {
     let seats: Vec<Box<str>> = (0..MAX_ROW_SEATS).map(|seat| format!("{seat:063}").into()).collect();
     let row = |row: usize| Row { name: format!("{number}-{row}").into(), seats: seats.clone(), at: Vec::new() };

@@ -81,7 +81,7 @@ async fn a_leader_without_a_quorum_refuses_to_queue_a_proposal() {
     assert!(node.inventory().read().unwrap().sku_id("dropped").is_none());
 }
 
-/// Syncs of the Raft log take longer than the default lease.
+/// A disk on which each sync of the Raft log takes longer than the leader's default lease.
 struct SlowDisk;
 
 impl Syncer for SlowDisk {
@@ -136,7 +136,7 @@ async fn a_peer_that_is_down_is_not_dialled_without_pause() {
     let mut dials = 0;
     let counting = async {
         loop {
-            // Each dial begins with TLS. At this level, two plain attempts for older builds follow.
+            // Count only TLS handshakes (first byte 0x16). Each dial begins with one; at this level, two attempts without TLS follow.
             let first = closing.accept().await.unwrap().0.read_u8().await;
             dials += usize::from(first.is_ok_and(|first| first == 0x16));
         }

@@ -75,7 +75,7 @@ async fn a_new_cluster_has_the_newest_level_before_anything_else() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_leader_finishes_a_founding_whose_leader_died_after_the_first_command() {
-    // Its leader logs the parameters, and no level.
+    // With the founding level 0, the first leader logs only the parameters. That looks like a founding that stopped before the level.
     let mut cluster = Cluster::started(3).await;
     let first = cluster.leader().await;
     cluster.founding_level = Level::NEWEST;

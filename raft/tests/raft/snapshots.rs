@@ -20,7 +20,8 @@ async fn started(size: u64) -> Cluster {
     cluster
 }
 
-/// Waits for late snapshots. Beside a slow one the log would grow by any length, and be kept from there on.
+/// Creates one SKU for each number, and after each waits for the snapshots that are due. Otherwise the log could grow by any length during
+/// a slow snapshot, and all those entries would be kept.
 pub(crate) async fn create_skus(cluster: &Cluster, numbers: std::ops::Range<u64>) -> LogIndex {
     let mut last = LogIndex(0);
     for number in numbers {
@@ -42,7 +43,7 @@ fn damage(file: &std::path::Path) {
     std::fs::write(file, bytes).unwrap();
 }
 
-/// Waits until node `id` has made its last snapshot, and purged the log behind the one before. Returns the last purged entry.
+/// Waits until node `id` has made its last snapshot, and has purged its log up to the snapshot before. Returns the last purged entry.
 async fn settled(cluster: &Cluster, id: u64, last: LogIndex) -> LogIndex {
     eventually("the last snapshot, and a purged log", || {
         let status = cluster.node(id).status();
@@ -52,7 +53,7 @@ async fn settled(cluster: &Cluster, id: u64, last: LogIndex) -> LogIndex {
     .await
 }
 
-/// A cluster of one, so that nothing can come from a peer.
+/// The node must recover from its older snapshot and its log. The cluster has one node, so that nothing can come from a peer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_newest_snapshot_is_damaged_has_everything() {
     let mut cluster = started(1).await;
@@ -69,7 +70,8 @@ async fn a_node_whose_newest_snapshot_is_damaged_has_everything() {
     assert_eq!(files.filter(|file| file.extension().is_some_and(|kind| kind == "damaged")).count(), 1);
 }
 
-/// The device at the other end of the link is always full. The snapshot is small, so its first write is its last.
+/// The file that receives the first snapshot is a link to `/dev/full`, so writing it fails as on a full disk. The snapshot is small, so
+/// that one write is also its last. The leader's next attempt must succeed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_without_room_for_a_snapshot_goes_on_and_gets_it_when_there_is_room() {
     let mut cluster = started(3).await;

@@ -18,7 +18,7 @@ use crate::harness::{Cluster, DEADLINE};
 const QUIET: Duration = Duration::from_millis(1_500);
 /// More entries than a store buffers in memory.
 const MANY: u64 = 100;
-/// Orders in an entry. With [`BUYER_BYTES`] each they are a mebibyte.
+/// The number of orders in one entry. With a buyer name of [`BUYER_BYTES`] each, the entry has a mebibyte.
 const ORDERS: usize = 1_024;
 const BUYER_BYTES: usize = 1_024;
 
@@ -73,7 +73,7 @@ fn ensure_accepted(result: &BatchResult) {
     assert!(outcomes.outcomes.iter().all(|outcome| matches!(outcome, Outcome::Accepted { .. })));
 }
 
-/// A cluster of one node, a session of it, and the index of its last entry.
+/// Starts a cluster of one node on `disk`. Returns the cluster, the node, an open session of the node, and the index of the last entry.
 async fn founded(disk: &Arc<HeldDisk>) -> (Cluster, RaftNode, SessionId, LogIndex) {
     let mut cluster = Cluster::new(1);
     cluster.disk = disk.as_disk();

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// Who may ask.
+/// Authentication of callers: the secret behind the API keys, and whether this node always requires a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct AccessSection {
-    /// File with the secret from which all keys are made, relative to the configuration file. The same on all nodes.
+    /// File with the access secret, from which all API keys are derived. The path is relative to the configuration file. All nodes need the
+    /// same secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret_file: Option<PathBuf>,
-    /// Whether this node asks for keys whatever the cluster's mode is.
+    /// Whether this node always requires API keys, even if the cluster's access mode is `open` or `observe`.
     pub required: bool,
 }

@@ -20,16 +20,18 @@ pub struct ClusterSection {
     /// File that contains the secret, relative to the configuration file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret_file: Option<PathBuf>,
-    /// File with a second secret that the node accepts from its peers, relative to the configuration file.
+    /// File with a second secret, which the node accepts from its peers but never uses itself. Set it only while you rotate the secret. The
+    /// path is relative to the configuration file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub other_secret_file: Option<PathBuf>,
-    /// The text of that file, once the configuration is loaded. It is no key.
+    /// The secret that was read from `other_secret_file`. It cannot be set in the configuration file.
     #[serde(skip)]
     pub other_secret: Option<ClusterSecret>,
-    /// Listen on this address instead of the host in the member's addresses.
+    /// IP address to listen on instead of the host in the member's addresses, for example `0.0.0.0` in a container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bind_host: Option<IpAddr>,
-    /// Id of a restored cluster that does not stop this one.
+    /// Id of a cluster that `restore --supersede` made from this one by mistake. This cluster normally stops selling when it is superseded.
+    /// With this key set on all nodes, it sells again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignore_successor: Option<String>,
 }
@@ -52,7 +54,7 @@ impl Default for ClusterSection {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Member {
-    /// 1 or more. An id belongs to one disk for ever.
+    /// The node's unique number, 1 or more. An id belongs to one disk for ever: a node that lost its disk must rejoin under a new id.
     pub id: NodeId,
     /// Address for buyers and shops.
     pub api: String,

@@ -28,7 +28,7 @@ pub enum ConfigError {
     },
 }
 
-/// A refused key, before the name of the file is added.
+/// A configuration key that was refused, and the reason. `in_file` adds the file's name.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Flaw {
     pub(super) key: String,

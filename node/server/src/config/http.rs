@@ -9,13 +9,15 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct HttpSection {
-    /// Most connections to the api listener. A further one replaces one that has only waited or read for a second, or gets `overloaded`.
+    /// Most connections to the api listener. At the limit, a new connection replaces one that has spent a second only waiting for a request
+    /// or reading one. If there is no such connection, the new one gets `overloaded`.
     pub max_connections: u32,
-    /// Most connections to the admin listener. A further one replaces one that only waits or reads.
+    /// Most connections to the admin listener. At the limit, a new connection replaces one that is only waiting for a request or reading
+    /// one.
     pub max_admin_connections: u32,
-    /// Time for the first byte of a connection, and for the whole head of a request.
+    /// Time limit for a new connection to send its first byte, and for a request to send all its headers.
     pub header_timeout_ms: Millis,
-    /// Time for the whole body of a request.
+    /// Time limit for a request to send its whole body.
     pub body_timeout_ms: Millis,
     /// Time after which an idle connection is closed. Must exceed the load balancer's own timeout.
     pub idle_timeout_ms: Millis,
@@ -25,9 +27,10 @@ pub struct HttpSection {
     pub max_body_bytes: u32,
     /// Largest body of `POST /v1/orders/batch`.
     pub max_batch_body_bytes: u32,
-    /// Largest request head.
+    /// Largest request head, that is, the request line and all headers.
     pub max_head_bytes: u32,
-    /// Most bytes of all unanswered requests together. Small requests are not counted.
+    /// Most bytes that all unanswered requests may take together, on both listeners. A request that would exceed this gets `overloaded`.
+    /// Requests of up to 4 KiB are not counted.
     pub max_request_memory_bytes: u64,
     /// Most open event streams on the admin listener.
     pub max_event_streams: u32,
@@ -35,11 +38,11 @@ pub struct HttpSection {
     pub max_buyer_streams: u32,
     /// Longest time that a stopping node spends on finishing accepted requests.
     pub drain_timeout_ms: Millis,
-    /// Names by which browsers may call the admin listener, besides addresses, `localhost` and the members' hosts.
+    /// Host names by which browsers may call the admin listener, besides IP addresses, `localhost` and the members' hosts.
     pub admin_names: Vec<String>,
-    /// Origins whose pages may call the api listener.
+    /// Origins whose pages may call the api listener from a browser (CORS), such as `https://shop.example`.
     pub cors_origins: Vec<Origin>,
-    /// Proxies whose `X-Forwarded-For` is believed.
+    /// Addresses and networks of the proxies whose `X-Forwarded-For` header is trusted, such as `10.0.0.0/24`.
     pub trusted_proxies: Vec<Network>,
 }
 

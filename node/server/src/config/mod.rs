@@ -1,8 +1,11 @@
 //! `cluster.toml`: one file for all nodes of a cluster, read once at the start.
 //!
-//! Every key except the members has a default. An unknown key or a bad value is refused with file, key and reason. Keys of times and
-//! sizes end in their unit. Keys marked "set at bootstrap" or "first value" become the replicated [`Params`] when the cluster is created;
-//! later edits of the file do not change them, because all replicas must apply the log with equal parameters.
+//! Every key except the members has a default. An unknown key or a bad value is refused with file, key and reason. Keys of times and sizes
+//! end in their unit.
+//!
+//! Some keys become the replicated [`Params`] when the cluster is created. Later edits of the file do not change those, because all
+//! replicas must apply the log with equal parameters. `cluster.toml` marks such a key "first value" if `holdfast settings set` can change
+//! it later, and otherwise "set at bootstrap".
 
 mod access;
 mod cluster;
@@ -57,11 +60,11 @@ pub struct Config {
     pub http: HttpSection,
     /// Encryption of the api and admin listeners.
     pub tls: TlsSection,
-    /// Who may ask.
+    /// Authentication of callers.
     pub access: AccessSection,
     /// Format and level of the logs.
     pub log: LogSection,
-    /// The keys of `[stock]` and `[orders]` that a loaded file names. It is no key itself.
+    /// The names of the keys that the loaded file sets in `[stock]` and `[orders]`. The loader fills this in; the file cannot set it.
     #[serde(skip)]
     pub named_keys: Vec<String>,
 }

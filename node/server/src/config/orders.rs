@@ -7,37 +7,44 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct OrdersSection {
-    /// An order request that is not in the log after this time has no effect.
+    /// Time limit for an order request to reach the Raft log. A request that is not in the log by then has no effect.
     pub request_ttl_ms: Millis,
     /// Most order requests that may wait on one node. Further ones are answered `overloaded`.
     pub max_waiting: u32,
-    /// First value: hold time for SKUs without one of their own.
+    /// How long an order is held before it expires, if its SKU has no hold time of its own. Read when the cluster is created;
+    /// `holdfast settings set` changes it later.
     pub default_hold_ttl_ms: Millis,
-    /// First value: longest hold time that a SKU may have.
+    /// Longest hold time that a SKU may have. Read when the cluster is created; `holdfast settings set` changes it later.
     pub max_hold_ttl_ms: Millis,
-    /// Set at bootstrap: how long the key of an accepted order is remembered.
+    /// How long the Idempotency-Key of an accepted order is remembered. Fixed when the cluster is created.
     pub idempotency_ttl_ms: Millis,
-    /// Set at bootstrap: the key is also remembered for at least this long after the order ended.
+    /// An order's Idempotency-Key is also remembered for at least this long after the order has ended. Fixed when the cluster is created.
     pub idempotency_after_end_ms: Millis,
-    /// First value: how long a confirmed order can be cancelled without `any_age`.
+    /// How long a confirmed order can be cancelled without the option `any_age`. Read when the cluster is created; `holdfast settings set`
+    /// changes it later.
     pub cancel_window_ms: Millis,
-    /// Set at bootstrap: how long the units of each buyer are remembered after the SKU closed.
+    /// How long the cluster remembers how many units of a SKU each buyer has, after that SKU has closed. Fixed when the cluster is created.
     pub buyer_retention_ms: Millis,
-    /// First value: most orders remembered at once.
+    /// Most orders that the cluster keeps in memory at once. Beyond that, new orders are refused with `capacity`. Read when the cluster is
+    /// created; `holdfast settings set` changes it later.
     pub max_orders: u64,
-    /// First value: most orders remembered of one buyer.
+    /// Most orders of one buyer that the cluster keeps in memory at once. Read when the cluster is created; `holdfast settings set` changes
+    /// it later.
     pub max_orders_per_buyer: u32,
-    /// Set at bootstrap: most units in one line.
+    /// Most units in one line of an order. Fixed when the cluster is created.
     pub max_line_units: u32,
-    /// Set at bootstrap: most lines in one order.
+    /// Most lines in one order. Fixed when the cluster is created.
     pub max_lines: u8,
-    /// Set at bootstrap: most requests in one log entry.
+    /// Most requests in one log entry. A larger batch call takes several entries. The cluster's limit is fixed when it is created, but a
+    /// lower value in a node's file still makes that node send smaller batches.
     pub max_batch_requests: u32,
-    /// Set at bootstrap: largest log entry.
+    /// Largest entry of the Raft log. Fixed when the cluster is created.
     pub max_entry_bytes: u32,
-    /// Set at bootstrap: most holds, and as many keys and finished orders, that one log entry clears.
+    /// Most expired holds that one log entry clears. The entry also clears up to this many old Idempotency-Keys and finished orders. Higher
+    /// values let the clearing delay sales. Fixed when the cluster is created.
     pub sweep_per_entry: u32,
-    /// Set at bootstrap: log entries after which the hash of the whole state is added to the digest.
+    /// Number of log entries after which a hash of the whole state is added to the digest that `holdfast verify` compares. Fixed when the
+    /// cluster is created.
     pub state_hash_every: u64,
 }
 

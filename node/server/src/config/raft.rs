@@ -13,13 +13,15 @@ pub struct RaftSection {
     pub election_timeout_min_ms: Millis,
     /// Longest election timeout.
     pub election_timeout_max_ms: Millis,
-    /// Log entries between two snapshots; fewer if they are large.
+    /// Number of log entries between two snapshots. A snapshot comes sooner if the entries are large.
     pub snapshot_every_entries: u64,
-    /// Log entries kept although a snapshot covers them, for nodes slightly behind.
+    /// Number of log entries that are kept although a snapshot covers them, so that a node slightly behind can catch up from the log.
     pub log_keep_entries: u64,
-    /// Largest log. Above this size a snapshot is taken and the log before it removed. `cluster.toml` has the exceptions.
+    /// Largest size of the Raft log. Above it, the node takes a snapshot and removes the log before that snapshot. While no snapshot is
+    /// being sent, the limit is at most 512 MiB, or half the newest snapshot's size if that is more.
     pub log_keep_bytes: u64,
-    /// Shortest time between two cleanings of log and snapshots after erasures. A restart ends the wait.
+    /// After a buyer is erased, the node replaces its Raft log and snapshots to remove the buyer's texts. It does so at most once in this
+    /// time, and always after a restart.
     pub clean_every_ms: Millis,
 }
 

@@ -48,7 +48,7 @@ pub(super) struct Row {
     pub(super) value: String,
     /// Whether the key is commented out.
     pub(super) optional: bool,
-    /// The comment above it.
+    /// The key's description: the comment above the key in the reference file.
     pub(super) meaning: String,
 }
 

@@ -13,7 +13,7 @@ fn parse(text: &str) -> Result<Config, ConfigError> {
     Config::parse(Path::new("cluster.toml"), text)
 }
 
-/// The reference file with one text replaced.
+/// The text of the reference `cluster.toml`, with the first occurrence of `piece` replaced.
 fn with(piece: &str, by: &str) -> String {
     assert!(REFERENCE_FILE.contains(piece), "{piece:?} is not in the reference file");
     REFERENCE_FILE.replacen(piece, by, 1)

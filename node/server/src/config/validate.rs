@@ -58,7 +58,7 @@ pub(super) fn secret(config: &Config) -> Checked {
     }
     match (own, other) {
         (None, Some(_)) => refuse(OTHER, "needs a cluster secret beside it: set cluster.secret_file, or remove this key"),
-        // The next step of a rotation would lock this node out.
+        // Equal secrets mean that the operator lacks the second one, and the next step of the rotation would lock this node out.
         (Some(own), Some(other)) if own == other => {
             refuse(OTHER, "has the cluster secret itself: name the other secret, or remove this key")
         }

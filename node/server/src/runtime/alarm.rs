@@ -25,7 +25,7 @@ impl Default for Alarm {
 impl Alarm {
     /// Requests that the alarm fires at `moment` or earlier.
     pub(crate) fn set(&self, moment: Option<MonotonicTime>) {
-        // Every order calls this. Loading before writing keeps the cache line shared between the cores.
+        // Every order calls this. Reading before writing avoids most writes, so the cache line stays shared between the cores.
         if let Some(moment) = moment
             && moment.0 < self.at.load(Ordering::Acquire)
             && moment.0 < self.at.fetch_min(moment.0, Ordering::AcqRel)

@@ -4,8 +4,9 @@
 //! the replicas differ. So the leader decodes another node's batch before it logs the bytes unchanged, which costs a tenth of a microsecond
 //! per order. Its own batches it has encoded itself.
 //!
-//! A refused batch stays with its node. The node raises an alarm and proposes the batch again at a low rate, until a newer build leads.
-//! Entries of a newer leader can still stop older followers, so upgrades rely on `DataChange`.
+//! A batch that the leader refuses stays with its node. The node raises an alarm and proposes the batch again at a low rate, until a newer
+//! build leads. Entries of a newer leader can still stop older followers, so the changelog marks every change of a format with
+//! `DataChange`.
 
 use std::sync::Arc;
 
@@ -90,8 +91,8 @@ impl Runtime {
         (command.len() > most).then(refuse)
     }
 
-    /// Makes nodes return units from their slices until the pool has `units` or all free units, for a bounded time. An adjustment removes
-    /// units only from the pool, and a refusal reports what the pool has.
+    /// Makes nodes return units from their slices until the pool has `units` or all free units, for a bounded time. An adjustment that
+    /// lowers the stock needs this, because it removes units only from the pool, and its refusal reports what the pool has.
     async fn collect_for(&self, raft: &RaftNode, sku: SkuId, units: u64) {
         if !raft.leader().borrow().is_self {
             return;

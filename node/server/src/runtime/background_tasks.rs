@@ -32,8 +32,9 @@ impl Runtime {
                 Some(open) if !self.draining.load(Ordering::Acquire) => tokio::select! {
                     biased;
                     opened = self.open_session(open) => opened,
-                    // The Desk repeats its request when the first one may be lost, as after a change of leader. Waiting for the old
-                    // leader's answer would delay the session. A request that arrives twice opens only one session.
+                    // The Desk repeats its request for a session when the first one may be lost, as after a change of leader. Start again
+                    // then, because waiting for the old leader's answer would delay the session. A request that arrives twice opens only
+                    // one session.
                     Ok(()) = wanted.changed() => continue,
                 },
                 _ => true,
@@ -58,8 +59,8 @@ impl Runtime {
         self.command(&Command::OpenSession(open)).await.is_ok()
     }
 
-    /// Whether this is a new member that is still far behind, so that the read index which it has reached is outdated. Opening a session
-    /// would end the leader's throttling of the log long before the member has caught up.
+    /// Whether this is a new member that is still far behind, so that the read index which it has reached is outdated. Such a member must
+    /// open no session yet: the leader limits the rate at which a new member gets the log, and a session would lift that limit too early.
     fn is_new_and_behind(&self) -> bool {
         let own = self.config.node;
         self.is_behind.load(Ordering::Acquire)
@@ -74,9 +75,9 @@ impl Runtime {
         }
     }
 
-    /// Closes the session of a drained or leaving node if the Desk has finished but the session still has units. These come from an earlier
-    /// process, or from a grant that was in flight. Otherwise no node could sell them until the leader closes the session ten seconds
-    /// later.
+    /// Closes the session of a drained or leaving node if the Desk has finished but the session still has units. Such units come from an
+    /// earlier process of this node, or from a grant that was in flight. Without this task, no node could sell them until the leader closes
+    /// the session ten seconds later.
     pub(crate) async fn run_retirement(self: Arc<Self>) {
         loop {
             sleep(limits::RETIREMENT_LOOK).await;
@@ -196,7 +197,7 @@ impl Runtime {
             (state.session_of(self.config.node).filter(|s| s.open).map(|s| s.id), state.last_index())
         };
         let (demands, waiting) = self.with_desk(|desk, _, now| {
-            // The end of a session drops its batch without a commit.
+            // When a session ends, the Desk drops its batch in flight, and no commit resets `proposed_at`. So reset it here.
             if desk.in_flight() == 0 {
                 self.proposed_at.store(0, Ordering::Release);
             }

@@ -1,4 +1,5 @@
-//! Sends the other members what this node has charged to its rate limits, so that the limits are those of the cluster.
+//! Tells the other members how much of each rate limit this node's callers have used (its *charges*), so that the limits apply to the
+//! cluster as a whole.
 //!
 //! Charges go to each member directly, so they need no leader. They are never repeated: one that arrived twice would count twice.
 
@@ -13,7 +14,7 @@ use super::Runtime;
 use super::message::{self, Message, Reply};
 
 impl Runtime {
-    /// Sends this node's charges to the other members at intervals. Sleeps while no rate limit is set.
+    /// Sends the other members, at intervals, how much of the rate limits this node has used. Sleeps while no rate limit is set.
     pub(crate) async fn run_charges(self: Arc<Self>) {
         let Some(raft) = self.consensus() else { return };
         loop {

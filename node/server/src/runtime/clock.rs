@@ -3,8 +3,8 @@
 //!
 //! No other file of the node reads a clock for the protocol.
 //!
-//! Every order reads cluster time twice, on any thread. So readers take no mutex: they copy from a sequence lock, and spin only if they
-//! meet a store.
+//! Every order reads cluster time twice, on any thread. So readers take no mutex: they copy the value from a sequence lock, and spin only
+//! while a writer is storing a new one.
 
 pub(super) mod keeper;
 #[cfg(feature = "simulation")]
@@ -155,7 +155,7 @@ impl Inner {
             return self.steering.lead(now);
         }
         self.steering.follow(now);
-        // A reading from before the term is outdated: the clock may have been stepped since.
+        // Replace any reading from before this node led. It is outdated, because this node may have set cluster time forward since.
         self.reading = self.steering.has_time().then(|| Reading { stamp: self.steering.at(now), at: now, half_trip: Millis(0) });
     }
 }

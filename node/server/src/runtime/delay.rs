@@ -1,13 +1,15 @@
 //! Measures how long a new request would wait, and decides what the node sheds.
 //!
-//! The delay has two parts. One is the lateness of a timer, which is the wait for a processor. Only its minimum over the last samples
-//! counts, as in RFC 8289: a pause of the process is no overload. The other is the time for the full batches at the Desk. It counts at
-//! once, because confirms wait in the same queue, and a flash can fill it beyond their deadline between two samples.
+//! The delay has two parts. One is how late a timer fires, which measures the wait for a processor. Only its minimum over the last samples
+//! counts, as in RFC 8289, because a single pause of the process is no overload. The other part is the time needed to commit the full
+//! batches that wait at the Desk. That part counts at once, because confirms wait in the same queue, and a burst of orders can fill it
+//! beyond their deadline between two samples.
 //!
 //! * Costly reads of callers without a key are shed first.
-//! * New orders are shed at twice that delay, since no work is lost. They are shed only while a full batch waits. A refusal costs
-//!   half as much as an order, so a node that shed by lateness alone could spend all its time on refusals.
-//! * The other lists are shed at twice the delay for orders.
+//! * New orders are shed at twice the delay at which those reads are, since refusing a new order loses no work. They are shed only while a
+//!   full batch waits. A refusal costs half as much as an order, so a node that shed by timer lateness alone could spend all its time on
+//!   refusals.
+//! * The other lists of orders are shed at twice the delay at which new orders are.
 //! * Confirms and the other steps are never shed by delay.
 //! * Requests that queue up during an election do not count as delay, because orders outlive an election.
 
@@ -140,7 +142,7 @@ mod tests {
         delay
     }
 
-    /// Whether orders and lists are shed after so many equal samples.
+    /// Whether orders, and whether lists, are shed after `samples` samples of this timer `lateness`, with `batches` full batches waiting.
     fn shed_after(delay: &Delay, samples: usize, now: MonotonicTime, lateness: u64, batches: usize) -> [bool; 2] {
         delay.queued(batches * 10 + 9, 10);
         for _ in 0..samples {

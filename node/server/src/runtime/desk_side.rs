@@ -99,8 +99,8 @@ impl Runtime {
         });
     }
 
-    /// Sets the replicated bounds of a batch. After the bootstrap, the configuration can only lower them. Must be called before the node
-    /// has a session, and so before its first proposal.
+    /// Gives the Desk the cluster's limits on the requests and bytes of a batch. After the bootstrap, a node's configuration can only lower
+    /// them. Must be called before the node has a session, and so before its first proposal.
     fn bound_batches(&self) {
         let bounds = |state: &Inventory| (state.params().max_batch_requests as usize, state.params().max_entry_bytes as usize);
         let Some((requests, bytes)) = self.state().filter(|state| state.is_bootstrapped()).map(|state| bounds(&state)) else { return };
@@ -119,7 +119,7 @@ impl Runtime {
         });
     }
 
-    /// Reloads the Desk, at its start and after the state was replaced.
+    /// Makes the Desk and the runtime read the replicated state afresh: at the start, and after a snapshot has replaced the state.
     pub(crate) fn desk_reloaded(&self) {
         self.publish_access();
         self.bound_batches();
@@ -188,8 +188,9 @@ impl Runtime {
     }
 }
 
-/// Whether a batch changed an order or a place. Other nodes may then have to accept what they refuse from their own state. A confirm frees
-/// nothing, and announcing it would double the messages of a lone purchase.
+/// Whether a batch changed an order or a place in a waiting line. Other nodes may then have to accept requests that their own state would
+/// refuse, so the leader announces the commit at once. Confirms are left out: they free no units, and announcing them would double the
+/// messages of a lone purchase.
 fn may_end_refusals(applied: &Applied) -> bool {
     let CommandOutcome::Batch(batch) = &applied.outcome else { return false };
     let BatchResult::Judged(judged) = &batch.result else { return false };

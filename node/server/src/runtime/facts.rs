@@ -24,7 +24,8 @@ impl Runtime {
         self.gate.get_or_init(|| Arc::downgrade(gate));
     }
 
-    /// The facts of the members that answer `within` that time. An older build refuses the message, and is left out too.
+    /// The facts (configuration and machine) of each member that answers `within` the given time. A member of an older build refuses the
+    /// message, and is left out too.
     pub(crate) async fn facts(&self, raft: &RaftNode, within: Duration) -> Vec<(NodeId, NodeFacts)> {
         let mut members = read(raft.inventory()).members().to_vec();
         members.retain(|node| *node != self.config.node);

@@ -1,18 +1,20 @@
 //! Group commit on the leader: batches of several nodes share one append, one sync and one round of messages.
 //!
-//! Each node has one batch in flight. A batch costs every node wake-ups, frames and a sync, whatever its size. So the leader holds batches
-//! that arrive while a group is in flight, until that group is applied. Then it waits for the next batches of the same nodes; without this
-//! second wait, grouping would cost a sixth of the orders. With one connection at each of three nodes, this gives a sixth more orders for
-//! 30 % less processor time. A node that sends alone never waits.
+//! Each node has one batch in flight. A batch costs every node wake-ups, frames and a sync, whatever its size. So the leader logs batches
+//! together, as a *group*, and waits twice to form one. First, it holds batches that arrive while a group is in flight, until that group is
+//! applied. Second, it waits for the next batches of that group's nodes; without this second wait, grouping would cost a sixth of the
+//! orders. With one connection at each of three nodes, grouping gives a sixth more orders for 30 % less processor time. A node that sends
+//! alone never waits.
 //!
 //! The price is that a node may wait for others. The bounds:
 //!
 //! * Each of the two waits ends after [`GROUP_WAIT`](limits::GROUP_WAIT). If the nodes are [busy](limits::GROUP_BUSY_REQUESTS), the first
 //!   may last two syncs longer. Otherwise it would end before a slow sync does, and each batch would queue behind another node's sync.
-//! * The second may last one sync longer, which is what that queue would cost. So a far node does not set the pace of the near ones. No
-//!   wait follows the time of a commit: on a slow network, batches that overlap are faster than groups.
-//! * After a wait without success, the next batches pass without waiting: 1 at first, then twice as many each time, up to
-//!   [`GROUP_PASSES`](limits::GROUP_PASSES). Two full groups in a row reset this. So slow nodes or irregular buyers cost little.
+//! * The second wait may last one sync longer, which is what queueing behind a sync would cost. So a far node does not set the pace of the
+//!   near ones. Neither wait grows with the time of a commit, because on a slow network, batches that overlap are faster than groups.
+//! * After a wait has timed out, the next batches are logged without waiting: 1 at first, then twice as many each time, up to
+//!   [`GROUP_PASSES`](limits::GROUP_PASSES). Two complete groups in a row reset this backoff. So slow nodes or irregular buyers cost
+//!   little.
 //! * A batch of [`GROUP_BYTES`](limits::GROUP_BYTES) or more never waits.
 //!
 //! Consensus drops a queued batch if no quorum has answered the leader within its lease. Its node got the reply `Queued` and would wait
@@ -28,7 +30,7 @@ use tokio::sync::oneshot;
 
 use super::limits;
 
-/// A batch, and the channel that reports that it was queued.
+/// A node's batch of orders on the leader, and the channel that reports whether it was queued for the log.
 #[derive(Debug)]
 pub(super) struct Batch {
     pub(super) node: NodeId,
@@ -36,7 +38,7 @@ pub(super) struct Batch {
     pub(super) queued: oneshot::Sender<Result<(), ProposeError>>,
 }
 
-/// The batches that the leader holds, and what they wait for.
+/// The leader's group commit: the batches that it holds back in order to log them together, and what they wait for.
 #[derive(Debug)]
 pub(super) struct Group<T> {
     held: Vec<(NodeId, T)>,
@@ -46,15 +48,16 @@ pub(super) struct Group<T> {
     answered: Vec<NodeId>,
     /// Number of batches that the next group waits for.
     expected: usize,
-    /// End of the current wait. It moves when a group is logged, and when it is applied.
+    /// When the current wait times out. A new wait begins when a group of batches is logged, and again when that group is applied.
     until: MonotonicTime,
-    /// Number of next batches that pass without waiting.
+    /// How many of the next batches are logged without waiting, because an earlier wait timed out.
     passing: usize,
     /// The value that `passing` gets when the next wait times out. It doubles each time, as a backoff.
     penalty: usize,
     /// Number of batches in the last group.
     last_size: usize,
-    /// Whether a batch that was applied since the last group was logged came from a node that is not busy.
+    /// Whether a batch that was applied since the last group was logged had fewer than `limits::GROUP_BUSY_REQUESTS` requests. Its node
+    /// then counts as not busy, and waits are not extended for slow syncs.
     has_idle_node: bool,
     /// The time that a sync of the leader's log takes.
     sync: Duration,
@@ -87,7 +90,7 @@ impl<T> Group<T> {
     pub(super) fn offer(&mut self, now: MonotonicTime, node: NodeId, batch: T, bytes: usize) -> Vec<T> {
         let has_timed_out = now >= self.until && !self.held.is_empty();
         if now < self.until {
-            // A follower may apply its batch before the leader does.
+            // A node that sends a new batch has applied its last one. A follower may do so before the leader does.
             self.landed(now, node);
         }
         self.answered.retain(|other| *other != node);

@@ -1,4 +1,5 @@
-//! When a leader hands over by itself, so that no election interrupts the sale: before it stops, and when an operator has drained it.
+//! A leader hands the leadership over by itself before it stops, and when an operator has drained it, so that no election interrupts the
+//! sale.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

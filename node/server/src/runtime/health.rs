@@ -1,7 +1,7 @@
 //! Asks every member about itself, for `status` and the console.
 //!
-//! A member answers with the result of the very function behind its `/readyz`. So every reason that makes it unready reaches the operator,
-//! whichever node is asked, and a new reason needs no code here.
+//! A member answers with the result of the same function that serves its `/readyz`. So every reason that makes it unready reaches the
+//! operator, whichever node is asked, and a new reason needs no code here.
 
 use std::time::Duration;
 
@@ -35,7 +35,8 @@ impl Runtime {
             return Heard::Said(self.condition(raft).await);
         }
         let knows_question = || raft.known_level(node) >= Some(Level::L5_REPAIRS);
-        // Every build knows this message, and the handshake of its connection reveals which build the member runs now.
+        // If the member's build may be too old for `Health`, send `Standing` first. Every build knows that message, and the handshake of
+        // its connection reveals which build the member runs now.
         if !knows_question() && self.ask_node(raft, node, &Message::Standing, HEALTH_TIMEOUT).await.is_err() {
             return Heard::Nothing;
         }

@@ -86,7 +86,7 @@ impl Runtime {
         self.policy_wanted.notify_one();
     }
 
-    /// Tells the policy which SKUs the applied entries changed.
+    /// Tells the leader's stock policy, which moves units between pool and slices, which SKUs the applied entries changed.
     pub(crate) fn policy_touched(&self, batch: &[Applied]) {
         if self.leads.load(Ordering::Acquire) {
             let mut policy = locked(&self.policy);
@@ -96,7 +96,7 @@ impl Runtime {
         }
     }
 
-    /// Runs the policy while this node leads.
+    /// While this node leads, runs the stock policy, which moves units between pool and slices, and steers cluster time.
     pub(crate) async fn run_policy(self: Arc<Self>) {
         let mut timekeeper = Timekeeper::new();
         loop {
@@ -115,7 +115,8 @@ impl Runtime {
         let (now, Some(stamp)) = (self.clock.moment(), self.clock.stamp()) else { return Vec::new() };
         let committed = raft.status().committed;
         let state = read(raft.inventory());
-        // A replaced cluster must not expire holds or serve lines: its buyers can confirm nothing, and its successor has the same orders.
+        // A cluster that a restored one has replaced must not expire holds or serve waiting lines: its buyers can confirm nothing, and its
+        // successor has the same orders.
         if !state.is_bootstrapped() || raft.succession().borrow().superseded_by.is_some() {
             return Vec::new();
         }
@@ -126,8 +127,9 @@ impl Runtime {
         actions
     }
 
-    /// Whether the log needs a new stamp. A refusal is final for a client once its stamp is later than the `Apply-Before` of all earlier
-    /// attempts. If nothing sells, no entry would advance the stamp, so the leader logs one `Tick` a second while buyers send requests.
+    /// Whether the leader should log a `Tick` only to advance cluster time in the log. A client can rely on a refusal only once the
+    /// refusal's stamp is later than the `Apply-Before` deadline of all its earlier attempts. If nothing sells, no entry would advance the
+    /// stamp, so the leader logs one `Tick` a second while buyers send requests.
     fn stamp_is_wanted(&self, now: MonotonicTime, age: Millis) -> bool {
         age >= limits::STAMP_AGE && locked(&self.reports).asked.is_some_and(|asked| now.since(asked) <= limits::STAMP_AGE)
     }

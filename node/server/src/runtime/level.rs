@@ -39,7 +39,7 @@ impl Runtime {
         if !view.is_self {
             return Reply::NotLeader(view.leader);
         }
-        // A node that is behind may ask for a level that the cluster has. No member can be too old for it then.
+        // A node that is behind may ask for a level that the cluster has already reached. No member can be too old for that level.
         let is_reached = read(raft.inventory()).level() >= to;
         let behind = if is_reached { Vec::new() } else { self.members_below(raft, to) };
         if !behind.is_empty() {

@@ -6,21 +6,22 @@ use holdfast_inventory::Millis;
 
 /// Maximum number of batches that wait for the proposer, and of dropped batches that wait to be proposed again.
 pub const PROPOSALS_QUEUED: usize = 64;
-/// Longest time that the leader holds a batch while a group is in flight, and again while it waits for the next batches of that group's
-/// nodes.
+/// Group commit: longest time that the leader holds a batch while the previous group of batches is in flight. It waits as long again for
+/// the next batches of that group's nodes.
 pub const GROUP_WAIT: Millis = Millis(4);
-/// A node is busy if its last batch had this many requests. Its next batch then comes soon.
+/// Group commit: a node counts as busy if its last batch had at least this many requests. Its next batch then comes soon.
 pub const GROUP_BUSY_REQUESTS: usize = 4;
-/// While a group of busy nodes is in flight, the wait may be longer by this many syncs.
+/// Group commit: while batches of busy nodes are in flight, the leader may hold new batches longer, by the time of this many disk syncs.
 pub const GROUP_WAIT_SYNCS: u32 = 2;
-/// Upper bound of the time that a slow disk adds to a group's wait. Both waits together stay well below [`PROPOSE_TIMEOUT`].
+/// Group commit: most time that a slow disk adds to each of the leader's two waits for batches. Both waits together stay well below
+/// [`PROPOSE_TIMEOUT`].
 pub const GROUP_DISK_WAIT_AT_MOST: Millis = Millis(100);
-/// A batch of this many bytes or more never waits for a group, which would save little in comparison.
+/// A batch of this many bytes or more is logged at once. Waiting to log it with others would save little compared with its own cost.
 pub const GROUP_BYTES: usize = 8 << 10;
-/// Maximum number of batches that the leader holds.
+/// Maximum number of batches that the leader holds back in order to log them together.
 pub const GROUP_BATCHES: usize = 16;
-/// Maximum number of batches that pass without waiting after failed waits. The first failed wait lets 1 pass, and each further one doubles
-/// the number.
+/// Group commit: maximum number of batches that are logged without waiting after waits have timed out. The first timeout lets 1 batch pass,
+/// and each further timeout doubles the number.
 pub const GROUP_PASSES: usize = 64;
 /// Pause before the leader proposes a batch again that consensus dropped for lack of a majority.
 pub const DROPPED_PAUSE: Duration = Duration::from_millis(20);
@@ -39,11 +40,11 @@ pub const STANDING_TIMEOUT: Duration = Duration::from_millis(500);
 pub const COUNTERS_TIMEOUT: Duration = Duration::from_millis(500);
 /// Pause before the next request to the leader while there is none.
 pub const LEADER_PAUSE: Duration = Duration::from_millis(20);
-/// Shortest time between two reports.
+/// Shortest time between two reports of a node to the leader.
 pub const REPORT_AT_LEAST: Duration = Duration::from_millis(2);
-/// Timeout of one report.
+/// Time that a node waits for the leader's answer to a report.
 pub const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
-/// Longest time that the policy waits until its commands are applied.
+/// Longest time that the leader's stock policy waits until the commands that it has proposed are applied.
 pub const POLICY_TIMEOUT: Duration = Duration::from_secs(1);
 /// Interval at which the leader steers the cluster clock.
 pub const STEER_EVERY: Duration = Duration::from_millis(500);
@@ -51,7 +52,7 @@ pub const STEER_EVERY: Duration = Duration::from_millis(500);
 pub const ALIVE_FOR: Duration = Duration::from_secs(1);
 /// Longest time that a read waits until the node has applied an entry.
 pub const AWAIT_APPLIED: Duration = Duration::from_secs(1);
-/// Longest time that a plain read waits until the entries that its node has received are applied.
+/// Longest time that a read without a read index waits until its node has applied the entries that it has already received.
 pub const AWAIT_NOTICE: Duration = Duration::from_millis(20);
 /// Longest time that an adjustment which removes stock waits for returned units.
 pub const ADJUSTMENT_WAIT: Duration = Duration::from_secs(1);
@@ -65,7 +66,7 @@ pub const UNCOMMITTED_READY_FOR: Millis = Millis(5_000);
 
 /// Interval at which a node without a majority checks for a new cause to log.
 pub const NO_MAJORITY_WARNING_EVERY: Duration = Duration::from_secs(5);
-/// Maximum age of the last stamp in the log while buyers send requests.
+/// While buyers send requests, the leader logs a tick if the last stamp in the log is this old.
 pub const STAMP_AGE: Millis = Millis(1_000);
 /// Longest time that a node spends on handing the leadership over. If it gives up, the others elect a leader once it is silent.
 pub const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
@@ -73,7 +74,7 @@ pub const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
 pub const HAND_OVER_LOOK: Duration = Duration::from_millis(250);
 /// Pause after a drained leader has handed over, or has tried to.
 pub const HAND_OVER_PAUSE: Duration = Duration::from_secs(5);
-/// Interval at which a busy node samples its delay.
+/// Interval at which a busy node samples how long a new request would wait, to decide what it sheds.
 pub const DELAY_LOOK: Millis = Millis(25);
 /// The wait for a processor is estimated as the minimum of this many samples of timer lateness.
 pub const DELAY_SAMPLES: usize = 5;
@@ -87,7 +88,7 @@ pub const SHED_READS_AT_PART: u64 = 8;
 pub const SHED_ORDERS_AT_PART: u64 = 4;
 /// Lists of orders are shed above a delay of `orders.request_ttl_ms` divided by this.
 pub const SHED_LISTS_AT_PART: u64 = 2;
-/// Interval at which a node measures its free disk space, and tells the leader.
+/// Interval at which a node measures its free disk space, and tells the leader whether it is short of space.
 pub const SPACE_LOOK: Duration = Duration::from_millis(250);
 /// A member that is silent for this many [`SPACE_LOOK`] intervals no longer counts as having disk space. A restart or an election takes
 /// less.

@@ -33,13 +33,13 @@ pub(crate) enum Message {
     RaiseLevelBy(Level, Who),
     /// Requests the receiver's counters, for `GET /v1/overview`.
     Counters,
-    /// What the sender has charged to rate limits. Sent to every member, and only at [`Level::L3_ACCESS`] or above.
+    /// How much of the rate limits the sender's callers have used. Sent to every member, and only at [`Level::L3_ACCESS`] or above.
     Charges(Vec<Charge>),
     /// Whether the sender's disk is nearly full. An older build answers [`Reply::Refused`].
     Space { is_short: bool },
-    /// Requests the receiver's condition. Sent only to builds that know [`Level::L5_REPAIRS`].
+    /// Requests the receiver's readiness, gaps and alarms. Sent only to builds that know [`Level::L5_REPAIRS`].
     Health,
-    /// Requests the receiver's set-up. An older build answers [`Reply::Refused`].
+    /// Requests facts about the receiver's configuration and machine. An older build answers [`Reply::Refused`].
     Facts,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct NodeReport {
 pub(crate) struct Refill {
     /// The SKU that needs units.
     pub sku: SkuId,
-    /// Units that would last the node for a while.
+    /// How many units the node would like, to keep selling for a while.
     pub units: u64,
     /// Units for which buyers are waiting.
     pub needed: u64,
@@ -140,7 +140,7 @@ pub(crate) enum Reply {
     Facts(SentFacts),
 }
 
-/// The outcomes that are sent between nodes.
+/// The outcome of a command, as the leader sends it to the node that proposed the command.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum WireOutcome {
     Done,

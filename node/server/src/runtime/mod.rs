@@ -96,7 +96,7 @@ pub struct RuntimeConfig {
     pub data: std::path::PathBuf,
     /// Added to the wall clock, to simulate clock faults in tests.
     pub wall_offset_ms: i64,
-    /// The replicated parameters that the configuration file names, with its values.
+    /// The replicated parameters that the configuration file sets explicitly, each with the file's value.
     pub named_params: Vec<(&'static str, u64)>,
     /// The shortest election timeout. Only reported to operators.
     pub election_timeout: Millis,
@@ -113,11 +113,11 @@ pub struct Runtime {
     /// The applied entries that the Desk is processing. Any thread that calls the Desk may have to deliver some of their answers.
     settling: Mutex<Option<Arc<[Applied]>>>,
     alarm: Alarm,
-    /// Batches for the proposer. The Desk has one in flight, so a short queue is enough.
+    /// The queue of batches for the task that sends them to the leader. The Desk has one batch in flight, so a short queue is enough.
     proposals: mpsc::Sender<Bytes>,
     /// When the batch in flight was first proposed, in microseconds. Zero without a batch in flight.
     proposed_at: AtomicU64,
-    /// Until when the leader counts this node as waiting for commits, in microseconds.
+    /// Until when the leader notifies this node of commits without delay, because it has sent a batch. In microseconds of monotonic time.
     awaits_until: AtomicU64,
     /// The leader's group commit.
     group: Mutex<Group<Batch>>,
@@ -141,7 +141,7 @@ pub struct Runtime {
     space: Mutex<space::Space>,
     /// The function that answers `/readyz`. The HTTP gate supplies it later, because the gate is created after the runtime.
     readiness: OnceLock<Readiness>,
-    /// Weak, because the gate owns the runtime.
+    /// The HTTP gate. The reference is weak, because the gate owns the runtime.
     gate: OnceLock<Weak<Gate<Serving>>>,
     leads: AtomicBool,
     /// Whether the node had a majority at the last check.
@@ -173,7 +173,7 @@ pub struct AppliedReadIndex {
     pub as_of: Stamp,
 }
 
-/// The receivers for [`Runtime::start`].
+/// The receiving ends of the runtime's queues of batches. `Runtime::new` returns them, and [`Runtime::start`] gives them to its tasks.
 pub struct Intake {
     proposals: mpsc::Receiver<Bytes>,
     dropped: mpsc::Receiver<(NodeId, Bytes)>,

@@ -10,7 +10,7 @@ use super::limits;
 #[derive(Debug, Default)]
 pub(crate) struct PeerReports {
     last: BTreeMap<NodeId, PeerReport>,
-    /// Units that each node must return from its slices. The answer to its next report has them.
+    /// Units that each node must return from its slices. The leader sends them in its answer to that node's next report.
     pub(super) returns: BTreeMap<NodeId, BTreeMap<SkuId, u64>>,
     /// When a node last had requests of buyers.
     pub(super) asked: Option<MonotonicTime>,

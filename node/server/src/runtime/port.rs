@@ -27,7 +27,7 @@ pub struct Serving {
 }
 
 impl Serving {
-    /// `None` before [`Runtime::start`].
+    /// Returns `None` if it is called before [`Runtime::start`].
     pub fn new(runtime: &std::sync::Arc<Runtime>) -> Option<Self> {
         Some(Self { runtime: std::sync::Arc::clone(runtime), raft: runtime.consensus()?.clone() })
     }

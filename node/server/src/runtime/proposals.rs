@@ -36,8 +36,8 @@ impl Runtime {
                     let reply = raft.call(leader, body, limits::PROPOSE_TIMEOUT).await;
                     match reply.ok().and_then(|body| message::decode(&body).ok()) {
                         Some(Reply::Queued) => {}
-                        // Not reported to the Desk, which would propose the batch again at once: only another leader may be able to decode
-                        // it.
+                        // Do not report this refusal to the Desk, which would propose the batch again at once. That is useless, because
+                        // only another leader may be able to decode the batch.
                         Some(Reply::Refused(reason)) => {
                             tracing::error!(%leader, reason, "alarm: the leader refuses this node's batch");
                         }
@@ -84,7 +84,7 @@ impl Runtime {
             let dropped = self.dropped.clone();
             // If this queue is full, the batch is lost, and its node proposes it again.
             let result = raft.propose_unwatched(bytes, move |again| drop(dropped.try_send((node, again)))).await;
-            // If the sender no longer waits, its node sees the batch when it applies it, or proposes the batch again.
+            // The sender may have stopped waiting. Its node then sees the batch when it applies it, or proposes the batch again.
             drop(queued.send(result));
         }
     }
@@ -100,7 +100,7 @@ impl Runtime {
             join_all(again.map(async |(node, batch)| {
                 self.metrics.reproposals.increment(1);
                 if self.log_batch(raft, node, batch.clone()).await.is_err() && raft.leader().borrow().is_self {
-                    // If this queue is full, the batch is lost, as above.
+                    // If this queue is full, the batch is lost, and its node proposes it again.
                     drop(self.dropped.try_send((node, batch)));
                 }
             }))
@@ -108,7 +108,7 @@ impl Runtime {
         }
     }
 
-    /// Logs held batches when their wait ends.
+    /// On the leader: logs the batches that were held back for a group commit, when their wait times out.
     pub(super) async fn run_group(self: Arc<Self>) {
         loop {
             self.group_alarm.ring(&self.clock).await;
@@ -123,7 +123,8 @@ impl Runtime {
         }
     }
 
-    /// Records applied batches. Must be called before the Desk, which sends its next batch as soon as the last one is applied.
+    /// Tells the group commit which batches were applied. Must be called before the Desk gets these entries, because the Desk sends its
+    /// next batch as soon as the last one is applied.
     pub(super) fn batches_applied(&self, entries: &[Applied]) {
         let now = self.clock.moment();
         for entry in entries {

@@ -54,8 +54,8 @@ impl Runtime {
     }
 }
 
-/// The link to the leader, if it loses large packets. Read indexes and the command that opens a session pass such a link, but no full
-/// batch.
+/// The link to the leader, if it loses large packets. Small messages, such as read indexes and the command that opens a session, get
+/// through such a link, but a full batch does not.
 pub(super) fn lossy_link_to_leader(raft: &RaftNode) -> Option<BadLink> {
     let leader = raft.leader().borrow().leader?;
     raft.bad_links().into_iter().find(|link| link.node == leader && link.fault == LinkFault::LosesLarge)

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 
 use super::{Runtime, limits};
 
-/// A parameter on which file and cluster disagree.
+/// A replicated parameter whose value in this node's configuration file differs from the cluster's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Differing {
     pub(super) key: &'static str,
@@ -27,7 +27,7 @@ impl Runtime {
         let mut warned = Vec::new();
         loop {
             sleep(limits::SETTINGS_LOOK).await;
-            // A node that replays its log passes through values that no longer hold.
+            // Compare only with a current state: a node that replays its log passes through outdated values.
             let Some(now) = self.has_recent_read_index().then(|| self.state().map(|state| self.differing_settings(&state))).flatten()
             else {
                 continue;

@@ -2,10 +2,11 @@
 //!
 //! Replicas grow alike, so their disks fill together, and a full disk stops its node. A node also stores the orders that others accept, so
 //! it gains nothing by refusing its own. Therefore one node that is short of space only raises an alarm. New orders stop on all nodes when
-//! the cluster could not go on without the short ones. Everything else goes on, so that holds can be paid.
+//! the voters that have space are no longer a majority. All other requests are still served, so that holds can be paid.
 //!
-//! Each node tells the leader whether it is short, and copies what the leader knows. So the next leader begins with the same knowledge.
-//! Nothing of it is in the log: it needs no level, and ends by itself. A member of an older build counts as having room.
+//! Each node tells the leader whether it is short of space, and copies what the leader knows. So the next leader begins with the same
+//! knowledge. None of this is in the Raft log, so it needs no cluster level, and orders resume by themselves when there is space again. A
+//! member of an older build counts as having space.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -102,7 +103,8 @@ impl Runtime {
                     locked(&self.space).disks.look(&members, |node| locked(&self.reports).recent(node, now).is_some());
                 }
                 Ok(Reply::Space(disks)) => locked(&self.space).disks = disks,
-                // A leader of an older build would never say that there is room again.
+                // A leader of an older build refuses the message, and would never report that there is space again. So forget the
+                // shortages.
                 Ok(Reply::Refused(_)) => locked(&self.space).disks = Disks::default(),
                 _ => {}
             }

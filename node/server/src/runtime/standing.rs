@@ -18,8 +18,8 @@ pub(super) fn cluster_id(raft: &RaftNode) -> u128 {
 }
 
 impl Runtime {
-    /// The cluster as this node sees it. Fields that only the leader knows are `None` if it does not answer, except that this node is
-    /// alive.
+    /// The cluster as this node sees it. Fields that only the leader knows are `None` if the leader does not answer. This node always
+    /// reports itself as alive.
     pub(crate) async fn cluster(&self, raft: &RaftNode) -> ClusterView {
         let standings = match self.ask_leader(&Message::Standing, limits::STANDING_TIMEOUT).await {
             Ok(Reply::Standing(standings)) => Some(standings),

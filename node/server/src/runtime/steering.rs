@@ -7,8 +7,8 @@
 //! double speed; if a majority is behind it, at half speed. A correction ends at the median and never overshoots. The price is that cluster
 //! time runs at the wrong speed during a correction.
 //!
-//! **It steps only to a time that a majority of the clocks has reached**, so a wrong minority cannot put it ahead. The leader's own clock
-//!   is one among the others. There are two kinds of steps:
+//! **The clock steps (jumps forward) only to a time that a majority of the wall clocks has reached**, so a wrong minority cannot put it
+//! ahead. The leader's own wall clock counts like any other. There are two kinds of steps:
 //!
 //! * A process starts without cluster time: it knows the last stamp of its log, or none in a new cluster. If it leads before a leader has
 //!   told it the time, it *settles*: it stamps nothing until it has measured a majority and stepped. A hold with an earlier stamp would
@@ -20,11 +20,12 @@
 
 use holdfast_inventory::{Millis, MonotonicTime, Stamp};
 
-/// A smaller difference to the wall clocks is not corrected.
+/// Cluster time is not corrected while it differs from the voters' wall clocks by no more than this.
 const TOLERANCE: Millis = Millis(5);
-/// A larger gap at the start of a term is corrected in one step.
+/// A new leader whose cluster time is further behind the wall clocks than this jumps forward, instead of running at double speed.
 const STEP_ABOVE: Millis = Millis(5_000);
-/// Longest time for which a settling leader that has measured a majority waits for further clocks, if these could change the step.
+/// A leader without cluster time that has measured a majority of the wall clocks waits at most this long for the other clocks, if those
+/// could change the time that it sets.
 const SETTLE_AT_MOST: Millis = Millis(1_000);
 
 /// The cluster clock of one node.
@@ -33,13 +34,14 @@ pub(crate) struct Steering {
     anchor: Stamp,
     anchored: MonotonicTime,
     pace: Pace,
-    /// How long the pace lasts from the anchor. Then the clock runs at normal speed again, so that a correction never overshoots.
+    /// How long `pace` applies, counted from the moment `anchored`. Then the clock runs at normal speed again, so that a correction never
+    /// overshoots.
     paced_for: Millis,
-    /// Whether a step may still be taken in this term.
+    /// Whether the clock may still jump forward in this leader's term.
     may_step: bool,
-    /// Whether the clock shows cluster time: this node has settled it as leader, or has received the time from a leader.
+    /// Whether the clock shows cluster time: this node has set it from the wall clocks as leader, or has received the time from a leader.
     has_time: bool,
-    /// When a settling leader had first measured a majority of the wall clocks.
+    /// When this leader, still without cluster time, had first measured a majority of the wall clocks.
     measured_since: Option<MonotonicTime>,
 }
 
@@ -51,10 +53,10 @@ pub(crate) enum Pace {
     Double,
 }
 
-/// Result of one steering step.
+/// What one call of `Steering::steer` did to the cluster clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Steered {
-    /// The pace was set.
+    /// The clock did not jump, and runs at this speed from now on.
     Paced(Pace),
     /// The clock was set for the first time, and shows cluster time from now on.
     Settled,
@@ -69,9 +71,9 @@ pub(crate) enum Steered {
 /// Bounds on the time that a majority of the voters' wall clocks shows. With an odd number of voters that are all measured, all three
 /// fields equal the median.
 struct Majority {
-    /// A majority shows at least this.
+    /// A majority of the voters' wall clocks shows this time or a later one.
     reached: Stamp,
-    /// A majority shows at most this.
+    /// A majority of the voters' wall clocks shows this time or an earlier one.
     not_passed: Stamp,
     /// The most that `reached` can be once all clocks are measured.
     may_have_reached: Stamp,
@@ -86,8 +88,9 @@ impl Majority {
         Some(Self { reached: walls[walls.len() - 1 - voters / 2], not_passed, may_have_reached: walls[voters.checked_sub(1)? / 2] })
     }
 
-    /// Whether a clock that shows `shown` may still need a step: the clocks that are not measured could form a majority for one, or clocks
-    /// are far behind, as those of machines that have booted and not yet asked their time service.
+    /// Whether a cluster clock that shows `shown` may still have to jump forward. That is so if the unmeasured wall clocks could form a
+    /// majority that is far ahead. It is also so if wall clocks are far behind, like those of machines that have booted and not yet asked
+    /// their time service.
     fn may_need_step(&self, shown: Stamp) -> bool {
         self.not_passed - shown > STEP_ABOVE || shown - self.reached > STEP_ABOVE
     }
@@ -116,7 +119,7 @@ impl Steering {
         self.anchor + Millis(shown)
     }
 
-    /// Records a stamp of the log. The clock is never behind it.
+    /// Advances the clock to the stamp of a log entry, if it is behind that stamp.
     pub(crate) fn saw(&mut self, stamp: Stamp, now: MonotonicTime) {
         if stamp > self.at(now) {
             self.re_anchor(stamp, now);
@@ -148,7 +151,7 @@ impl Steering {
         self.may_step = false;
     }
 
-    /// Steers towards `walls`: the clocks of those of the `voters` that were measured lately.
+    /// Steers the clock towards `walls`, the voters' wall clocks that were measured lately. `voters` counts all voters, measured or not.
     pub(crate) fn steer(&mut self, now: MonotonicTime, walls: &[Stamp], voters: usize) -> Steered {
         let shown = self.at(now);
         self.re_anchor(shown, now);
@@ -173,7 +176,8 @@ impl Steering {
         steered
     }
 
-    /// Sets the clock for the first time. It steps however small the gap is, because this leader has issued no stamp yet.
+    /// Sets the clock for the first time. It jumps to the majority's time however small the gap is, because this leader has issued no stamp
+    /// yet.
     fn settle(&mut self, now: MonotonicTime, majority: &Majority) -> Steered {
         let first = self.anchor.max(majority.reached);
         let is_open = majority.may_have_reached - first > STEP_ABOVE;
@@ -327,7 +331,7 @@ mod tests {
         assert_eq!(clock.steer(at(0), &[Stamp(0), RIGHT, RIGHT], 3), Steered::Stepped(HOUR));
     }
 
-    /// Every way in which the clocks of up to five voters are right, behind, ahead or not measured.
+    /// Tries every combination in which the wall clocks of up to five voters are right, behind, ahead or not measured.
     #[test]
     fn a_wrong_minority_never_puts_time_ahead_and_a_right_majority_gives_the_right_time() {
         const KINDS: [Option<Stamp>; 4] = [Some(RIGHT), Some(LOG), Some(AHEAD), None];

@@ -1,4 +1,5 @@
-//! Stops selling when a restored cluster has replaced this one, and tells the operator when two clusters have met.
+//! Stops selling when a restored cluster has replaced this one. Also raises an alarm when this node has had contact with another cluster of
+//! the same name and secret.
 //!
 //! The node refuses changes as it does during a shutdown, and keeps answering reads: operators may need its orders. Only a restart ends
 //! this state.
@@ -33,7 +34,7 @@ pub(super) fn why_superseded(raft: &RaftNode) -> Option<String> {
     ))
 }
 
-/// The alarm for a recent meeting with another cluster.
+/// The alarm text, if this node has recently had contact with a node of another cluster that has the same name and secret.
 pub(super) fn meeting_alarm(raft: &RaftNode) -> Option<String> {
     let other = raft.other_cluster()?;
     Some(format!(

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 pub(crate) enum Waiter {
     /// The handler of a single request.
     One(oneshot::Sender<Answered>),
-    /// A position in a batch call. Its handler is woken once, by the last answer.
+    /// One request of a batch call, with its position in that call. The call's handler is woken once, by the last answer.
     OfMany(usize, Arc<Many>),
 }
 

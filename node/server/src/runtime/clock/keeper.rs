@@ -13,7 +13,7 @@ use crate::runtime::{Runtime, limits};
 pub(crate) struct Timekeeper {
     looked: Instant,
     was_measured: bool,
-    /// The findings of the last check, each with whether it has been logged.
+    /// What the last check found wrong with the members' wall clocks, each finding with whether it has been logged.
     findings: Vec<(Finding, bool)>,
 }
 
@@ -36,7 +36,7 @@ impl Timekeeper {
     }
 }
 
-/// A wall clock minus cluster time.
+/// How far a wall clock is ahead of cluster time, in milliseconds. Negative if it is behind.
 pub(crate) fn offset_ms(wall: Stamp, cluster: Stamp) -> i64 {
     wall.0.cast_signed().saturating_sub(cluster.0.cast_signed())
 }
@@ -58,7 +58,7 @@ impl Runtime {
         }
     }
 
-    /// Steers the cluster clock.
+    /// Steers cluster time towards the voters' wall clocks, and logs if it was set for the first time or set forward.
     pub(crate) fn steer(&self, raft: &RaftNode) -> Steered {
         let voters: Vec<Option<Stamp>> = self.measure(raft).into_iter().filter_map(|(_, votes, wall)| votes.then_some(wall)).collect();
         let steered = self.clock.steer(&voters.iter().flatten().copied().collect::<Vec<_>>(), voters.len());
