@@ -19,7 +19,7 @@ use crate::limits::{ASIDE_COPY_BYTES, SNAPSHOT_SPARE_BYTES};
 use crate::{DataDir, OpenError};
 
 const ORDERS: &str = "orders";
-/// The file in a set-aside directory that says what was dropped.
+/// The name of the note that is stored with the preserved files of a damaged order log. It says what was dropped.
 const NOTE: &str = "why.txt";
 
 /// The kind of damage found in the order log's database file. Damage does not always lose history.
@@ -32,7 +32,8 @@ pub enum OrderDamage {
 }
 
 impl OrderDamage {
-    /// The directory name of the copy, until the starting node has decided whether history was lost.
+    /// The directory name for the copy of a database with this kind of damage. The copy keeps this name until the starting node has decided
+    /// whether history was lost.
     fn name(self) -> &'static str {
         match self {
             Self::Cut => "orders.suspect-cut",
@@ -52,7 +53,8 @@ impl DataDir {
             if earlier == OrderDamage::Holes || !self.orders_have_holes()? {
                 return Ok(Some(earlier));
             }
-            // The damage has grown from a cut to holes since the earlier start made the copy.
+            // An earlier start copied the database because its end was cut off. Now items may be gone anywhere in it, so rename the copy to
+            // record the worse kind of damage.
             let holes = self.path().join(OrderDamage::Holes.name());
             fs::rename(self.suspect(), &holes).and_then(|()| sync(self.path())).map_err(OpenError::io(holes))?;
             return Ok(Some(OrderDamage::Holes));
@@ -68,7 +70,7 @@ impl DataDir {
         Ok(Some(kind))
     }
 
-    /// The damage for which a start has made a copy, without deciding yet whether history was lost.
+    /// The kind of damage for which a starting node has copied the database, if the node has not yet decided whether history was lost.
     fn unjudged(&self) -> Option<OrderDamage> {
         [OrderDamage::Holes, OrderDamage::Cut].into_iter().find(|kind| self.path().join(kind.name()).exists())
     }
@@ -79,13 +81,13 @@ impl DataDir {
         database_path(&orders, CatalogV1::read(&orders).map_or(0, |catalog| catalog.open))
     }
 
-    /// The directory of the copy, which need not exist.
+    /// The directory for the copy that `suspect_orders` makes of a damaged database. It need not exist.
     fn suspect(&self) -> PathBuf {
         self.path().join(self.unjudged().unwrap_or(OrderDamage::Holes).name())
     }
 
-    /// Whether opening the order log would leave [holes](OrderDamage::Holes) in it, or an interrupted start has already left some. Changes
-    /// nothing.
+    /// Whether opening the order log would silently lose items anywhere in it ([holes](OrderDamage::Holes)), or an interrupted start has
+    /// already done so. Changes nothing.
     pub fn orders_have_holes(&self) -> Result<bool, OpenError> {
         if self.unjudged() == Some(OrderDamage::Holes) {
             return Ok(true);
@@ -94,21 +96,22 @@ impl DataDir {
         Ok(segments::find_damage(&orders).map_err(OpenError::io(&orders))?.is_some_and(|damage| damage.leaves_holes))
     }
 
-    /// Removes the copy of an order log that has lost nothing.
+    /// Removes the copy that `suspect_orders` made. Call it when the damage turns out to have lost no history.
     pub fn clear_orders(&self) -> Result<(), OpenError> {
         let suspect = self.suspect();
         fs::remove_dir_all(&suspect).map_err(OpenError::io(suspect))
     }
 
-    /// Moves the damaged open database into the directory of its copy, so that the next opening starts an empty database. The order log
-    /// must be closed.
+    /// Moves the damaged database into the directory of the copy that `suspect_orders` made, so that the next opening starts an empty
+    /// database. The order log must be closed.
     pub fn discard_orders(&self) -> Result<(), OpenError> {
         let (orders, suspect) = (self.open_database(), self.suspect());
         let moved = fs::rename(&orders, free_name(&suspect.join(ORDERS))).and_then(|()| make_dir(&orders));
         moved.and_then(|()| sync(&self.path().join(ORDERS))).and_then(|()| sync(self.path())).map_err(OpenError::io(orders))
     }
 
-    /// Keeps the copy, if there is one, with a note of `why` history was dropped. Returns its directory.
+    /// Keeps the copy that `suspect_orders` made, if there is one, for an operator to inspect. Adds a note of `why` history was dropped,
+    /// and returns the directory.
     pub fn set_orders_aside(&self, why: &str) -> Result<PathBuf, OpenError> {
         let (suspect, aside) = (self.suspect(), free_name(&self.path().join(ORDERS)));
         if !cfg!(feature = "simulation") {
@@ -139,7 +142,7 @@ pub(super) fn keep_layer(dir: &Path, number: u64, why: &str) -> io::Result<()> {
     sync_dir(&aside).and_then(|()| dir.parent().map_or(Ok(()), sync_dir))
 }
 
-/// Why `name` was set aside in the data directory `data`, if it has a note. Blocks.
+/// Reads the reason why the damaged files in `name`, within the data directory `data`, were set aside. None if they have no note. Blocks.
 pub fn why_set_aside(data: &Path, name: &str) -> Option<String> {
     fs::read_to_string(data.join(name).join(NOTE)).ok()?.lines().next().map(str::to_owned)
 }

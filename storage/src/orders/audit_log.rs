@@ -50,7 +50,8 @@ impl OrderCore {
         Ok((!audit_entries.is_empty() || from == self.begin()).then_some(audit_entries))
     }
 
-    /// The log position after the last missing range that lies before `end` and is not `lost`. Without such a range, the start of history.
+    /// Where the gapless history that leads up to `end` begins: after the last missing range before `end`, or else at the start of history.
+    /// Ranges that the caller has declared `lost` do not count as gaps.
     fn known_from(&self, end: LogPosition, lost: &[Missing]) -> LogPosition {
         let memtable = self.memtable();
         let missing = memtable.missing.iter().rev().find(|range| range.meets(FIRST, end) && !range.is_within(lost));

@@ -33,8 +33,8 @@ impl PageBlock {
         self.next.unwrap_or((LogIndex(self.through.0.saturating_add(1)), 0))
     }
 
-    /// The items to store for the block's pages from `begin` on, with erased texts masked. Their statuses are stored in addition to those
-    /// of later events: readers take the newest status, and an order's history needs all of them.
+    /// The items to store for the block's pages from `begin` on, with erased texts removed. The status changes in these pages are stored
+    /// even if the log already has newer ones: readers take the newest status, and an order's history needs all of them.
     fn puts(&self, begin: LogPosition, erased: &ErasedOrders) -> io::Result<Puts> {
         let (mut puts, mut from) = (Puts::default(), self.from);
         for (place, value) in &self.pages {
@@ -70,7 +70,8 @@ impl Memtable {
         self.trim_missing();
     }
 
-    /// Adds ranges that the open database has [recorded](super::packer::Packer::lose) as missing.
+    /// Adds ranges that a damaged layer has lost to the missing ranges in memory. The caller has already
+    /// [recorded](super::packer::Packer::lose) them on disk.
     pub(crate) fn lose(&mut self, lost: &[Missing]) {
         for range in lost {
             add_missing(&mut self.missing, *range);
@@ -133,7 +134,8 @@ impl OrderCore {
             let mut puts = block.puts(from, &erased)?;
             let keys = puts.take_keys();
             let mut memtable = self.wait_for_room()?;
-            // Mask again if an erasure arrived meanwhile: its scrub may already have started, and would miss these pages.
+            // If an erasure arrived meanwhile, loop and remove the erased texts from the block again. The scrub for that erasure may
+            // already have started, and would miss these pages.
             if self.erased().version() == erased.version() && memtable.begin <= from.0 {
                 memtable.put_all(puts, keys);
                 break (memtable, from);

@@ -29,15 +29,15 @@ const VOLUME_SUFFIX: &str = ".volume";
 /// The content of the file `catalog`. The serialized layout is frozen: never add a field.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct CatalogV1 {
-    /// The number of the open database.
+    /// The number of the database that is being written.
     pub(crate) open: u64,
     pub(crate) closed: Vec<ClosedV1>,
     pub(crate) volumes: Vec<(u64, Span)>,
-    /// See [`Layers::lost`].
+    /// The ranges of history that damage has destroyed since the open database was created. See [`Layers::lost`].
     pub(crate) lost: Vec<Missing>,
-    /// See [`Layers::discarded`].
+    /// The numbers of recently dropped damaged layers, each with a description of the damage. See [`Layers::discarded`].
     pub(crate) discarded: Vec<(u64, String)>,
-    /// See [`Layers::begin`].
+    /// The layers that end before this entry were dropped as old history. See [`Layers::begin`].
     pub(crate) begin: LogIndex,
 }
 
@@ -83,7 +83,8 @@ impl CatalogV1 {
         file_in(dir).write(&codec::encode(self))
     }
 
-    /// Sets the discarded layers aside, and durably removes all other layers that this catalog does not name.
+    /// Moves the files of the damaged layers in `discarded` aside for inspection, and durably removes all other layers that this catalog
+    /// does not name.
     pub(crate) fn remove_others(&self, dir: &Path) -> io::Result<()> {
         let mut named: Vec<u64> =
             self.closed.iter().map(|closed| closed.number).chain(self.volumes.iter().map(|(number, _)| *number)).collect();

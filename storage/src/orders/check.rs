@@ -49,9 +49,9 @@ impl OrderCore {
 }
 
 impl Check<'_> {
-    /// Fails with `InvalidData` if an item can't be read, a SKU mark names a page without an order of that SKU, or a written page lacks a
-    /// mark. The index keys of partial returns, options, references and audit entries are checked in the same way. A key may be stored in
-    /// several forms at once, so every count includes the duplicates.
+    /// Checks the whole database. Fails with `InvalidData` if an item can't be read, or if an index and the pages disagree: an index key
+    /// has no matching event, or an event in a completely written page has no index key. This covers the indexes of SKUs, partial returns,
+    /// options, references and audit entries. A key may be stored in several forms at once, so every count includes the duplicates.
     fn all(&self) -> io::Result<()> {
         packs::check(&self.items.engine)?;
         self.items.runs.check(&self.items.engine)?;
@@ -68,7 +68,7 @@ impl Check<'_> {
         statuses::check(self.items)
     }
 
-    /// The first log position at or after `from` at which a page or a list of SKU marks begins.
+    /// The first log position at or after `from` at which a page or a list of SKU marks (a part of the index by SKU) begins.
     fn first_page_or_list(&self, from: LogPosition) -> io::Result<Option<LogPosition>> {
         let page = self.items.first_in(&page_key(from), ALL_PAGES.1)?;
         let list = self.items.first_in(&mark_lists_from(from), ALL_MARK_LISTS.1)?;
@@ -77,8 +77,8 @@ impl Check<'_> {
         Ok(page.into_iter().chain(list).min())
     }
 
-    /// Checks the SKU marks of one region. Returns the number of its single marks, and adds the number of its events' index keys to
-    /// `indexed`.
+    /// Checks that the pages in `from..end`, one region of `MARK_REGION` entries, agree with the index by SKU and have their other index
+    /// keys. Returns how many SKU marks of these pages are stored as separate keys, and adds the number of the other keys to `indexed`.
     fn check_region(&self, from: LogPosition, end: LogPosition, indexed: &mut u64) -> io::Result<u64> {
         let (mut marks_of_pages, mut next) = (Vec::new(), page_key(from));
         while let Some((key, value)) = self.items.first_in(&next, &page_key(end))? {
@@ -108,7 +108,8 @@ impl Check<'_> {
         Ok(singles)
     }
 
-    /// Checks that there are no single marks besides the `known` ones. Counting them is enough, and no page is read a second time.
+    /// Checks that the index by SKU has no stray key. `known` is the number of its keys that were found through their pages. Comparing the
+    /// total with that number is enough, so no page is read a second time.
     fn check_single_marks(&self, known: u64) -> io::Result<()> {
         if self.count(ALL_SINGLE_MARKS, |key| sku_of(key).map(|_| true))? != known {
             return Err(damaged("a SKU's mark names a page without an order of it"));
@@ -116,7 +117,8 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Checks that there are no keys of partial returns, options, references and audit entries besides the `known` ones.
+    /// Checks that the indexes of partial returns, options, references and audit entries have no stray key. `known` is the number of their
+    /// keys that were found through their pages.
     fn check_index(&self, known: u64) -> io::Result<()> {
         let all = INDEXED.into_iter().map(|range| self.count(range, |_| Ok(true))).sum::<io::Result<u64>>()?;
         if all != known && all != known + self.masked_keys()? {
@@ -125,9 +127,9 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Counts the index keys that can no longer be derived from their stored page, because the page was masked. A masked event has lost
-    /// its reference, or has only seats where it also had a payment. This happens after a scrub, and when a page is written again after a
-    /// crash and its order was erased in the meantime.
+    /// Counts the index keys that can no longer be derived from their stored page, because erased texts were removed from the page. Such an
+    /// event has lost its reference, or has only seats where it also had a payment. This happens after a scrub, and when a page is written
+    /// again after a crash and its order was erased in the meantime.
     fn masked_keys(&self) -> io::Result<u64> {
         let references = self.count(ALL_REFERENCES, |key| {
             let options = self.stored_event(after(place_of(key)?))?.and_then(|event| event.options());
@@ -187,7 +189,7 @@ mod tests {
     use crate::orders::pages::puts_of;
     use crate::{DataDir, OpenMode, OrderLog};
 
-    /// An entry that accepts an order of each of `skus`.
+    /// The events of an entry that accepts one order for each of the SKUs `0..skus`.
     fn entry(index: u64, skus: u32) -> Vec<Event> {
         let accepted = |sku: u32| {
             let position = u16::try_from(sku).unwrap();
@@ -205,7 +207,8 @@ mod tests {
         data.orders().unwrap()
     }
 
-    /// Checks a log with entry 1, after `put` has added items that the writer did not write.
+    /// Runs the check on a log into which `put` has injected items, bypassing the writer. The log has entry 1, with orders of `skus` SKUs,
+    /// and entry 3. Entry 2 is missing.
     fn checked(skus: u32, put: impl FnOnce(&mut Vec<Put>)) -> io::Result<()> {
         let root = tempfile::tempdir().unwrap();
         let log = open(root.path());

@@ -43,20 +43,20 @@ pub(crate) struct OrderCore {
     /// Lets the watchdog ask the open database for its progress and its errors.
     watched: Arc<Mutex<EngineFault>>,
     memtable: Mutex<Memtable>,
-    /// The erased orders. Their texts are masked in every read.
+    /// The erased orders. Every read removes their texts from its result.
     pub(crate) erased: RwLock<ErasedOrders>,
-    /// Wakes the writer.
+    /// Wakes the writer thread when the memtable has work for it.
     pub(crate) filled: Bell,
-    /// Wakes threads that wait for room or for a sync.
+    /// Wakes threads that wait for free space in the memtable, or for a sync.
     pub(crate) progress: Condvar,
-    /// Wakes the sealer when the log is closed.
+    /// Wakes the sealer thread, which moves history into volumes, when the log is closed.
     pub(crate) closing: Condvar,
     pub(crate) was_reset: bool,
     /// A description of each damaged layer that was set aside when the log was opened.
     pub(crate) losses: Vec<String>,
     /// The first damage that a read found and that cannot be attributed to one layer.
     pub(crate) stray_damage: OnceLock<String>,
-    /// Why the sealer's last step failed.
+    /// The error of the latest attempt to move history into volumes, if it failed.
     seal_error: Mutex<Option<String>>,
     _lock: Arc<DirLock>,
 }
@@ -122,7 +122,7 @@ impl OrderCore {
         locked(&self.sealer)
     }
 
-    /// Takes the sealer's next step. Returns whether there was one.
+    /// Takes the next step of moving history into volumes (see `sealer.rs`). Returns false if there was nothing to do.
     pub(crate) fn seal(&self) -> io::Result<bool> {
         let mut sealer = self.sealer();
         let step = catch_unwind(AssertUnwindSafe(|| sealer.step(self))).unwrap_or_else(|_| Err(io::Error::other("the sealer panicked")));
@@ -145,7 +145,7 @@ impl OrderCore {
         locked(&self.memtable)
     }
 
-    /// Locks the packer. The writer's thread cannot write while another thread holds this lock.
+    /// Locks the writer's state. The writer thread cannot write while another thread holds this lock.
     pub(crate) fn packer(&self) -> MutexGuard<'_, Packer> {
         locked(&self.packer)
     }
@@ -167,7 +167,7 @@ impl OrderCore {
         self.progress.wait_timeout(memtable, look).unwrap_or_else(PoisonError::into_inner).0
     }
 
-    /// Writes a round directly instead of waiting: in a simulation the writer's task can't run while this thread blocks.
+    /// Writes the unwritten items on this thread instead of waiting: in a simulation the writer's task can't run while this thread blocks.
     #[cfg(feature = "simulation")]
     pub(crate) fn wait_for_progress<'a>(&'a self, memtable: MutexGuard<'a, Memtable>) -> MutexGuard<'a, Memtable> {
         drop(memtable);
@@ -175,7 +175,7 @@ impl OrderCore {
         self.memtable()
     }
 
-    /// Waits until the memtable is within its limit.
+    /// Waits until the unwritten items in the memtable are within their size limit, and returns the locked memtable.
     pub(crate) fn wait_for_room(&self) -> io::Result<MutexGuard<'_, Memtable>> {
         let mut memtable = self.memtable();
         while !memtable.has_room() {

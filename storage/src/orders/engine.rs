@@ -11,7 +11,7 @@
 //! * After an opening, one of the first writes takes a time that grows with the square of the file's size. The watchdog allows for it.
 //! * A write error in that pool may never reach the thread that waits in `flush`. So the watchdog asks [`EngineFault`] for it.
 //!
-//! A commit costs twice that of a plain file, but no response to a client waits for a commit here.
+//! A commit to sled costs twice as much as a commit to a plain file, but no response to a client waits for a commit here.
 
 use std::fs::{DirBuilder, File, Permissions};
 use std::io;
@@ -36,7 +36,7 @@ pub(crate) type Slice = sled::IVec;
 /// One open database with one tree. Batches of one writer thread are applied in order, and survive a crash in order.
 pub(crate) struct Engine {
     db: Arc<sled::Db>,
-    /// Dropped after `db`.
+    /// Closes the database. It must be dropped after `db`, so that it holds the last reference.
     _closing: Closing,
     fault: EngineFault,
     file: File,
@@ -98,7 +98,7 @@ impl Engine {
         Self::open_with(dir, syncer, Some(ENGINE_FLUSH_EVERY_MS))
     }
 
-    /// Opens a database that is only read. Without its thread that collects garbage, sled writes nothing.
+    /// Opens a database that will only be read. sled's garbage collection thread is not started, so sled writes nothing.
     pub(crate) fn open_closed(dir: &Path, syncer: Arc<dyn Syncer>) -> io::Result<Self> {
         Self::open_with(dir, syncer, None)
     }
@@ -180,8 +180,8 @@ fn open_db(dir: &Path, flush_every_ms: Option<u64>) -> io::Result<(sled::Db, Eng
     let fault =
         EngineFault { config: config.clone(), batches: Arc::default(), grace: Duration::from_millis(ENGINE_SCAN_MS * gigabytes.pow(2)) };
     let db = within("order-opener", Duration::from_millis(ENGINE_OPEN_MS * (1 + gigabytes)), move || {
-        // sled starts its flusher and the threads of its pool here, and they inherit the priority of this one. The recovery of a large
-        // file keeps the normal priority: on a busy machine it would take ten times as long.
+        // sled starts its flusher and its thread pool here, and they inherit this thread's priority. Lower it only for a file below 1 GiB:
+        // at a low priority, recovering a large file on a busy machine would take ten times as long.
         if gigabytes == 0 {
             lower_priority();
         }

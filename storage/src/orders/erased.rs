@@ -33,10 +33,12 @@ pub struct BuyerOrders {
 }
 
 impl OrderLog {
-    /// Masks the `erased` orders from now on, and [drops](super::retention) the history that the set declares dropped. A set older than
-    /// the current one changes nothing. The log does not store the set: pass it again after each opening.
+    /// Hides the texts of the `erased` orders in all reads from now on, and [drops](super::retention) the history before
+    /// `erased.dropped_before()`. A set older than the current one changes nothing. The log does not store the set: pass it again after
+    /// each opening.
     pub fn erase(&self, erased: &ErasedOrders) {
-        // Drop history before masking, so that no reader finds a dropped order and mistakes it for an erased one.
+        // Drop history first. `erased` also hides the texts of dropped orders, so a reader could otherwise still find a dropped order and
+        // mistake it for an erased one.
         self.core().memtable().begin_at(erased.dropped_before());
         self.core().filled.notify_one();
         let mut known = self.core().erased.write().unwrap_or_else(PoisonError::into_inner);
@@ -104,7 +106,7 @@ impl OrderCore {
         self.erased.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Reads a stored page, and masks it.
+    /// Decodes a stored page, and removes the texts of erased orders from its events.
     pub(crate) fn page(&self, key: &[u8], value: &[u8]) -> io::Result<Page> {
         let mut page = Page::read_raw(key, value)?;
         mask_all(&mut page.events, &self.erased());
@@ -127,7 +129,8 @@ pub(crate) fn masked_events<'a>(events: &'a [Event], erased: &ErasedOrders) -> C
     events
 }
 
-/// Decodes and masks a page. Returns the page and its new encoded value. Masking changes neither the key nor the positions of the events.
+/// Decodes a page and removes the texts of erased orders from it. Returns the page and its new encoded value. The page's key and the
+/// positions of its events do not change.
 pub(crate) fn masked_page<'a>(key: &[u8], value: &'a [u8], erased: &ErasedOrders) -> io::Result<(Page, Cow<'a, [u8]>)> {
     let mut page = Page::read_raw(key, value)?;
     let value = if mask_all(&mut page.events, erased) { Cow::Owned(page.value()) } else { Cow::Borrowed(value) };

@@ -1,4 +1,4 @@
-//! A blocked Bloom filter. It shows, without a disk read, that a run or a volume has no key with a given hash.
+//! A blocked Bloom filter. It shows, without a disk read, that a volume or a run (see `runs.rs`) has no key with a given hash.
 //!
 //! Each hash sets eight bits within one block of 32 bytes. The high half of the hash picks the block. The lowest 40 bits of the hash pick
 //! one bit in each eighth of the block, using five bits for each.
@@ -29,7 +29,7 @@ impl Filter {
         filter
     }
 
-    /// `InvalidData` unless the bytes are whole blocks.
+    /// Wraps the stored bytes of a filter. Fails with `InvalidData` unless they are one or more whole blocks.
     pub(crate) fn from_bytes(bytes: Vec<u8>) -> io::Result<Self> {
         let is_whole = !bytes.is_empty() && bytes.len().is_multiple_of(BLOCK_BYTES);
         if is_whole { Ok(Self(bytes.into())) } else { Err(damaged("a filter is incomplete")) }
@@ -52,7 +52,7 @@ impl Filter {
         })
     }
 
-    /// The database items that store this filter for the run `run`.
+    /// The database items that store this filter, in pieces. `run` is the number of the run of hashed keys that the filter describes.
     pub(crate) fn puts(&self, run: u32) -> impl Iterator<Item = Put> {
         let whole = u32::try_from(self.0.len()).unwrap_or(u32::MAX).to_le_bytes();
         (0..).zip(self.0.chunks(PACK_BYTES)).map(move |(piece, bytes)| {

@@ -22,7 +22,8 @@ pub(crate) struct Health {
 #[error("{0}")]
 struct Marked(io::Error);
 
-/// Whether a read of the order log failed because history is damaged. The store then still works; after any other error it is poisoned.
+/// Whether a read of the order log failed because history is damaged. The store then still works. Any other read error makes the store fail
+/// permanently (poisons it).
 pub fn is_damage(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof) || Errno::from_io_error(error) == Some(Errno::IO)
 }
@@ -55,7 +56,7 @@ impl Health {
         self.damage.get().map(String::as_str)
     }
 
-    /// The ranges that the sealer could not read.
+    /// The ranges of history that could not be read when this layer was copied into new volumes.
     pub(crate) fn lost(&self) -> Vec<Missing> {
         self.lost.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

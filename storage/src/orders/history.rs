@@ -51,8 +51,8 @@ impl OrderCore {
         Ok(reached.filter(|reached| *reached >= end).map(|_| events))
     }
 
-    /// Visits the pages from `from` on, masked by `erased`. Stops before a page that would exceed `max_bytes`, begins at or after `end`,
-    /// or is missing. Returns the log position at which it stopped; none if `from` itself is missing.
+    /// Visits the pages from `from` on, without the texts of the `erased` orders. Stops before a page that would exceed `max_bytes`, begins
+    /// at or after `end`, or is missing. Returns the log position at which it stopped; none if `from` itself is missing.
     pub(crate) fn walk(
         &self,
         from: LogPosition,

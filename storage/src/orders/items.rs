@@ -1,4 +1,5 @@
-//! Reads the items of one database, whichever form they are stored in: open keys, packs, runs, or plain items of the engine.
+//! Reads the items of one database, in whichever of these forms they are stored: keys that wait in memory (`open_keys.rs`), packs, runs of
+//! hashed keys (`runs.rs`), or plain items, which are stored directly in sled.
 //!
 //! A key moves between forms only in that order, and leaves one form only after it is in the next. So every read searches the forms in
 //! that order, and misses no key. An item may be in several forms at once; the first copy found wins. All keys of a requested range must
@@ -28,14 +29,14 @@ impl Items {
         Self { number, health: Health::default(), open: OpenKeys::default(), runs: Runs::default(), engine }
     }
 
-    /// The first item in `from..to`. Runs are not searched.
+    /// The first item in `from..to`. Hashed keys (of buyers and references) that have moved into runs are not found: use `Hashed` for them.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let open = self.open.first_in(from, to).map(|key| (key, Slice::default()));
         let packed = if is_packed(from) { packs::first_in(&self.engine, from, to)? } else { None };
         Ok(first_of([open, packed, self.engine.range(from, to).next().transpose()?.map(owned)]))
     }
 
-    /// The last item in `from..to`. Runs are not searched.
+    /// The last item in `from..to`. Hashed keys (of buyers and references) that have moved into runs are not found: use `Hashed` for them.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let open = self.open.last_in(from, to).map(|key| (key, Slice::default()));
         let packed = if is_packed(from) { packs::last_in(&self.engine, from, to)? } else { None };
@@ -56,7 +57,8 @@ impl Items {
         self.engine.range(from, to).try_for_each(|item| item.and_then(|(key, value)| visit(&key, &value)))
     }
 
-    /// Visits the packed and the plain items in `from..to`, in order and each once.
+    /// Visits the items in `from..to` in key order, whether they are in a pack or stored directly in sled. An item that is stored in both
+    /// ways is visited once.
     pub(crate) fn each_in_order(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
         let mut plain = self.engine.range(from, to).peekable();
         packs::each_in(&self.engine, from, to, |key, value| {
@@ -82,7 +84,7 @@ fn owned((key, value): (Slice, Slice)) -> Put {
     (key.to_vec(), value)
 }
 
-/// Stores plain items, in small batches.
+/// Stores items directly in the database, without packing them, in small batches.
 pub(crate) fn put_all(engine: &Engine, puts: impl IntoIterator<Item = Put>) -> io::Result<()> {
     let (mut puts, mut batch) = (puts.into_iter().peekable(), Batch::default());
     while let Some((key, value)) = puts.next() {

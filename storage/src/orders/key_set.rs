@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use crate::limits::KEY_LISTS_MERGED;
 
-/// Length of the longest key, which is the key of a status change to held.
+/// Length of the longest key. That is the key which records that an order's status changed to `Held`.
 const KEY_BYTES: usize = 41;
 
 /// A key of the order log, stored inline without an allocation. It sorts like its bytes.
@@ -99,7 +99,7 @@ impl KeyList {
         if rest.first().is_some_and(|key| **key < *to) { &rest[..rest.partition_point(|key| **key < *to)] } else { &[] }
     }
 
-    /// Lists of one size class are merged with each other.
+    /// The list's order of magnitude: the logarithm of its length. Lists of the same size class are merged with each other.
     fn size_class(&self) -> u32 {
         self.len().max(1).ilog(KEY_LISTS_MERGED)
     }
@@ -113,7 +113,8 @@ impl Deref for KeyList {
     }
 }
 
-/// A set of keys. It has fewer than [`KEY_LISTS_MERGED`] lists for each size class, and a key may be in several. Clones share the lists.
+/// A set of keys, kept as sorted lists. It has fewer than [`KEY_LISTS_MERGED`] lists of similar length (of one `size_class`), and a key may
+/// be in several lists. Clones share the lists.
 #[derive(Clone, Default)]
 pub(crate) struct KeySet(Vec<KeyList>);
 
@@ -143,7 +144,7 @@ impl KeySet {
         KeyList::merged(&self.0)
     }
 
-    /// The keys in `from..to`, list by list.
+    /// The keys in `from..to`, as one sorted slice for each of the set's lists.
     pub(crate) fn ranges<'a>(&'a self, from: &[u8], to: &[u8]) -> impl Iterator<Item = &'a [Key]> {
         self.0.iter().map(move |list| list.range(from, to))
     }

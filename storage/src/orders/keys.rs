@@ -1,4 +1,5 @@
-//! Keys of the order log: a letter and big-endian integers.
+//! Keys of the order log. Each key is a letter, which names its kind, followed by big-endian integers. The parent module explains the
+//! terms.
 //!
 //! | key | value |
 //! |---|---|
@@ -16,7 +17,8 @@
 //! | `M` `S` | the number of SKUs at the end of each missing range |
 //! | `M` `C` | the entry up to which no text of an erased order is in the database |
 //!
-//! From level 11 on, new items of the letters `E K N O P T U` are in packs, and none of `S` is written:
+//! From level 11 on, new items whose keys begin with one of `E K N O P T U` are stored in packs, and no `S` item is written. These keys are
+//! added:
 //!
 //! | key | value |
 //! |---|---|
@@ -28,9 +30,9 @@
 //! | `M` `L` | from level 12 on: the ranges that other layers have lost, and that `MG` already includes |
 //! | `M` `B` | from level 12 on: the first entry that is not dropped |
 //!
-//! A round of plain items is written in key order. So a key that points to a page must begin with a letter after `E`, or a crash could
-//! leave the key without its page. A key that contains a text of an order, or a hash of one, must end with the log position of that order,
-//! and `scrub` must drop it.
+//! Below level 11, the writer stores the items of one round (one write of many entries) in key order. So a key that points to a page must
+//! begin with a letter after `E`, or a crash could leave the key without its page. A key that contains a text of an order, or a hash of
+//! one, must end with the log position of that order, and `scrub` must drop it.
 
 use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, codec, reference_hash};
 use serde::Serialize;
@@ -53,7 +55,7 @@ pub(crate) const BEGIN_KEY: &[u8] = b"MB";
 pub(crate) const LOSSES_KEY: &[u8] = b"ML";
 pub(crate) const INDEXED_KEY: &[u8] = b"MI";
 
-/// Length of the prefix (the letter `U` and the run's number) that a key gets in a run.
+/// Length of the prefix that a key gets when it is stored in a run (see `runs.rs`): the letter `U` and the run's number.
 pub(crate) const RUN_BYTES: usize = 5;
 
 const PLACE_BYTES: usize = 10;
@@ -72,12 +74,13 @@ pub(crate) fn is_packed(key: &[u8]) -> bool {
     matches!(key, [b'E' | b'K' | b'N' | b'O' | b'P' | b'T', ..])
 }
 
-/// Whether the key holds the hash of a buyer or a reference. Such keys are stored in runs.
+/// Whether the key holds the hash of a buyer or a reference. Such keys are stored in separate sorted sequences of packs (see `runs.rs`).
 pub(crate) fn is_hashed(key: &[u8]) -> bool {
     matches!(key, [b'B' | b'R', ..])
 }
 
-/// Whether the key waits in memory as an open key before it goes into a pack or a run.
+/// Whether the writer keeps this kind of key in memory for a while before it packs it (see `open_keys.rs`). That applies to hashed keys,
+/// and to all packed keys except those of pages.
 pub(crate) fn is_open(key: &[u8]) -> bool {
     is_hashed(key) || (is_packed(key) && !key.starts_with(ALL_PAGES.0))
 }
@@ -112,7 +115,7 @@ pub(crate) fn status_in(key: &[u8]) -> std::io::Result<(OrderRef, StatusV1)> {
     later_in(places).map(|(order, at)| (order, StatusV1 { at, status }))
 }
 
-/// The key range of the status changes of a group of orders.
+/// The key range of the status changes (`T` keys) of the group of neighbouring orders whose first order is `group`.
 pub(crate) fn changes_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     [group, next_group(group)].map(|order| key(b'T', &[], (order.index, order.position))).into()
 }
@@ -121,17 +124,18 @@ pub(crate) fn page_key(place: LogPosition) -> Vec<u8> {
     key(b'E', &[], place)
 }
 
-/// The key of an item with statuses of the group that begins with `group`.
+/// The key of an `S` item, which holds statuses of the group of neighbouring orders whose first order is `group`. `newest` is the log
+/// position of the newest status change in the item.
 pub(crate) fn statuses_key(group: OrderRef, newest: LogPosition) -> Vec<u8> {
     with_place(&statuses_from(group), newest).to_vec()
 }
 
-/// The key range of the plain status items of a group of orders.
+/// The key range of the `S` items, which store statuses below level 11, for the group of neighbouring orders whose first order is `group`.
 pub(crate) fn statuses_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     (statuses_from(group), statuses_from(next_group(group)))
 }
 
-/// The first order after a group.
+/// The first order of the next group. A group is the orders in `STATUS_GROUP` consecutive positions of one entry.
 fn next_group(group: OrderRef) -> OrderRef {
     match group.position.checked_add(STATUS_GROUP) {
         Some(position) => OrderRef { position, ..group },
@@ -142,25 +146,25 @@ fn next_group(group: OrderRef) -> OrderRef {
 /// The key range of all items.
 pub(crate) const ALL_ITEMS: (&[u8], &[u8]) = (b"A", b"z");
 
-/// The key range of the heads of the order chains of forgotten buyers.
+/// The key range of the index of buyers that the replicated state has forgotten. Each key names the buyer's latest order at that time.
 pub(crate) const ALL_BUYERS: (&[u8], &[u8]) = (b"B", b"C");
 
 /// The key range of all pages.
 pub(crate) const ALL_PAGES: (&[u8], &[u8]) = (b"E", b"F");
 
-/// The key range of all SKU marks that are stored singly.
+/// The key range of the SKU marks that are stored as one key each. A mark says that a page has an order of a SKU.
 pub(crate) const ALL_SINGLE_MARKS: (&[u8], &[u8]) = (b"K", b"L");
 
-/// The key range of all lists of SKU marks.
+/// The key range of the items that store many SKU marks as one list. A mark says that a page has an order of a SKU.
 pub(crate) const ALL_MARK_LISTS: (&[u8], &[u8]) = (b"L", b"M");
 
-/// The key range of all plain status items.
+/// The key range of the items that store statuses below level 11. Each holds statuses of a group of neighbouring orders.
 pub(crate) const ALL_STATUSES: (&[u8], &[u8]) = (b"S", b"T");
 
-/// The key range of all single status changes.
+/// The key range of the status changes that are stored as one key each, as they are from level 11 on.
 pub(crate) const ALL_CHANGES: (&[u8], &[u8]) = (b"T", b"U");
 
-/// The key range of all runs.
+/// The key range of all runs, which hold the hashed keys of buyers and references (see `runs.rs`).
 pub(crate) const ALL_RUNS: (&[u8], &[u8]) = (b"U", b"V");
 
 /// The key range of the Bloom filters of all runs.
@@ -181,7 +185,7 @@ pub(crate) const ALL_REFERENCES: (&[u8], &[u8]) = (b"R", b"S");
 /// The key range of the index of audit entries.
 pub(crate) const ALL_AUDIT_ENTRIES: (&[u8], &[u8]) = (b"O", b"P");
 
-/// Decodes the key of a plain status item, and returns the first order of its group.
+/// Decodes the key of an `S` item, which holds statuses of a group of neighbouring orders. Returns the first order of that group.
 pub(crate) fn group_in(key: &[u8]) -> std::io::Result<OrderRef> {
     match key.len() {
         LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]).map(|(index, position)| OrderRef { index, position }),
@@ -195,7 +199,7 @@ pub(crate) fn is_of_version_1(key: &[u8]) -> bool {
     key.len() == PAGE_KEY_BYTES
 }
 
-/// The lower bound of the keys of the status groups that begin at or after `order`.
+/// The lower bound of the keys of the `S` items (stored statuses) whose group of orders begins at or after `order`.
 fn statuses_from(order: OrderRef) -> Vec<u8> {
     key(b'S', &[], (order.index, order.position))
 }
@@ -208,12 +212,13 @@ pub(crate) enum Later {
     Options = b'N',
 }
 
-/// The key of the event at `at`, which is about an earlier order.
+/// The index key that leads from `order` to a later event about it, which is at the log position `at`.
 pub(crate) fn later_key(kind: Later, order: OrderRef, at: LogPosition) -> Key {
     Key::joined(&[&[kind as u8], &bytes_of((order.index, order.position)), &bytes_of(at)])
 }
 
-/// The key range of the later events of one kind for a group of orders.
+/// The key range that indexes the partial returns or the added options, as `kind` says, of the group of neighbouring orders whose first
+/// order is `group`.
 pub(crate) fn later_range(kind: Later, group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     (later_from(kind, group), later_from(kind, next_group(group)))
 }
@@ -222,7 +227,7 @@ fn later_from(kind: Later, order: OrderRef) -> Vec<u8> {
     key(kind as u8, &[], (order.index, order.position))
 }
 
-/// Decodes the key of a later event into the order that it concerns and the log position of the event.
+/// Decodes a key that links an order to a later event about it. Returns the order, and the log position of the event.
 pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, LogPosition)> {
     match key.len() {
         LIST_KEY_BYTES => {
@@ -247,7 +252,7 @@ pub(crate) fn sku_key(sku: SkuId, place: LogPosition) -> Vec<u8> {
     key(b'K', &sku.0.to_be_bytes(), place)
 }
 
-/// The SKU in the key of a single mark.
+/// Decodes the SKU from a key made by `sku_key`.
 pub(crate) fn sku_of(key: &[u8]) -> std::io::Result<SkuId> {
     match key {
         [b'K', s0, s1, s2, s3, place @ ..] if place.len() == PLACE_BYTES => Ok(SkuId(u32::from_be_bytes([*s0, *s1, *s2, *s3]))),
@@ -267,7 +272,7 @@ pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     }
 }
 
-/// Decodes the key of a list of marks into the log position of its first page.
+/// Decodes the key of a list of SKU marks (see `marks.rs`) into the log position of the first page that the list covers.
 pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     match key.len() {
         LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]),
@@ -275,12 +280,13 @@ pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     }
 }
 
-/// The lower bound of the keys of the lists of marks whose first page is at or after `first`.
+/// The lower bound of the keys of the lists of SKU marks (see `marks.rs`) whose first page is at or after `first`.
 pub(crate) fn mark_lists_from(first: LogPosition) -> Vec<u8> {
     key(b'L', &[], first)
 }
 
-/// The key prefix of this buyer's forgotten chains. The log position of a chain's head completes the key.
+/// The key prefix under which this buyer is indexed each time that the replicated state forgets the buyer. The log position of the buyer's
+/// latest order at that time completes the key.
 pub(crate) fn of_buyer(buyer: BuyerHash) -> Key {
     Key::joined(&[ALL_BUYERS.0, &buyer.0.to_be_bytes()])
 }

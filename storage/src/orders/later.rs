@@ -13,11 +13,12 @@ use super::log_position::LogPosition;
 use super::statuses::group_of;
 use crate::disk::frame::damaged;
 
-/// Looks up the later events of one kind. The events of a whole group of neighbouring orders are read at the first look-up and cached,
-/// which suits callers that walk through history in order.
+/// Looks up either the partial returns of orders or the options that were added to them later. The events of a whole group of neighbouring
+/// orders are read at the first look-up and cached, which suits callers that walk through history in order.
 pub(crate) struct LaterReader {
     kind: Later,
-    /// The cached group: its first order, and the log position of each event with the order that it concerns, ascending.
+    /// The cache for one group of neighbouring orders: the group's first order, and sorted pairs of an order and the log position of an
+    /// event about it.
     group: Option<(OrderRef, Vec<(OrderRef, LogPosition)>)>,
 }
 
@@ -44,8 +45,8 @@ impl LaterReader {
 }
 
 impl OrderCore {
-    /// The later events of a group of orders. Reads the memtable first, because the writer removes an item from the memtable only after
-    /// the database has it.
+    /// Finds the partial returns or the added options, as `kind` says, of the neighbouring orders that begin at `group`. Reads the memtable
+    /// first, because the writer removes an item from the memtable only after the database has it.
     fn later_events(&self, kind: Later, group: OrderRef) -> io::Result<Vec<(OrderRef, LogPosition)>> {
         let (from, to) = later_range(kind, group);
         let mut events = Vec::new();

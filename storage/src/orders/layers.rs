@@ -1,5 +1,5 @@
-//! The layers of written history: the open database, closed databases, and volumes. A `Layers` value is immutable; the sealer publishes a
-//! new one for each change.
+//! The layers of written history: the open database (the one being written), closed databases, and volumes. A `Layers` value is immutable;
+//! the sealer thread publishes a new one for each change.
 //!
 //! **Get the layers after reading the memtable.** An item leaves the memtable once the open database has it, and a `Layers` value taken
 //! earlier may not include that database.
@@ -31,15 +31,16 @@ pub(crate) struct Layers {
     pub(crate) volumes: Vec<Arc<Volume>>,
     /// Volumes that have lost pages. They are no longer in the catalog.
     pub(crate) damaged: Vec<Arc<Volume>>,
-    /// The ranges that were lost since the last rotation. The open database records them as missing too, but that record would vanish if
-    /// damage cut off the end of the database.
+    /// The ranges of history that damage has destroyed since the open database was created. The open database records them as missing too,
+    /// but that record would vanish if damage cut off the end of the database.
     pub(crate) lost: Vec<Missing>,
     /// The most recently dropped damaged layers, each with a description of the damage. Their files are set aside instead of being
     /// removed.
     pub(crate) discarded: Vec<(u64, String)>,
     /// The layers that end before this entry were [dropped](super::retention).
     pub(crate) begin: LogIndex,
-    /// The version of the erased orders when the sealer of this process last masked a page.
+    /// The version of the set of erased orders when this process last wrote a volume from which it removed erased texts. A backup that uses
+    /// an older set can then no longer get the pages that it needs.
     pub(crate) masked_by: (LogIndex, usize),
 }
 
@@ -47,8 +48,8 @@ pub(crate) struct Layers {
 #[derive(Clone)]
 pub(crate) struct Closed {
     pub(crate) items: Arc<Items>,
-    /// The ranges of history that only this database holds. If empty, the catalog no longer names the database, and it stays only while
-    /// pages that it has lost are missing.
+    /// The ranges of history that only this database holds. If there are none, the catalog no longer names the database. The database then
+    /// stays in `Layers` only until the pages that it lost to damage have been fetched again.
     pub(crate) spans: Vec<Span>,
     /// The size of the database on disk.
     pub(crate) bytes: u64,
@@ -85,7 +86,7 @@ impl Layers {
         self.volumes.iter().chain(&self.damaged).map(|volume| &**volume)
     }
 
-    /// The spans of all layers but the open database, which has the rest of history.
+    /// The ranges of history that the volumes and the closed databases hold. The open database has the rest.
     pub(crate) fn spans(&self) -> impl Iterator<Item = Span> {
         let closed = self.closed.iter().flat_map(|closed| closed.spans.iter().cloned());
         self.volumes.iter().map(|volume| volume.span.clone()).chain(closed)
@@ -97,7 +98,8 @@ impl Layers {
         databases.chain(self.all_volumes().map(|volume| ((volume.number, true), &volume.health)))
     }
 
-    /// The first item in `from..to`; runs are not searched. Each hit narrows the range, so that later volumes are not read.
+    /// The first item in `from..to` in any layer. Hashed keys (of buyers and references) that have moved into runs are not found: use
+    /// `Hashed` for them. Once an item is found, a volume is read only if it may have a smaller key.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
@@ -111,7 +113,8 @@ impl Layers {
         Ok(found)
     }
 
-    /// The last item in `from..to`. Runs are not searched.
+    /// The last item in `from..to` in any layer. Hashed keys (of buyers and references) that have moved into runs are not found: use
+    /// `Hashed` for them.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
@@ -125,8 +128,9 @@ impl Layers {
         Ok(found)
     }
 
-    /// Visits every copy of every item in `from..to`, in no particular order. The range must cover one [topic](super::volume::topic_of) at
-    /// most, and no hashed keys.
+    /// Visits every copy of every item in `from..to`, in no particular order. Volumes are skipped by their Bloom filters, so the range must
+    /// cover at most one [topic](super::volume::topic_of), such as one SKU or the orders of one entry. It must not cover the hashed keys of
+    /// buyers and references.
     pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
         for items in self.databases() {
             items.health.mark_if_damaged(items.each_in(from, to, &mut visit))?;

@@ -1,7 +1,8 @@
 //! Lists orders by SKU, by buyer, by reference or all, newest first, with bounded work per call.
 //!
-//! A buyer's orders are a linked list through the order log, and the state holds its head. An index by buyer would cost as much to write
-//! as the order itself. In return, listing reads one page for each order.
+//! A buyer's orders form a linked list (a *chain*) through the order log, and the replicated state holds its head, the latest order. An
+//! index by buyer would cost as much to write as the order itself. The price of having none is that a listing reads one page for each
+//! order.
 //!
 //! A list is either complete or refused. The API responds with `stale` while a page is missing that could hold an order of the list, a
 //! link of a buyer's chain, or a status. So after a snapshot skipped history, a node lists old orders only when it has fetched them.
@@ -27,9 +28,9 @@ use crate::limits::{LIST_MAX, LIST_SCAN, LIST_SCAN_MARKS};
 /// How to find a buyer's orders.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BuyerChain {
-    /// Hash of the buyer, used to find the chains of orders whose heads the replicated state has forgotten.
+    /// Hash of the buyer. When the replicated state forgets a buyer, the log indexes the buyer's latest order under this hash.
     pub hash: BuyerHash,
-    /// The buyer's name. Orders of others are never listed, whatever the cursor is.
+    /// The buyer's name. Orders of other buyers are never listed, whatever the cursor is.
     pub name: String,
     /// The buyer's latest order, if the state knows it.
     pub head: Option<OrderRef>,
@@ -112,7 +113,7 @@ impl Holes {
         Self { begin, awaited, lost }
     }
 
-    /// Fails if an awaited range overlaps `from..to`.
+    /// Fails if `from..to` overlaps a missing range that may still be fetched.
     fn none_in(&self, from: LogPosition, to: LogPosition) -> Result<(), Stop> {
         if self.awaited.iter().any(|range| range.meets(from, to)) { Err(Stop::Missing) } else { Ok(()) }
     }
@@ -152,13 +153,13 @@ impl OrderCore {
             (None, None) => (self.list_pages(query)?, query.end()),
         };
         let oldest = page.next.map_or(FIRST, place);
-        // Any page after an order's own may have changed its status.
+        // A list that filters by status needs all history up to the end, because any later page may have changed an order's status.
         holes.none_in(oldest, if query.statuses.is_empty() { read_to } else { END })?;
         Ok(ListPage { lost: holes.lost.iter().copied().filter(|range| range.meets(oldest, END)).collect(), ..page })
     }
 
-    /// Follows the buyer's chain back to the newest lost range. The chain is broken there, so older orders are found by scanning all
-    /// pages.
+    /// Lists a buyer's orders by following each order's link to the previous one, back to the newest lost range. The links are broken
+    /// there, so older orders are found by scanning all pages.
     fn list_buyer(&self, query: &Query, chain: &BuyerChain, holes: &Holes) -> Result<ListPage, Stop> {
         let Some(broken) = holes.lost.last().map(Missing::end) else { return self.list_chain(query, chain, holes, holes.begin) };
         let mut list = if query.end() > broken { self.list_chain(query, chain, holes, broken)? } else { ListPage::default() };
@@ -175,7 +176,7 @@ impl OrderCore {
         Ok(ListPage { next: older.next, ..list })
     }
 
-    /// Scans backwards through the pages that are marked for the query's SKUs, or through all pages if the query names no SKU.
+    /// Scans backwards through the pages that have orders of the query's SKUs, or through all pages if the query names no SKU.
     fn list_pages(&self, query: &Query) -> io::Result<ListPage> {
         let mut list = ListPage::default();
         let (begin, mut end, mut reader) = (self.begin(), query.end(), OrderReader::default());
@@ -211,8 +212,8 @@ impl OrderCore {
         self.page(&key, &value)
     }
 
-    /// Walks a buyer's chain from order to order, and continues with the next older chain where the state had forgotten the buyer.
-    /// Ends before `begin`.
+    /// Lists a buyer's orders by following each order's link to the previous one. The links end where the replicated state had forgotten
+    /// the buyer, and the walk then continues from the index of forgotten buyers. Lists no order before `begin`.
     fn list_chain(&self, query: &Query, chain: &BuyerChain, holes: &Holes, begin: LogPosition) -> Result<ListPage, Stop> {
         let (mut list, mut forgotten) = (ListPage::default(), Hashed::new(self, of_buyer(chain.hash)));
         let mut next = match (query.before, chain.head) {
@@ -229,7 +230,7 @@ impl OrderCore {
         };
         for _ in 0..LIST_SCAN {
             let Some(at) = next.filter(|at| place(*at) >= begin) else { break };
-            // Every order named by a chain exists. If it is not found, its page has not arrived yet.
+            // The order was named by a link or by the index, so it exists. If it is not found, its page has not been fetched yet.
             let stored = self.order(at, END)?.ok_or(Stop::Missing)?;
             let older = older(chain, (at, Some(&stored)), &mut forgotten, holes)?.filter(|older| place(*older) >= begin);
             list.orders.extend(Some(stored).filter(|stored| query.takes(stored)));
@@ -243,7 +244,7 @@ impl OrderCore {
     }
 }
 
-/// The buyer's previous order before the one at `at`. An order of another buyer is not followed.
+/// The buyer's order before the one at `at`. If the order at `at` belongs to another buyer, its link to a previous order is ignored.
 fn older(
     chain: &BuyerChain,
     (at, stored): (OrderRef, Option<&StoredOrder>),
@@ -257,8 +258,8 @@ fn older(
     }
 }
 
-/// The head of the buyer's latest forgotten chain before `end`. Fails if a page between that head and `end` is missing, because that page
-/// could name a later chain.
+/// The buyer's newest order before `end` in the index of forgotten buyers. Such an order was the buyer's latest when the replicated state
+/// forgot the buyer. Fails if a page between that order and `end` is missing, because that page could add a newer one.
 fn forgotten_chain(forgotten: &mut Hashed<'_>, end: LogPosition, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
     let found = forgotten.before(end)?;
     holes.none_in(found.unwrap_or(FIRST), end)?;

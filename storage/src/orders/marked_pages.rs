@@ -1,7 +1,8 @@
-//! Finds the pages that accept orders of some SKUs, newest first. See `marks.rs` for how they are stored.
+//! Finds the pages that accept orders of some SKUs, newest first. It reads the index of SKU *marks*, each of which says that a page has an
+//! order of a SKU. A mark is stored either as a single key or in a list with others: see `marks.rs`.
 //!
-//! A listing call reads up to 512 lists of marks, which takes some 20 ms, and then gives a cursor. Ten million orders of a hundred thousand
-//! SKUs take twenty calls.
+//! A listing call reads up to 512 lists of marks, which takes some 20 ms, and then returns a cursor. Searching ten million orders of a
+//! hundred thousand SKUs takes twenty calls.
 
 use std::collections::BinaryHeap;
 use std::io;
@@ -28,17 +29,18 @@ pub(crate) enum Marked {
 
 /// Walks through the pages with orders of some SKUs, newest first.
 pub(crate) struct MarkedPages<'a> {
-    /// Fixed for the whole walk. Sealing turns lists of marks into single marks, so a walk that switched layers could miss pages.
+    /// The layers to read, fixed for the whole walk. Sealing changes how the index by SKU is stored, from lists to single keys, so a walk
+    /// that switched layers could miss pages.
     layers: Arc<Layers>,
     /// The wanted SKUs, sorted.
     skus: &'a [SkuId],
-    /// The single mark that was read last, for each SKU that may have older ones.
+    /// For each SKU that may have older pages: the page that was last found among its single index keys, or `END` before the first look-up.
     singles: BinaryHeap<(LogPosition, SkuId)>,
-    /// Pages that were unwritten when the walk began, in order.
+    /// The pages with a wanted SKU that were still in the memtable when the walk began, in order.
     unwritten: Vec<LogPosition>,
-    /// The lists of marks of this region and all newer regions have been read.
+    /// The walk has read the index lists of this region and of all newer ones. A region is `MARK_REGION` consecutive entries.
     region: u64,
-    /// Pages from the lists of the last region read, in order.
+    /// The pages with a wanted SKU that the most recently read index lists name, in order.
     listed: Vec<LogPosition>,
 }
 
@@ -60,7 +62,8 @@ impl<'a> MarkedPages<'a> {
         Self { layers, skus, singles, unwritten, region: u64::MAX, listed: Vec::new() }
     }
 
-    /// The newest single mark before `end`. It looks up only the SKUs whose last mark the walk has passed.
+    /// The newest page before `end` that a single index key (not a list) names for a wanted SKU. A SKU is looked up again only once the
+    /// walk has passed the page that was last found for it.
     fn single_before(&mut self, end: LogPosition) -> io::Result<Option<LogPosition>> {
         while let Some(&(place, sku)) = self.singles.peek() {
             if place < end {
@@ -74,8 +77,8 @@ impl<'a> MarkedPages<'a> {
         Ok(None)
     }
 
-    /// The newest page before `end`, which must not increase from call to call. `lists` is the remaining budget of lists of marks to read.
-    /// Once it is zero, no further region is started.
+    /// The newest page before `end` with an order of a wanted SKU. `end` must not increase from call to call. `lists` is how many more
+    /// lists of the index by SKU the walk may read. Once it is zero, the walk starts no further region (`MARK_REGION` entries).
     pub(crate) fn before(&mut self, end: LogPosition, lists: &mut usize) -> io::Result<Marked> {
         let known = self.single_before(end)?.max(last_before(&self.unwritten, end));
         loop {
@@ -83,7 +86,7 @@ impl<'a> MarkedPages<'a> {
             if let Some(place) = found.filter(|place| region_of(*place) >= self.region) {
                 return Ok(Marked::Page(place));
             }
-            // A list that begins at `end` or later has no page before it.
+            // A list that begins at `end` or later names no page before `end`, so it need not be read.
             let to = end.min(start_of(self.region));
             let list = self.layers.last_in(ALL_MARK_LISTS.0, &mark_lists_from(to))?;
             let Some((key, _)) = list else { return Ok(found.map_or(Marked::End, Marked::Page)) };
@@ -144,7 +147,8 @@ mod tests {
         marks.iter().filter(|(_, skus)| wanted.iter().any(|sku| skus.contains(sku))).map(|(page, _)| *page).collect()
     }
 
-    /// All pages of a walk that may read only `lists` lists at a time and then begins anew, like calls with a cursor.
+    /// Collects all pages with orders of `skus`. Each time that the walk has read `lists` index lists, a new walk continues from where it
+    /// stopped, like API calls with a cursor.
     fn walk(layers: &Arc<Layers>, (skus, unwritten): (&[SkuId], &Marks), lists: usize) -> Vec<LogPosition> {
         let (mut pages, mut end) = (Vec::new(), (LogIndex(u64::MAX), u16::MAX));
         loop {
@@ -171,8 +175,9 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(48))]
 
-        /// Rounds of the writer with few and with many marks. The last one is written again in parts, as after a crash, and one stays
-        /// unwritten.
+        /// A walk must find every page of the wanted SKUs, however the index by SKU was stored. Each element of `rounds` is one write to
+        /// the index: a small one makes single keys, and a large one makes lists. The final element stays in memory. The one before it is
+        /// written a second time in smaller parts, as happens after a crash.
         #[test]
         fn a_walk_finds_each_page_once_and_newest_first(
             rounds in prop::collection::vec(prop::collection::btree_map(page().prop_map(|(place, _)| place), page().prop_map(|(_, skus)| skus), 0..40), 1..6),
@@ -184,7 +189,7 @@ mod tests {
             let mut all = Marks::new();
             let mut rounds: Vec<Marks> = rounds;
             for round in &mut rounds {
-                // A page accepts the same SKUs in every round.
+                // If a page occurs in several writes, give it the same SKUs each time, because a real page never changes.
                 for (place, skus) in round.iter_mut() {
                     *skus = all.entry(*place).or_insert_with(|| skus.clone()).clone();
                 }

@@ -1,11 +1,12 @@
 //! The index from SKUs to the pages that accept orders of them.
 //!
-//! A *mark* says that a page has an order of a SKU. The marks of [`MARK_REGION`] neighbouring entries form a region. If a round of the
-//! writer has few marks of a region, it stores each as an item of its own; if it has many, it stores them as lists. In a sale of seats
-//! every order has a mark, and a new key in the middle of sled takes ten microseconds, ten times as long as the order.
+//! A *mark* says that a page has an order of a SKU. The marks of [`MARK_REGION`] neighbouring entries form a *region*. The writer stores
+//! many entries at a time, in one *round*. If a round has few marks of a region, each becomes a key of its own (a *single* mark). If it has
+//! many, they are stored together in *lists*. Lists save time: in a sale of seats every order has a mark, and inserting a key in the middle
+//! of sled takes ten microseconds, ten times as long as the order itself.
 //!
-//! Single marks are found by their keys. Lists are read region by region, newest first. So it does not matter if a mark is stored twice,
-//! or together with others: after a crash a round is written again, and split differently. A new list never replaces a different list with
+//! Single marks are found by their keys. Lists are read region by region, newest first. So a mark may be stored twice, and in either form.
+//! That happens after a crash, when the same entries are written again in different rounds. A new list never replaces a different list with
 //! the same first and last page; the new marks are stored singly instead.
 
 use std::collections::BTreeMap;
@@ -23,10 +24,10 @@ use crate::limits::{MARK_BYTES, MARK_LIST_BYTES, MARK_LIST_PAGES, MARK_REGION, M
 /// For each page, the sorted SKUs of the orders that the page accepts.
 pub(crate) type Marks = BTreeMap<LogPosition, Vec<SkuId>>;
 
-/// The stored body of a list of marks.
+/// The stored form of a list of marks. Each mark says that a page has an order of a SKU.
 #[derive(Serialize, Deserialize)]
 struct MarkListV1 {
-    /// The pages in order: entry within the region, and position.
+    /// The pages that the list covers, in order. Each is the page's entry index modulo `MARK_REGION`, and its position in that entry.
     pages: Vec<(u8, u16)>,
     /// The marks, sorted by SKU and page. Each is the difference from the previous SKU's id, and an index into `pages`.
     marks: Vec<(u32, u8)>,
@@ -36,12 +37,13 @@ pub(crate) fn region_of(place: LogPosition) -> u64 {
     place.0.0 / MARK_REGION
 }
 
-/// The first log position of a region.
+/// The first log position of a region, which is a block of `MARK_REGION` consecutive entries.
 pub(crate) fn start_of(region: u64) -> LogPosition {
     (LogIndex(region.saturating_mul(MARK_REGION)), 0)
 }
 
-/// The items that store `marks`, in the order of their pages.
+/// The database items that index the given pages by SKU, in the order of the pages. A region (`MARK_REGION` entries) with few pairs of page
+/// and SKU gets one key for each pair, and a region with many gets lists.
 pub(crate) fn puts_of(marks: &Marks) -> Vec<Put> {
     let (mut puts, mut rest) = (Vec::new(), marks.iter().peekable());
     while let Some((first, _)) = rest.peek() {
@@ -60,7 +62,8 @@ fn single((sku, place): (SkuId, LogPosition)) -> Put {
     (sku_key(sku, place), Slice::default())
 }
 
-/// Stores the marks of one region's pages as lists.
+/// Encodes the SKUs of `pages`, which all lie in one region of `MARK_REGION` entries, as one or more lists that each fit into a database
+/// value.
 fn lists(mut pages: &[(&LogPosition, &Vec<SkuId>)]) -> Vec<Put> {
     let mut puts = Vec::new();
     while !pages.is_empty() {
@@ -68,8 +71,8 @@ fn lists(mut pages: &[(&LogPosition, &Vec<SkuId>)]) -> Vec<Put> {
             *bytes += MARK_BYTES * (1 + skus.len());
             Some(*bytes)
         });
-        // A page that does not fit beside another gets a list of its own. That list always fits, because a mark takes less room than an
-        // order's line in the page.
+        // Take as many pages as fit into `MARK_LIST_BYTES`, but at least one. The list for a single page never exceeds the size limit of a
+        // database value, because a SKU takes fewer bytes in the list than its order line takes in the page.
         let mut count = weighed.take(MARK_LIST_PAGES).take_while(|bytes| *bytes <= MARK_LIST_BYTES).count().max(1);
         let mut put = list(&pages[..count]);
         while count > 1 && put.1.len() > MAX_VALUE_BYTES {
@@ -82,7 +85,7 @@ fn lists(mut pages: &[(&LogPosition, &Vec<SkuId>)]) -> Vec<Put> {
     puts
 }
 
-/// One list with the marks of at least one page.
+/// Encodes the SKUs of `pages` as one list item. `pages` must not be empty.
 #[allow(clippy::cast_possible_truncation, reason = "entries of a region and pages of a list are no more than a byte can tell")]
 fn list(pages: &[(&LogPosition, &Vec<SkuId>)]) -> Put {
     let mut marks: Vec<(SkuId, u8)> = Vec::new();
@@ -98,8 +101,8 @@ fn list(pages: &[(&LogPosition, &Vec<SkuId>)]) -> Put {
     (key, value)
 }
 
-/// The items to write for `marks`. If a round before a crash stored a different list under the key of a new list, the new list's marks are
-/// stored singly, so that the old list is not overwritten.
+/// Like `puts_of`, but never overwrites a stored list. A write before a crash may have stored a different list under the key of a new list.
+/// The new list's marks (pairs of SKU and page) are then stored as one key each.
 pub(crate) fn to_store(engine: &Engine, marks: &Marks) -> io::Result<Vec<Put>> {
     let mut puts = Vec::new();
     for (key, value) in puts_of(marks) {
@@ -112,7 +115,7 @@ pub(crate) fn to_store(engine: &Engine, marks: &Marks) -> io::Result<Vec<Put>> {
     Ok(puts)
 }
 
-/// The marks in all lists of a region, by page and SKU.
+/// Reads all stored lists of a region (`MARK_REGION` entries). Returns their pairs of page and SKU, sorted.
 pub(crate) fn listed_in(engine: &Engine, region: u64) -> io::Result<Vec<(LogPosition, SkuId)>> {
     let mut listed = Vec::new();
     for item in engine.range(&mark_lists_from(start_of(region)), &mark_lists_from(start_of(region + 1))) {
@@ -127,7 +130,7 @@ fn is_list(key: &[u8]) -> bool {
     key.starts_with(ALL_MARK_LISTS.0)
 }
 
-/// The marks in a list, by SKU and page.
+/// Decodes a stored list into its pairs of SKU and page, sorted. Each pair says that the page has an order of the SKU.
 pub(crate) fn read(key: &[u8], value: &[u8]) -> io::Result<Vec<(SkuId, LogPosition)>> {
     let start = start_of(region_of(list_begins(key)?)).0.0;
     let list: MarkListV1 = codec::decode(unseal(key, value)?).map_err(|error| damaged(&format!("a list of marks: {error}")))?;
@@ -159,7 +162,7 @@ mod tests {
         assert_eq!(puts_of(&marks(64)).len(), 128);
         let one_more: Marks = marks(64).into_iter().chain([((LogIndex(63), 1), vec![SkuId(7)])]).collect();
         assert_eq!(puts_of(&one_more).len(), 1);
-        // A sale of one SKU in large entries.
+        // A sale of one SKU with large entries has many pages with one SKU each. They must be stored as a few lists too.
         let pages: Marks = (0..600).map(|position| ((LogIndex(9), position), vec![SkuId(1)])).collect();
         assert_eq!(puts_of(&pages).len(), 3);
     }

@@ -16,7 +16,8 @@ use super::pages::Puts;
 use super::sku_counts::SkuCounts;
 use crate::limits::{ORDER_GATHER_BYTES, ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
 
-/// What is to be written: items, keys without a value, and marks that the writer still turns into items.
+/// Data that waits to be written: items with a value, index keys without one, and the SKUs of each page (`marks`), which the writer turns
+/// into the index by SKU.
 #[derive(Default)]
 pub(crate) struct Table {
     pub(crate) items: BTreeMap<Vec<u8>, Slice>,
@@ -32,7 +33,7 @@ impl Table {
     }
 }
 
-/// Memory counted for a page with marks, besides the marks.
+/// The memory that is counted for each page in `Table::marks`, not including the page's SKU ids.
 const MARKED_BYTES: usize = size_of::<(LogPosition, Vec<SkuId>)>() + 32;
 
 /// The unwritten items, and the indexes up to which the order log is appended, written and durable.
@@ -43,7 +44,7 @@ pub(crate) struct Memtable {
     /// The items that the writer is writing. They are dropped only when the database has them.
     writing: Option<Arc<Table>>,
     writing_bytes: usize,
-    /// Last entry appended or skipped.
+    /// The last entry that was appended, or that an installed snapshot skipped.
     pub(crate) appended: Option<LogIndex>,
     /// Last entry in the database.
     pub(crate) written: Option<LogIndex>,
@@ -51,7 +52,7 @@ pub(crate) struct Memtable {
     pub(crate) durable: Option<LogIndex>,
     /// The entries before this one are [dropped](super::retention).
     pub(crate) begin: LogIndex,
-    /// Ranges without pages, oldest first.
+    /// The ranges of history that this node lacks, oldest first.
     pub(crate) missing: Vec<Missing>,
     /// Whether `missing` has changed since the writer last took a copy of it to store.
     pub(crate) missing_is_new: bool,
@@ -60,14 +61,14 @@ pub(crate) struct Memtable {
     pub(crate) scrubbed: LogIndex,
     /// The entry up to which a scrub has been requested: `scrubbed` is to reach it.
     pub(crate) scrub_wanted: LogIndex,
-    /// Entry up to which a caller waits for a sync.
+    /// A caller is waiting for the entries up to this one to be synced to disk.
     pub(crate) sync_wanted: Option<LogIndex>,
     pub(crate) is_closed: bool,
     /// The number of the log's threads that have not ended.
     pub(crate) workers: usize,
 }
 
-/// What the writer writes in one round.
+/// What the writer takes from the memtable to write in one go (one round).
 pub(crate) struct Gathered {
     pub(crate) table: Arc<Table>,
     pub(crate) through: Option<LogIndex>,
@@ -114,14 +115,14 @@ impl Memtable {
         self.appended != self.written || self.missing_is_new || self.active_bytes > 0
     }
 
-    /// Whether the writer should start a round now, given that the oldest unwritten entry has been waiting for `waited`.
+    /// Whether the writer should write the unwritten items now, given that the oldest unwritten entry has been waiting for `waited`.
     pub(crate) fn is_due(&self, waited: Duration, form: &Form) -> bool {
         let waits_for_more = form.may_pack() && self.active_bytes < form.sizes.round_bytes && !self.missing_is_new;
         let has_waited = waited >= Duration::from_millis(if waits_for_more { form.sizes.round_ms } else { ORDER_GATHER_MS });
         self.is_sync_due() || (self.is_dirty() && (has_waited || self.is_closed || self.active_bytes > ORDER_GATHER_BYTES))
     }
 
-    /// Hands all unwritten items to the writer for one round. Readers still find them in the memtable until the round is written.
+    /// Hands all unwritten items to the writer. Readers still find them in the memtable until the writer calls `written`.
     pub(crate) fn gather(&mut self) -> Gathered {
         let table = Arc::new(std::mem::take(&mut self.active));
         self.writing_bytes = std::mem::take(&mut self.active_bytes);
@@ -130,12 +131,12 @@ impl Memtable {
         Gathered { table, through: self.appended, missing, sync: self.is_sync_due() }
     }
 
-    /// Whether a caller waits for a sync that is possible now.
+    /// Whether a caller waits for a sync, and all entries that it waits for have been appended.
     pub(crate) fn is_sync_due(&self) -> bool {
         self.sync_wanted.is_some_and(|wanted| self.appended >= Some(wanted))
     }
 
-    /// Notes that the database has what was gathered.
+    /// Notes that the database now has the items that `gather` handed to the writer, and drops them from memory.
     pub(crate) fn written(&mut self, through: Option<LogIndex>) {
         self.writing = None;
         self.writing_bytes = 0;
@@ -155,7 +156,7 @@ impl Memtable {
     /// The last item in `from..to`.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> Option<Put> {
         let last = self.tables().filter_map(|table| table.items.range::<[u8], _>(bounds(from, to)).next_back());
-        // Of equal keys the first is the newer one: it is in the active table.
+        // If both tables have the key, keep the first item: it comes from the active table, and is the newer one.
         let item = last.reduce(|best, next| if next.0 > best.0 { next } else { best }).map(|(key, value)| (key.clone(), value.clone()));
         item.or_else(|| self.key_ranges(from, to).filter_map(<[Key]>::last).max().map(without_value))
     }
@@ -172,13 +173,13 @@ impl Memtable {
         self.key_ranges(from, to).flatten().copied().collect()
     }
 
-    /// The keys without a value in `from..to`, list by list. All keys of a range begin with the same letter, and a letter is used either
-    /// for items with values or for keys without.
+    /// The keys without a value in `from..to`, as several sorted slices. A range of pages is not searched: all keys of a range begin with
+    /// the same letter, and a letter is used either for items with values or for keys without.
     fn key_ranges<'a>(&'a self, from: &[u8], to: &[u8]) -> impl Iterator<Item = &'a [Key]> {
         self.tables().filter(|_| !from.starts_with(ALL_PAGES.0)).flat_map(move |table| table.keys.ranges(from, to))
     }
 
-    /// Both tables, the newer one first.
+    /// The table that takes new items, followed by the one that is being written, if any.
     fn tables(&self) -> impl Iterator<Item = &Table> {
         [Some(&self.active), self.writing.as_deref()].into_iter().flatten()
     }

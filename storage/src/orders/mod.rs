@@ -22,10 +22,21 @@
 //! | `retention` | dropping the oldest history |
 //! | `check`, `segments`, `aside` | a check of the whole history; a check of sled's file before it is opened; damaged databases |
 //!
-//! The order log is keyed by log position. A page holds events of one entry from a position on, and has at most 4 KiB unless one event is
-//! longer. An entry without events has no page. A range that a snapshot skipped is recorded as missing, so history is returned with a gap
-//! only if the caller names that gap. An *item* is a key with its value. The writer stores the items of many entries together, in one
-//! *round*. A *layer* is one database or one volume.
+//! The order log is keyed by log position: the index of a Raft entry, and the position of an event within that entry. A page holds events
+//! of one entry from a position on, and has at most 4 KiB unless one event is longer. An entry without events has no page. A range that a
+//! snapshot skipped is recorded as missing, so history is returned with a gap only if the caller names that gap.
+//!
+//! Terms used in these files:
+//!
+//! * An *item* is a key with its value. A *plain* item is stored directly in sled, and not in a pack.
+//! * The *writer* is the thread that stores items. It stores the items of many entries together, in one *round*. Until then they wait in
+//!   the *memtable*.
+//! * A *layer* is one database or one volume. The *open* database is the one being written. To *rotate* is to close it and start a new one.
+//!   The *sealer* is the thread that rotates, and that turns closed databases into volumes.
+//! * A *SKU mark* is an index record which says that a page has an order of a SKU.
+//! * *Open keys* are index keys that wait in memory to be packed. A *run* is a sorted sequence of packs with the hashed keys of buyers and
+//!   references.
+//! * To *mask* a page is to remove the texts of erased orders from its decoded events.
 
 pub(crate) mod aside;
 pub(crate) mod audit_log;

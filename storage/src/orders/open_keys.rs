@@ -1,15 +1,15 @@
 //! The *open keys*: index keys of written pages, which wait in memory until they are packed.
 //!
-//! The keys of a payment sort next to those of its order, which is minutes old. Packing the keys of each round at once would therefore
-//! rewrite a pack for nearly every key. So the keys wait here, sorted, until there are enough of them for most packs to be written only
-//! once. After a restart they are derived from the pages again.
+//! The keys of a payment sort next to those of its order, which is minutes old. Packing keys as soon as their page is written would
+//! therefore rewrite a pack for nearly every key. So the keys wait here, sorted, until there are enough of them for most packs to be
+//! written only once. After a restart they are derived from the pages again.
 
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::key_set::{Key, KeyList, KeySet};
 
-/// The open keys of one database. Only the writer changes them. The writer has a low priority and may be preempted, so it changes a copy
-/// and holds the lock only to publish that copy.
+/// The index keys of one database that wait in memory to be packed. Only the writer thread changes them. It has a low priority and may be
+/// preempted, so it changes a copy and holds the lock only to publish that copy.
 #[derive(Default)]
 pub(crate) struct OpenKeys(RwLock<Arc<Sets>>);
 
@@ -25,13 +25,13 @@ impl OpenKeys {
         self.change(|sets| lists.into_iter().for_each(|list| sets.open.add(list)));
     }
 
-    /// The number of keys that are not frozen.
+    /// The number of waiting keys, not counting those that are already being packed.
     pub(crate) fn count(&self) -> usize {
         self.sets().open.len()
     }
 
-    /// Freezes all open keys and returns them for packing. The writer must have packed the previously frozen keys. Readers still find the
-    /// frozen keys here.
+    /// Returns all waiting keys for packing, and moves them to the frozen set, where readers still find them. This replaces the previous
+    /// frozen set, so the writer must have finished packing it.
     pub(crate) fn freeze(&self) -> KeyList {
         let keys = self.sets().open.sorted();
         self.change(|sets| {

@@ -1,4 +1,4 @@
-//! Reads the options of orders from history.
+//! Reads the options of orders, such as a reference, a payment or seats, from history.
 //!
 //! The options of the order's own request are in the *annotation*: the event directly after the acceptance. Each later event with options
 //! other than seats is indexed by an empty item, whose key holds the log positions of the order and of the event.
@@ -29,7 +29,8 @@ impl OrderLog {
 }
 
 impl Annotations {
-    /// The options that an order got with the event at the log position `place`. None while a page that may hold them is missing.
+    /// The options that an order got with the event at the log position `place`. They are stored in the event that follows it. None while a
+    /// page that may hold them is missing.
     pub fn behind(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {
         let options = self.read(place);
         self.log.mark_if_damaged(options)
@@ -53,8 +54,8 @@ impl Annotations {
 }
 
 impl OrderCore {
-    /// The options in the annotation that follows event number `at` of `page`. The annotation may be the first event of the next page; the
-    /// result is none if that page is missing.
+    /// The options that belong to event number `at` of `page`. They are stored in the following event, the annotation. That may be the
+    /// first event of the next page; the result is none if that page is missing.
     pub(crate) fn options_behind(&self, page: &Page, at: usize) -> io::Result<Option<OrderOptions>> {
         if let Some(next) = page.events.get(at + 1) {
             return Ok(Some(next.kind.annotation()));

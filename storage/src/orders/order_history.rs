@@ -1,10 +1,10 @@
 //! Reconstructs the history of one order: all of its events.
 //!
-//! Index keys lead to the order's partial returns and options. Status changes are harder: of several changes in one write round, the
-//! writer stores only the last. An overwritten change is detected because the next stored status cannot follow from the previous one. For
-//! example, a held order is never cancelled without being confirmed first. The overwritten change is in the same round as the stored one,
-//! so a short backward search finds it. A round of pages fetched from a peer may span a year. In that case a forward search finds the
-//! change, because a hold is short.
+//! Index keys lead to the order's partial returns and options. Status changes are harder. The writer stores many entries in one *round*,
+//! and below level 11 it indexes only the last of an order's changes in a round. An overwritten change is detected because the next stored
+//! status cannot follow from the previous one. For example, a held order is never cancelled without being confirmed first. The overwritten
+//! change is in the same round as the stored one, so a short backward search finds it. A round of pages fetched from a peer may span a
+//! year. In that case a forward search finds the change, because a hold is short.
 //!
 //! An overwritten extension of a hold cannot be detected. Extensions are therefore left out here, as they are in the change feed.
 
@@ -47,8 +47,8 @@ pub struct OrderEvent {
     pub seats: Seats,
     /// The options other than seats that this event added to the order.
     pub options: OrderOptions,
-    /// The audit entry that directly follows the event and its annotation, if there is one. It may concern something other than this
-    /// order.
+    /// The audit entry that directly follows the event and the event's options in the log, if there is one. It may concern something other
+    /// than this order.
     pub audit_entry: Option<AuditEntry>,
 }
 
@@ -122,7 +122,9 @@ impl OrderCore {
         Ok(places)
     }
 
-    /// Finds the status changes that were overwritten between the stored ones, and adds them to `places`. Returns whether all were found.
+    /// Completes `places`, the log positions of the order's indexed status changes. The index may lack a change that another one followed
+    /// within the same write, so this searches the pages wherever a status cannot follow from the previous one. Returns whether all such
+    /// changes were found.
     fn add_overwritten(&self, order: OrderRef, mut last: (LogPosition, Status), places: &mut BTreeSet<LogPosition>) -> io::Result<bool> {
         let (mut is_complete, mut backwards, mut forwards) = (true, ORDER_HISTORY_SCAN, ORDER_HISTORY_SCAN);
         while let Some(&place) = places.range(after(last.0)..).next() {

@@ -76,7 +76,7 @@ impl OrderLog {
         Ok(())
     }
 
-    /// Whether the unwritten items are within their limit.
+    /// Whether the items that wait in memory to be written are within their size limit.
     pub fn has_room(&self) -> bool {
         self.handle.core.memtable().has_room()
     }
@@ -104,12 +104,12 @@ impl OrderLog {
         self.handle.core.memtable().durable
     }
 
-    /// Last entry appended or skipped.
+    /// The last entry that was appended, or that an installed snapshot skipped.
     pub fn appended_index(&self) -> Option<LogIndex> {
         self.handle.core.memtable().appended
     }
 
-    /// The last entry of which the log has any page. After a crash in the middle of a round, this may be later than the [last
+    /// The last entry of which the log has any page. After a crash in the middle of a write, this may be later than the [last
     /// appended](Self::appended_index) entry.
     pub fn reached_index(&self) -> io::Result<Option<LogIndex>> {
         let last = self.mark_if_damaged(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
@@ -132,8 +132,8 @@ impl OrderLog {
         self.read(|core| core.order(order, place))
     }
 
-    /// Orders, newest first. The work per call is bounded, so it may return fewer than requested, or none, and a cursor. None if a page is
-    /// missing that could hold an order of this list, or a status that the query needs.
+    /// Lists orders, newest first. The work per call is bounded, so a call may return fewer orders than requested, or no order, together
+    /// with a cursor. Returns `None` if a page is missing that could hold an order of this list, or a status that the query needs.
     pub fn list(&self, query: &Query) -> io::Result<Option<ListPage>> {
         self.read(|core| core.list(query))
     }
@@ -162,9 +162,9 @@ impl OrderLog {
         self.handle.core.check_all()
     }
 
-    /// Records that a snapshot of the state at `index` was installed: the entries after the last appended one and up to `index` are missing
-    /// from now on, durably. Changes nothing if they are there. A start calls this too, with the snapshot from which the state begins.
-    /// Blocks for a sync.
+    /// Records that a snapshot of the state at `index` was installed. The entries after the last appended one and up to `index` are durably
+    /// recorded as missing. Changes nothing if the log already reaches `index`. A starting node calls this too, with the snapshot from
+    /// which it loads its state. Blocks for a sync.
     pub fn jump_to(&self, index: LogIndex) -> io::Result<()> {
         let mut memtable = self.handle.core.memtable();
         if memtable.appended < Some(index) {
@@ -209,7 +209,8 @@ impl OrderLog {
         Ok(block)
     }
 
-    /// Blocks while the sealer is so far behind that the open database can only grow. For a caller that writes history faster than a sale does.
+    /// Blocks while so many databases wait to be sealed into volumes that the open one cannot be closed, and can only grow. Meant for a
+    /// caller that writes history faster than a sale does.
     pub fn wait_for_sealer(&self) {
         let core = self.core();
         while core.layers().closed.iter().filter(|closed| !closed.spans.is_empty()).count() >= CLOSED_DATABASES
@@ -232,7 +233,8 @@ impl OrderLog {
         self.handle.core.memtable().divide(range, at)
     }
 
-    /// Passes on the result of a read. Any error other than [damage](is_damage) poisons the store.
+    /// Passes on the result of a read, and records its error. [Damage](is_damage) only raises an alarm. Any other error makes the store
+    /// fail permanently (poisons it).
     pub(crate) fn mark_if_damaged<T>(&self, read: io::Result<T>) -> io::Result<T> {
         match &read {
             Err(error) if !is_damage(error) => self.handle.core.poison.raise("the order log could not be read", error),

@@ -1,14 +1,17 @@
-//! Writes rounds as packs, and packs the open keys between rounds. Below level 11 the writer stores plain items, and those stay as they
-//! are.
+//! Writes items as packs. The writer stores many entries at a time, in one *round*. Pages are packed at once. Index keys wait in memory as
+//! *open keys*, and are packed between rounds. Below level 11 the writer stores plain (unpacked) items, and those stay as they are.
 //!
-//! Batches survive a crash in the order in which they were applied, so these steps need no sync between them:
+//! Three metadata items record progress: `MT` is the last written entry, `MG` lists the missing ranges, and `MI` names the pages whose
+//! index keys are all in the database. Batches survive a crash in the order in which they were applied, so these steps need no sync between
+//! them:
 //!
 //! 1. The directory's identity records the level, so that older builds refuse the directory. It is not enough that the entry that raised
 //!    the level was applied.
-//! 2. `MI` is stored, as a copy of `MT` and `MG`: `MI` names the pages whose keys are all in the database.
-//! 3. A round stores its pages, then its lists of marks, then `MT` and `MG`. Its other keys become [open keys](super::open_keys).
-//! 4. A full set of open keys is frozen and packed. Then the filter of its run is stored, and then `MI` as of the last round *before the
-//!    set was frozen*.
+//! 2. `MI` is stored for the first time, as a copy of `MT` and `MG`.
+//! 3. A round stores its pages, then its lists of SKU marks (see `marks.rs`), then `MT` and `MG`. Its other keys become [open
+//!    keys](super::open_keys).
+//! 4. When enough open keys have gathered, the set is *frozen* (closed to new keys) and packed. Then the Bloom filter of its hashed keys is
+//!    stored (see `runs.rs`), and then `MI` as of the last round *before the set was frozen*.
 //!
 //! At startup, the keys of the pages after `MI` and in its gaps are derived again. Packing a key twice does no harm.
 
@@ -44,19 +47,20 @@ pub(crate) struct Form {
     pub(crate) sizes: Packing,
 }
 
-/// The writer's own state.
+/// The state of the thread that writes the order log: what it has written, and which index keys it is packing.
 pub(crate) struct Packer {
     /// The open database.
     pub(crate) items: Arc<Items>,
-    /// Whether the database has the item `MI`, which means that rounds are written as packs.
+    /// Whether this database is written as packs. That is so once it has the metadata item `INDEXED_KEY`.
     has_begun: bool,
     pub(crate) written: Reach,
-    /// Bytes of the pages whose keys are open and not frozen.
+    /// The total size of the pages whose index keys wait in memory and are not being packed yet.
     page_bytes: usize,
     frozen: Option<Frozen>,
 }
 
-/// An extent of history: all pages up to an entry, except some ranges. The item `MI` stores one, together with the number of runs.
+/// An extent of history: all pages up to the entry `through`, except the `missing` ranges. The metadata item `INDEXED_KEY` stores the
+/// extent whose index keys are all on disk, together with the number of runs (see `runs.rs`).
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Reach {
     pub(crate) through: Option<LogIndex>,
@@ -116,7 +120,8 @@ impl Reach {
 }
 
 impl Packer {
-    /// Reads the filters and derives the open keys.
+    /// Restores the writer's state when a database is opened. Loads the Bloom filters of the hashed keys, and derives the index keys that
+    /// were not packed yet from their pages again.
     pub(crate) fn recover(items: Arc<Items>, memtable: &Memtable) -> io::Result<Self> {
         let written = Reach { through: memtable.written, missing: memtable.missing.clone() };
         let mut packer = Self { items, has_begun: false, written, page_bytes: 0, frozen: None };
@@ -141,8 +146,8 @@ impl Packer {
         Ok(Self { items, has_begun: true, written, page_bytes: 0, frozen: None })
     }
 
-    /// Records ranges that another layer has lost as missing, durably. They become gaps of `MI` too: their pages will arrive in this
-    /// database, and a start must derive their keys.
+    /// Durably records ranges that another layer has lost as missing. They are also taken out of the extent in `INDEXED_KEY`, whose index
+    /// keys count as stored. Their pages will be fetched into this database, and a restart must then derive their keys.
     pub(crate) fn lose(&mut self, lost: &[Missing]) -> io::Result<()> {
         let mut indexed = read_meta::<(Reach, u32)>(&self.items.engine, INDEXED_KEY)?;
         let marks = indexed.iter_mut().map(|(reach, _)| reach).chain(self.frozen.iter_mut().map(|frozen| &mut frozen.reach));
@@ -158,7 +163,8 @@ impl Packer {
         Ok(read_meta(&self.items.engine, LOSSES_KEY)?.unwrap_or_default())
     }
 
-    /// Whether the next round is written as packs. The first time that packs are allowed, this takes step 2 of the module's list.
+    /// Returns whether the next write uses packs. The first time that packs are allowed, this stores `INDEXED_KEY`, which switches the
+    /// database to packs (step 2 of the module's list).
     pub(crate) fn begin(&mut self, core: &OrderCore) -> io::Result<bool> {
         if !self.has_begun && core.form.may_pack() {
             store_mark(&self.items, &self.written, 0)?;
@@ -167,7 +173,8 @@ impl Packer {
         Ok(self.has_begun)
     }
 
-    /// Writes a round: step 3 of the module's list, except for `MT` and `MG`, which the caller stores.
+    /// Writes the pages of `table` as packs, and keeps its index keys in memory for later packing (step 3 of the module's list). The caller
+    /// then stores the last written entry and the missing ranges.
     pub(crate) fn write(&mut self, core: &OrderCore, table: &Table) -> io::Result<()> {
         let (items, mut puts) = (&*self.items, marks::to_store(&self.items.engine, &table.marks)?);
         let mut pages =
@@ -188,8 +195,9 @@ impl Packer {
         Ok(())
     }
 
-    /// Records that a round is complete, and freezes the open keys if there are enough of them. If the previous frozen set is not packed
-    /// yet, it is packed first, which delays the next round. That bounds memory use and the work at startup.
+    /// Records that the write `round` is complete. If enough index keys wait in memory, they are frozen: set apart for `pack_slice` to
+    /// pack. If the previous frozen set is not packed yet, it is packed first, which delays the next write. That bounds memory use and the
+    /// work at startup.
     pub(crate) fn written(&mut self, core: &OrderCore, round: &Gathered) -> io::Result<()> {
         self.written.through = round.through;
         if let Some(missing) = &round.missing {
@@ -206,7 +214,8 @@ impl Packer {
         Ok(())
     }
 
-    /// Packs one slice of the frozen keys (step 4 of the module's list). Returns whether work is left.
+    /// Packs the next portion of the index keys that were set apart for packing (step 4 of the module's list). Returns whether work is
+    /// left.
     pub(crate) fn pack_slice(&mut self, core: &OrderCore) -> io::Result<bool> {
         let Some(frozen) = &mut self.frozen else { return Ok(false) };
         let watched = core.watchdog.watch();
@@ -225,14 +234,16 @@ impl Packer {
     }
 }
 
-/// Stores `keys` in packs. Hashed keys go into the next run, which readers do not use until it is complete.
+/// Stores `keys` in packs. The hashed keys of buyers and references go into a new run (see `runs.rs`), which readers do not use until it is
+/// complete.
 fn pack(core: &OrderCore, items: &Items, keys: &[Key]) -> io::Result<()> {
     let run = items.runs.count();
     let keys = KeyList::of(keys.iter().map(|key| if is_hashed(key) { run_key(run, key) } else { *key }).collect());
     packs::insert(&items.engine, keys.iter().map(|key| (&key[..], &[][..])), core.form.sizes.pack_bytes)
 }
 
-/// Finishes packing a frozen set: stores the filter of its run, and `MI`. A set without hashed keys makes no run.
+/// Finishes packing a set of index keys. Stores the Bloom filter of the run that holds its hashed keys, and then records that the pages in
+/// `reach` have all their keys on disk. A set without hashed keys makes no run.
 fn finish(items: &Items, reach: &Reach) -> io::Result<()> {
     let run = items.runs.count();
     let hashes = hashes_of(&items.engine, run)?;
@@ -250,8 +261,8 @@ fn store_mark(items: &Items, reach: &Reach, runs: u32) -> io::Result<()> {
     put_all(&items.engine, [meta_item(INDEXED_KEY, &(reach, runs))])
 }
 
-/// Derives the keys of the pages in a range and adds them to the open keys, except for SKU marks that are already stored in a list.
-/// Returns the total size of the pages.
+/// Derives the index keys of the pages in a range, and adds them to the keys that wait in memory to be packed. Keys of the index by SKU are
+/// left out if a stored list already covers them. Returns the total size of the pages.
 fn derive_keys(items: &Items, (from, to): (LogPosition, LogPosition)) -> io::Result<usize> {
     let (mut bytes, mut region, mut listed) = (0, None, Vec::<(LogPosition, SkuId)>::new());
     items.each_in(&page_key(from), &page_key(to), |key, value| {

@@ -5,8 +5,9 @@
 //! joins the first pack of its letter whose key is not below its own, or begins a new one. A pack that is too full is split within one
 //! batch, and its last piece keeps the key. So packs never overlap and none is ever deleted, in whichever order items arrive.
 //!
-//! Body, for each item: how many bytes its key shares with the one before (1); the length of the rest, plus 128 if it has a value (1);
-//! that rest; then, if it has a value, its length (4, little-endian) and the value.
+//! A pack's body has these fields for each item, with their sizes in bytes: the length of the prefix that its key shares with the previous
+//! key (1); the length of the rest of the key, plus 128 if the item has a value (1); the rest of the key; and, if there is a value, its
+//! length (4, little-endian) and the value.
 
 use std::io;
 
@@ -17,7 +18,7 @@ use crate::limits::{MAX_VALUE_BYTES, ORDER_BATCH_BYTES, PACK_CUT_BYTES};
 use crate::planted::{self, Planted};
 
 const HAS_VALUE: u8 = 128;
-/// Most bytes of an item besides its key and its value.
+/// The most bytes that an item takes in a pack in addition to its key and its value.
 const ITEM_BYTES: usize = 6;
 
 /// A key and its value.
@@ -39,7 +40,7 @@ impl Packs for Engine {
 pub(crate) struct Cutter {
     /// The size limit of a pack. Only a pack with a single item may exceed it.
     pack_bytes: usize,
-    /// The pack being built. Its first bytes are reserved for the frame.
+    /// The pack being built. Its first `FRAME_BYTES` are reserved for the version and the checksum.
     value: Vec<u8>,
     last: Vec<u8>,
     /// The packs that are complete, in order.
@@ -140,7 +141,7 @@ pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>,
         for (key, value) in pieces {
             batch.put(&key, value);
         }
-        // Apply the batch early if the next item joins one of these pieces, because its seek must find them in the database.
+        // Apply the batch early if the next item belongs in one of the packs just built, because `seek` must find them in the database.
         if batch.bytes() >= ORDER_BATCH_BYTES || items.peek().is_none_or(joins) {
             engine.apply(std::mem::take(&mut batch))?;
         }
@@ -164,7 +165,7 @@ fn merged(old: Option<&(Slice, Slice)>, new: Vec<Item<'_>>, pack_bytes: usize) -
     Ok(cutter.full)
 }
 
-/// Finds the first pack that holds a key of the same letter as `from` and not less than `from`.
+/// Finds the first pack that holds a key of the same kind (first letter) as `from` and not less than `from`.
 fn seek(store: &impl Packs, from: &[u8]) -> io::Result<Option<(Slice, Slice)>> {
     store.packs(&pack_key(from), &pack_key(&[from[0] + 1])).next().transpose()
 }
@@ -252,7 +253,8 @@ pub(crate) mod tests {
     }
 
     fn value() -> impl Strategy<Value = Vec<u8>> {
-        // Three of the longest values exceed the bytes that are merged into a pack in one step.
+        // Three of the longest values together exceed `PACK_CUT_BYTES`, so the test also covers inserts that take several steps for one
+        // pack.
         (prop_oneof![9 => Just(0), 9 => 1..30_usize, 1 => Just(PACK_CUT_BYTES / 2)], any::<u8>())
             .prop_map(|(bytes, byte)| vec![byte; bytes])
     }

@@ -1,13 +1,13 @@
 //! The one thread that writes the order log.
 //!
-//! A round has three steps:
+//! It writes the items of many entries together, in one *round*. A round has three steps:
 //!
-//! 1. Pages, SKU marks and statuses are written in small batches, as plain items or by the [`packer`](super::packer).
+//! 1. Pages, the index by SKU and statuses are written in small batches, either directly or by the [`packer`](super::packer).
 //! 2. The index of the last entry and the missing ranges are written in one batch.
 //! 3. The database is synced, if a caller waits for that.
 //!
-//! After a crash, entries after the stored index may be partly written. They are applied again and write the same pages, but their marks
-//! and statuses may then be split into different items.
+//! After a crash, entries after the stored index may be partly written. They are applied again and write the same pages, but their part of
+//! the index by SKU and their statuses may then be split into different items.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -26,7 +26,8 @@ use crate::disk::abort;
 use crate::limits::{ORDER_GATHER_MS, STATUSES_AT_ONCE};
 use crate::planted::{self, Planted};
 
-/// Runs until the log is closed and written. A failure or a panic poisons the log, so that nobody waits for a writer that is gone.
+/// Runs the writer until the log is closed and everything is written. An error or a panic marks the log as failed (poisons it), so that no
+/// thread waits for a writer that is gone.
 pub(crate) fn run_until_closed(core: &OrderCore) {
     let result = catch_unwind(AssertUnwindSafe(|| run(core)));
     core.poison_on_failure(result.unwrap_or_else(|_| Err(io::Error::other("its writer panicked")))).ok();
@@ -59,8 +60,8 @@ fn run(core: &OrderCore) -> io::Result<()> {
 
 /// Writes the unwritten items, and wakes the threads that wait for it.
 pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
-    // Lock the packer before gathering. The sealer adds missing ranges while it holds that lock, and a round must not overwrite them with
-    // an older copy.
+    // Lock the packer before taking the unwritten items and the missing ranges from the memtable. The sealer thread adds missing ranges
+    // while it holds that lock, and this write must not overwrite them with an older copy.
     let mut packer = core.packer();
     let (gathered, items) = (core.memtable().gather(), Arc::clone(&packer.items));
     let (gathered, engine) = (&gathered, &items.engine);
@@ -84,7 +85,7 @@ pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
     packer.written(core, gathered)
 }
 
-/// Merges a status item with the item that is already stored under its key, if any. A round before a crash may have stored one.
+/// Merges a status item with the item that is already stored under its key, if any. A write that a crash interrupted may have stored one.
 fn with_stored(engine: &Engine, (key, value): Put) -> io::Result<Put> {
     let value = match engine.get(&key)? {
         Some(stored) => statuses::merged(&key, &stored, &value)?,
@@ -138,8 +139,8 @@ mod tests {
         (OrderRef { index: LogIndex(1), position }, StatusV1 { at: (LogIndex(index), position), status })
     }
 
-    /// One round writes a peer's page of entry 2, and entry 3 from the log. After a crash between its batches only entry 3 is written
-    /// again, and the database still has the statuses of entry 2.
+    /// A write that is repeated after a crash must not remove statuses that the first attempt stored. The first attempt has a status from
+    /// entry 2, fetched from a peer, and one from entry 3 of the Raft log. Only entry 3 is written again, under the same key.
     #[test]
     fn a_round_that_is_written_again_with_less_takes_nothing_back() {
         let dir = tempfile::tempdir().unwrap();
@@ -157,7 +158,8 @@ mod tests {
         );
     }
 
-    /// Like the previous test, for the SKU marks of a sale of seats: the marks of both rounds must be found.
+    /// A write that is repeated after a crash must not overwrite a list in the index by SKU. The writes here cover different pages, but
+    /// have the same first and last page, and so the same list key. The SKUs of all pages must still be found.
     #[test]
     fn a_list_of_marks_does_not_take_the_place_of_another() {
         let dir = tempfile::tempdir().unwrap();

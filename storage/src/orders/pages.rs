@@ -19,7 +19,7 @@ use crate::limits::{MAX_VALUE_BYTES, PAGE_BYTES};
 /// Bytes of a page's stamp.
 const STAMP_BYTES: usize = 8;
 
-/// A page that was read.
+/// A decoded page: events of one entry, from the log position `first` on.
 pub(crate) struct Page {
     pub(crate) first: LogPosition,
     pub(crate) stamp: Stamp,
@@ -27,7 +27,7 @@ pub(crate) struct Page {
 }
 
 impl Page {
-    /// The page as it is stored, with the texts of erased orders. Readers call `OrderCore::page`.
+    /// Decodes a page as it is stored, so it may still have the texts of erased orders. Readers call `OrderCore::page`, which removes them.
     pub(crate) fn read_raw(key: &[u8], value: &[u8]) -> io::Result<Self> {
         let first = place_of(key)?;
         let (stamp, mut rest) = unseal(key, value)?.split_first_chunk::<STAMP_BYTES>().ok_or_else(|| damaged("a page is too short"))?;
@@ -63,7 +63,7 @@ impl Page {
 #[derive(Default)]
 pub(crate) struct Puts {
     pub(crate) pages: Vec<Put>,
-    /// The index keys: for the heads of buyers' chains that the state forgot, partial returns, options, references and audit entries.
+    /// The index keys for buyers that the replicated state forgot, partial returns, options, references and audit entries.
     pub(crate) keys: Vec<Key>,
     /// For each page, the sorted SKUs of the orders that the page accepts.
     pub(crate) marks: Vec<(LogPosition, Vec<SkuId>)>,
@@ -110,7 +110,7 @@ struct Draft {
     index: LogIndex,
     stamp: Stamp,
     begin: usize,
-    /// The encoded page: space reserved for the frame, then the timestamp and the events.
+    /// The encoded page: space reserved for the version and the checksum, then the timestamp and the events.
     value: Vec<u8>,
 }
 
@@ -145,7 +145,8 @@ impl Draft {
     }
 }
 
-/// Adds the items that follow from the events of a page, besides the page itself.
+/// Adds the index data for the events of the page at `first` to `puts`: index keys, status changes, and the SKUs of accepted orders. Does
+/// not add the page itself.
 pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &mut Puts) {
     let mut skus: Vec<SkuId> = Vec::new();
     for event in events {

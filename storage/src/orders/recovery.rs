@@ -29,7 +29,7 @@ pub(crate) struct Recovered {
     pub(crate) packer: Packer,
     /// Whether the open database was damaged and has been replaced by an empty one.
     pub(crate) was_reset: bool,
-    /// A description of each other layer that was set aside as damaged.
+    /// A description of each volume or closed database that was set aside as damaged.
     pub(crate) losses: Vec<String>,
 }
 
@@ -132,8 +132,8 @@ impl Loss {
     }
 }
 
-/// Opens a closed database, after checking its file. sled would skip damage silently, and the sealer would mistake the resulting holes for
-/// entries without events.
+/// Opens a database that waits to be sealed, after checking its file. sled would skip damage silently, and the sealer would mistake the
+/// skipped pages for entries without events.
 fn closed(dir: &Path, named: &ClosedV1, syncer: &Arc<dyn Syncer>) -> io::Result<Closed> {
     let path = database_path(dir, named.number);
     if !cfg!(feature = "simulation") && segments::find_damage(&path)?.is_some_and(|damage| damage.leaves_holes) {
@@ -157,7 +157,8 @@ fn closed(dir: &Path, named: &ClosedV1, syncer: &Arc<dyn Syncer>) -> io::Result<
     })
 }
 
-/// Reads a database's metadata, such as its last entry and its missing ranges, and derives its open keys. `InvalidData` if it is damaged.
+/// Reads a database's metadata, such as its last entry and its missing ranges, and rebuilds the index keys that were not packed yet. Fails
+/// with `InvalidData` if the database is damaged.
 pub(crate) fn database(engine: Engine, number: u64) -> io::Result<(Memtable, Packer)> {
     // Opening has synced the file, so what is read here is durable.
     let mut memtable = Memtable::recovered(read_meta(&engine, THROUGH_KEY)?, read_meta(&engine, MISSING_KEY)?.unwrap_or_default());

@@ -1,12 +1,13 @@
 //! Drops the history before an entry, from level 12 on.
 //!
 //! 1. The entry becomes the *begin* of the log (its first retained entry), at first only in memory. Readers get nothing older from now on,
-//!    and nothing older counts as missing. The writer stores the begin as `MB` before it stores the shortened missing ranges.
+//!    and nothing older counts as missing. The writer stores the begin under `BEGIN_KEY` before it stores the shortened missing ranges.
 //! 2. The sealer replaces the catalog with one that has the begin and lacks the older layers, and removes their files. This needs no free
 //!    space.
 //! 3. The sealer cuts the older pages off the layer that contains the begin.
 //!
-//! At startup the later of the two stored begins applies. So the log never mistakes deleted history for entries without events.
+//! At startup, the later of the begins in the database and in the catalog applies. So the log never mistakes deleted history for entries
+//! without events.
 //!
 //! **Read the begin again after a read.** The begin rises before any page is deleted. If it has risen, the read may have seen an order
 //! without its cancellation, and its result must be discarded.
@@ -29,7 +30,7 @@ use super::sealer::Sealer;
 use crate::planted::{self, Planted};
 
 impl OrderLog {
-    /// The first entry that is not dropped. Zero if none is.
+    /// The first entry that was not dropped as old history. Zero if no history was dropped.
     pub fn begin(&self) -> LogIndex {
         self.core().begin().0
     }
@@ -117,8 +118,9 @@ impl Sealer {
 }
 
 impl Closed {
-    /// Removes the history before `begin` from the spans to be sealed. The dropped share counts as already sealed, which lowers the
-    /// free space that sealing requires. So dropping history lets the sealer handle a database that was too large for the disk.
+    /// Removes the history before `begin` from the ranges that this database still has to seal into volumes. The dropped share counts as
+    /// already sealed, which lowers the free space that sealing requires. So dropping history lets the sealer handle a database that was
+    /// too large for the disk.
     fn cut_before(&mut self, core: &OrderCore, begin: LogPosition) -> io::Result<()> {
         let kept: Vec<Span> = self.spans.iter().flat_map(|span| without(span.clone(), [FIRST..begin])).collect();
         if !kept.is_empty() && kept != self.spans {

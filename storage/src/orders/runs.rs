@@ -1,11 +1,12 @@
 //! Finds the keys of buyers and references, which are ordered by a hash.
 //!
-//! New hashed keys are scattered among the old ones, so merging them in would rewrite all packs each time. Instead, the hashed keys of
-//! each frozen set form a *run*: a sorted sequence of packs of their own. A Bloom [filter](super::filter) for each run stays in memory. A
-//! look-up of a buyer reads one pack in each run that has the buyer, plus one pack per 2,500 runs for the filters' false positives.
+//! New hashed keys are scattered among the old ones, so merging them in would rewrite all packs each time. Instead, each time that the
+//! writer packs a set of waiting keys, the hashed ones form a *run*: a sorted sequence of packs of their own. A Bloom
+//! [filter](super::filter) for each run stays in memory. A look-up of a buyer reads one pack in each run that has the buyer, plus one pack
+//! per 2,500 runs for the filters' false positives.
 //!
-//! A run is valid once the item `MI` includes it. After a crash, the next set is merged into the partly written run. That is why a filter
-//! is built from the stored run and not from the set.
+//! A run is valid once the metadata item `INDEXED_KEY` counts it. After a crash, the next set of keys is merged into the partly written
+//! run. That is why a filter is built from the stored run and not from the set.
 
 use std::collections::BinaryHeap;
 use std::io;
@@ -24,7 +25,8 @@ use super::volume::ONLY_RUN;
 use crate::disk::frame::damaged;
 use crate::planted::{self, Planted};
 
-/// The Bloom filters of the complete runs, indexed by the number of the run.
+/// The Bloom filters of a database's complete runs, indexed by the number of the run. A run is a sorted sequence of packs that holds hashed
+/// keys of buyers and references.
 #[derive(Default)]
 pub(crate) struct Runs(RwLock<Vec<Filter>>);
 
@@ -37,13 +39,13 @@ impl Runs {
         self.0.write().unwrap_or_else(PoisonError::into_inner).push(filter);
     }
 
-    /// The runs among `runs` that may have keys which begin with `prefix`.
+    /// The run numbers among `runs` whose Bloom filters do not rule out a key that begins with `prefix`.
     pub(crate) fn with(&self, prefix: &[u8], runs: std::ops::Range<u32>) -> Vec<u32> {
         let (filters, hash) = (self.filters(), hash_in(prefix));
         runs.filter(|run| hash.is_none_or(|hash| filters[*run as usize].may_have(hash))).collect()
     }
 
-    /// Fails if a filter does not match the keys stored in its run.
+    /// Fails if a Bloom filter differs from the one computed from the stored keys that it describes.
     pub(crate) fn check(&self, engine: &Engine) -> io::Result<()> {
         for (run, filter) in (0..).zip(self.filters().iter()) {
             if Filter::of(&hashes_of(engine, run)?) != *filter {
@@ -58,7 +60,7 @@ impl Runs {
     }
 }
 
-/// The hash in each key of a run.
+/// Reads all keys that are stored under the run number `run`, and returns the hash of the buyer or reference in each.
 pub(crate) fn hashes_of(engine: &Engine, run: u32) -> io::Result<Vec<u64>> {
     let mut hashes = Vec::new();
     packs::each_in(engine, &run_key(run, b""), &run_key(run, b"z"), |key, _| {
@@ -68,7 +70,8 @@ pub(crate) fn hashes_of(engine: &Engine, run: u32) -> io::Result<Vec<u64>> {
     Ok(hashes)
 }
 
-/// Identifies a run: the index of its layer among the databases or among the volumes, and for a database also the number of the run.
+/// Identifies a run, which is one sorted sequence of hashed keys. Holds the index of its layer among the databases or among the volumes. A
+/// volume has only one run; for a database, the number of the run follows.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Run {
     OfDatabase(usize, u32),
@@ -80,11 +83,11 @@ pub(crate) struct Hashed<'a> {
     core: &'a OrderCore,
     /// The key prefix: the letter and the hash.
     prefix: Key,
-    /// The layers to which the other fields refer.
+    /// The databases and volumes that the indexes in `asked` and `last` refer to.
     layers: Option<Arc<Layers>>,
-    /// For each database, the number of runs whose filters have been consulted.
+    /// For each database, how many of its Bloom filters (one for each run of hashed keys) this walk has consulted.
     asked: Vec<u32>,
-    /// The log position that was read last, for each run that may have older ones.
+    /// For each run of hashed keys that may have older matches: the log position last found in it, or `END` before the first look-up.
     last: BinaryHeap<(LogPosition, Run)>,
 }
 
@@ -93,8 +96,8 @@ impl<'a> Hashed<'a> {
         Self { core, prefix, layers: None, asked: Vec::new(), last: BinaryHeap::new() }
     }
 
-    /// The newest log position before `end`, which must not increase from call to call. Searches the runs last, because a set of open keys
-    /// may become a run during the call.
+    /// The newest log position before `end` that is indexed under the hash. `end` must not increase from call to call. Searches the keys in
+    /// memory before the runs on disk, because the writer may move keys from memory into a run during the call.
     pub(crate) fn before(&mut self, end: LogPosition) -> io::Result<Option<LogPosition>> {
         let (from, to) = (with_place(&self.prefix, FIRST), with_place(&self.prefix, end));
         if from >= to {
@@ -122,7 +125,8 @@ impl<'a> Hashed<'a> {
         Ok(outside.max(self.last.peek().map(|(place, _)| *place)))
     }
 
-    /// Adds the runs that this walk has not considered yet and that may have the hash. Starts over if the layers have changed.
+    /// Consults the Bloom filters that this walk has not seen yet, and adds each run of keys that may have the hash to `last`. Starts over
+    /// if the layers have changed.
     fn ask_filters(&mut self, layers: &Arc<Layers>, from: &[u8], to: &[u8]) {
         if self.layers.replace(Arc::clone(layers)).is_none_or(|before| !Arc::ptr_eq(&before, layers)) {
             self.asked = layers.databases().map(|_| 0).collect();

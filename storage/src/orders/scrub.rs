@@ -1,9 +1,10 @@
 //! Rewrites the order log of a stopped node without the texts of erased orders. From level 12 on it takes the steps of a [running
 //! node](super::scrub_live). The rest of this file is for lower levels.
 //!
-//! sled keeps overwritten bytes in its file, so the items are copied into a new database: pages masked, keys with a hash of an erased text
-//! dropped, everything else unchanged. So the copy has the same gaps and the same end. Packs and filters are made anew, because the key of
-//! a pack and the bits of a filter may come from such a hash. Open keys need nothing: a start derives them from the masked pages.
+//! sled keeps overwritten bytes in its file, so the items are copied into a new database. Erased texts are removed from the pages, keys
+//! with a hash of an erased text are dropped, and everything else is unchanged. So the copy has the same gaps and the same end. Packs and
+//! Bloom filters are made anew, because the key of a pack and the bits of a filter may come from such a hash. Index keys that are only in
+//! memory need no work: a start derives them from the scrubbed pages.
 //!
 //! Order: write the copy; sync it; open it again and compare it with what was written; remove what was set aside; rename the original;
 //! rename the copy; remove the original. The directory is synced after each of the last four. The first rename is the commit point. After
@@ -66,7 +67,7 @@ struct Sum {
     checksum: u32,
 }
 
-/// The copy while it is written.
+/// The scrubbed copy of the database while it is being written.
 struct Filling<'a> {
     engine: &'a Engine,
     batch: Batch,
@@ -146,7 +147,8 @@ fn refuse_without_room(free_bytes: u64, log_bytes: u64) -> io::Result<()> {
     Err(io::Error::new(io::ErrorKind::StorageFull, text))
 }
 
-/// Writes all items of the copy. Returns their sum, and the number of pages that changed.
+/// Copies the database into `copy`, without erased texts. Returns the length and checksum of the written items, and the number of pages
+/// that changed.
 fn fill(from: &OrderCore, copy: &Engine, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<(Sum, u64)> {
     let packer = from.packer();
     super::packs::check(&packer.items.engine)?;
@@ -178,7 +180,7 @@ fn fill(from: &OrderCore, copy: &Engine, index: LogIndex, progress: &mut dyn FnM
     copy.apply().map(|()| (copy.sum, pages))
 }
 
-/// The value of an item in the copy; none if it is dropped. Counts the `pages` that change.
+/// The value that an item gets in the scrubbed copy; none if the item is left out. Increments `pages` if the item is a page that changes.
 fn scrubbed<'a>(key: &[u8], value: &'a [u8], erased: &ErasedOrders, pages: &mut u64) -> io::Result<Option<Cow<'a, [u8]>>> {
     if key.starts_with(ALL_PAGES.0) {
         let (_, value) = masked_page(key, value, erased)?;

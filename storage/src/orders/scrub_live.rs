@@ -1,10 +1,11 @@
 //! Removes the texts of erased orders from the files of a running order log, from level 12 on. It needs free space for one volume.
 //!
-//! 1. Wait until the log has all entries up to the erasure. What arrives later is masked before it is stored.
-//! 2. Write the memtable, and rotate to a new open database.
-//! 3. Wait until all closed databases are sealed. Sealing masks the erased texts.
-//! 4. Read each older volume, and reseal it if masking changes a page. None can be skipped: later events also name an erased order.
-//! 5. When all removals are durable, store `MC`.
+//! 1. Wait until the log has all entries up to the erasure. Pages that arrive later lose their erased texts before they are stored.
+//! 2. Write the memtable, close the open database, and start a new one.
+//! 3. Wait until all closed databases are sealed. Sealing removes the erased texts.
+//! 4. Read each older volume, and rewrite it if a page has an erased text. No volume can be skipped: later events also name an erased
+//!    order.
+//! 5. When all removals of files are durable, store the index of the scrub under `SCRUBBED_KEY`.
 //!
 //! After a restart the node requests the scrub again, and the scrub starts over.
 
@@ -24,7 +25,7 @@ use super::seal::Source;
 use super::sealer::{Sealer, remove_leftovers};
 use crate::planted::{self, Planted};
 
-/// A scrub in progress, after it has rotated the open database.
+/// A scrub in progress. It has already closed the database that was being written, and started a new one.
 pub(crate) struct Scrub {
     /// The scrub covers the erasures up to this entry.
     index: LogIndex,
@@ -33,7 +34,8 @@ pub(crate) struct Scrub {
 }
 
 impl Sealer {
-    /// Takes steps 1 and 2 of the module's list, if a scrub was requested and none is running. Returns whether a scrub was started.
+    /// Starts a scrub, if one was requested and none is running: writes the memtable and switches to a new database (steps 1 and 2 of the
+    /// module's list). Returns whether a scrub was started.
     pub(crate) fn begin_scrub(&mut self, core: &OrderCore) -> io::Result<bool> {
         let memtable = core.memtable();
         let index = memtable.scrub_wanted;
@@ -49,8 +51,8 @@ impl Sealer {
         Ok(self.scrub.is_some())
     }
 
-    /// Takes step 4 of the module's list for one volume, or else step 5. All closed databases must be sealed. Returns false if no scrub
-    /// runs.
+    /// Scrubs one more volume, or records that the scrub is complete if none is left (steps 4 and 5 of the module's list). All closed
+    /// databases must be sealed. Returns false if no scrub runs.
     pub(crate) fn go_on_scrubbing(&mut self, core: &OrderCore) -> io::Result<bool> {
         let Some(scrub) = &self.scrub else { return Ok(false) };
         let Some(&number) = scrub.unread.last() else {
@@ -65,7 +67,7 @@ impl Sealer {
             tracing::info!(index = index.0, "the order log has no text that was erased up to this index");
             return Ok(true);
         };
-        // A volume that no longer exists was resealed in the meantime, which masked it.
+        // A volume that no longer exists was rewritten in the meantime, which already removed its erased texts.
         if let Some(volume) = core.layers().volumes.iter().find(|volume| volume.number == number) {
             let (erased, mut is_changed) = (core.erased(), false);
             let read = Source::Volumes(vec![Arc::clone(volume)]).each_page(&volume.span, |key, value| {

@@ -1,4 +1,4 @@
-//! Copies the pages of a span of history into a new volume, masking erased texts. If it hits damage, it finds where the damage ends.
+//! Copies the pages of a range of history into a new volume, without erased texts. If it hits damage, it finds where the damage ends.
 
 use std::io;
 use std::sync::Arc;
@@ -16,22 +16,22 @@ use super::pages::Page;
 use super::volume::Volume;
 use super::volume_writer::VolumeWriter;
 
-/// Where the pages come from.
+/// The database or the volumes from which pages are copied into a new volume.
 pub(crate) enum Source {
     Database(Arc<Items>),
     /// Adjacent volumes, in order.
     Volumes(Vec<Arc<Volume>>),
 }
 
-/// The result of sealing the first part of a span.
+/// The result of copying the first part of a range of history into one volume.
 pub(crate) struct Piece {
     /// The new volume; none if the first page is damaged.
     pub(crate) volume: Option<Arc<Volume>>,
     /// The unreadable entries that follow the volume, and the read error.
     pub(crate) lost: Option<(Missing, io::Error)>,
-    /// Where the rest of the span begins.
+    /// The log position from which the next volume must continue.
     pub(crate) end: LogPosition,
-    /// The number of pages that masking changed.
+    /// The number of pages from which erased texts were removed.
     pub(crate) masked_pages: u64,
 }
 
@@ -51,7 +51,7 @@ impl Source {
         }
     }
 
-    /// Seals as much of a span as fits into the volume `number`.
+    /// Copies the pages of `span` into a new volume with the given `number`, until the span ends, the volume is full, or a page is damaged.
     pub(crate) fn seal(&self, core: &OrderCore, span: &Span, number: u64) -> io::Result<Piece> {
         let (mut writer, erased) = (VolumeWriter::create(core, number)?, core.erased());
         let (mut halt, mut entry, mut masked_pages) = (None, Vec::new(), 0);
@@ -81,7 +81,7 @@ impl Source {
             (Some(Halt::FullBefore(next)), _) => (next, next, None),
             (None, Ok(())) => push(&mut writer, &mut entry).map(|()| (span.end, span.end, None))?,
             (None, Err(error)) if is_damage(&error) => {
-                // The damaged page may belong to the entry of the last good one.
+                // The damaged page may belong to the same entry as the last readable page, so that entry counts as lost too.
                 let begin = entry.first().map_or(span.start, |(page, _)| span.start.max((page.first.0, 0)));
                 let end = self.readable_behind(begin.0, span.end);
                 (begin, end, Some((Missing::around(&(begin..end)), error)))
@@ -92,7 +92,8 @@ impl Source {
         Ok(Piece { volume, lost, end, masked_pages })
     }
 
-    /// The first entry after `bad` whose next page can be read, or else `end`. Uses an exponential search, followed by a binary search.
+    /// Finds where damage ends: the first entry after `bad` from which the next page can be read, or else `end`. Uses an exponential
+    /// search, followed by a binary search.
     fn readable_behind(&self, bad: LogIndex, end: LogPosition) -> LogPosition {
         let is_readable = |index: u64| {
             let first = |key: &[u8], value: &[u8]| Page::read_raw(key, value).and(Err(io::ErrorKind::Interrupted.into()));

@@ -1,13 +1,14 @@
 //! The sealer moves history from sled into volumes, so that sled stays small. Only the sealer changes the layers, one step at a time, and
 //! from level 12 on.
 //!
-//! **Rotate** when the open database is large or damaged, or has dropped pages. The writer waits meanwhile:
+//! **Rotate**, which means to close the open database and start a new one, when it is large or damaged, or has pages of dropped history.
+//! The writer waits meanwhile:
 //!
 //! 1. Sync the open database.
-//! 2. Create the next one with the items of `M`, and sync it.
+//! 2. Create the next database with the metadata items (those whose keys begin with `M`), and sync it.
 //! 3. Replace the catalog. The closed database gets the spans that are neither missing nor in another layer.
 //!
-//! **Seal** a span of a closed database, a damaged or partly dropped volume, or two small neighbours:
+//! **Seal** a range of history from a closed database, a damaged or partly dropped volume, or two small adjacent volumes:
 //!
 //! 1. Write the new volumes, durably ([`seal`](super::seal)).
 //! 2. Record what could not be read as missing, and sync that.
@@ -75,7 +76,7 @@ impl Sealer {
         if let Some(volume) = layers.volumes.iter().find(|volume| volume.health.damage().is_some()) {
             return self.reseal(core, std::slice::from_ref(volume)).map(|()| true);
         }
-        // Newest first: a database from before level 12 may be large, and may lack room.
+        // Seal the newest database first. One from before level 12 may be large, and the disk may lack the free space to seal it.
         if let Some(closed) = waiting.next_back() {
             return self.seal_closed(core, closed).map(|()| true);
         }
@@ -126,7 +127,7 @@ impl Sealer {
     }
 
     fn seal_closed(&mut self, core: &OrderCore, closed: &Closed) -> io::Result<()> {
-        // The database is removed only when all of it is sealed. Without room for all of it, sealing would only fill the disk.
+        // The database is removed only when all of it is sealed. Without disk space for all its volumes, sealing would only fill the disk.
         refuse_without_room(core, closed.bytes_to_seal())?;
         let (span, number) = (&closed.spans[0], self.next_number());
         let piece = Source::Database(Arc::clone(&closed.items)).seal(core, span, number)?;
@@ -140,7 +141,7 @@ impl Sealer {
         self.commit(core, layers, &[piece], &Vec::from_iter(is_done.then_some(((closed.items.number, false), &closed.items.health))))
     }
 
-    /// Rewrites the adjacent volumes `old` into new ones, which merges them, masks erased texts, and leaves out dropped or damaged pages.
+    /// Rewrites the adjacent volumes `old` into new ones. This merges them, removes erased texts, and leaves out dropped or damaged pages.
     pub(crate) fn reseal(&mut self, core: &OrderCore, old: &[Arc<Volume>]) -> io::Result<()> {
         refuse_without_room(core, old.iter().map(|volume| volume.bytes).sum())?;
         let start = old[0].span.start.max((core.layers().begin, 0));
@@ -161,8 +162,9 @@ impl Sealer {
         self.commit(core, layers, &pieces, &old.iter().map(|volume| ((volume.number, true), &volume.health)).collect::<Vec<_>>())
     }
 
-    /// Takes steps 2 to 4 of sealing (see the module's list). In `layers`, the new volumes are not added yet, and the `replaced` layers
-    /// are already dropped.
+    /// Puts the new volumes in `pieces` into use: records unreadable ranges as missing, replaces the catalog, and removes the old files
+    /// (steps 2 to 4 of sealing in the module's list). `layers` must not have the new volumes yet, and must already lack the `replaced`
+    /// layers.
     pub(crate) fn commit(
         &mut self,
         core: &OrderCore,
@@ -207,7 +209,8 @@ pub(crate) fn remove_leftovers(core: &OrderCore) -> io::Result<()> {
     CatalogV1::of(&core.layers()).remove_others(&core.dir)
 }
 
-/// Marks the layer that holds `span` as damaged, if the range that `piece` lost overlaps `span`.
+/// Marks a layer as damaged if the range that could not be read while `piece` was written overlaps `span`. `health` and `span` belong to
+/// that layer.
 fn blame(health: &Health, piece: &Piece, span: &Span) {
     if let Some((range, error)) = piece.lost.as_ref().filter(|(range, _)| range.meets(span.start, span.end)) {
         health.mark(error);
@@ -231,7 +234,7 @@ fn drop_refilled(core: &OrderCore) -> Arc<Layers> {
     core.layers()
 }
 
-/// Fails unless `bytes` can be written while leaving the free space that the logs need, and as much again for the open database.
+/// Fails unless the disk has room for `bytes` plus two reserves of `SNAPSHOT_SPARE_BYTES`: one for the logs, and one for the open database.
 fn refuse_without_room(core: &OrderCore, bytes: u64) -> io::Result<()> {
     let (free, needed) = (files::free_bytes(&core.dir), bytes + 2 * SNAPSHOT_SPARE_BYTES);
     if free >= needed {

@@ -1,8 +1,8 @@
 //! The seats of orders in history.
 //!
-//! Every event of an order with seats is followed by an annotation that lists the seats. Only a partial return changes an order's seats.
-//! So the seats are read from the annotation of the same event as the order's lines, and seats and lines always agree. The other seat
-//! annotations need no index key, so confirming an order with seats writes no more items than confirming one without.
+//! Every event of an order with seats is followed by an *annotation*, an event that lists the seats. Only a partial return changes an
+//! order's seats. So the seats are read from the annotation of the same event as the order's lines, and seats and lines always agree. The
+//! other seat annotations need no index key, so confirming an order with seats writes no more items than confirming one without.
 
 use std::io;
 
@@ -26,7 +26,8 @@ fn is_of_seats(option: &OrderOption) -> bool {
 }
 
 impl OrderCore {
-    /// The latest of an order's partial `returns` whose annotation is not in a missing page, and that annotation.
+    /// Finds the latest of an order's partial `returns` whose seats can be read. The seats are in the options of the following event, whose
+    /// page may be missing. Returns the log position of that return, and those options.
     pub(crate) fn last_return_with_seats(&self, returns: &[LogPosition]) -> io::Result<Option<(LogPosition, OrderOptions)>> {
         for &place in returns.iter().rev() {
             let Some(page) = self.page_of(place)? else { continue };

@@ -1,8 +1,8 @@
 //! Looks for damage in the engine's file before the engine opens it.
 //!
 //! sled's recovery reports no damage. At a bad record in its newest segments it cuts the log there, and overwrites all that follows. At a
-//! bad record in an older segment it skips the rest of that segment, which leaves holes anywhere in the database. In both cases the
-//! opening appears to succeed.
+//! bad record in an older segment it skips the rest of that segment, so items may be gone anywhere in the database (*holes*). In both cases
+//! the opening appears to succeed.
 //!
 //! So this module reads the segments that the recovery will read: those written since the last opening. It knows the layout of sled 0.34,
 //! whose version is pinned. The file is a sequence of segments. Each begins with a checksum, its position in the log, and the position up
@@ -15,7 +15,7 @@ use std::path::Path;
 
 pub(super) const SEGMENT_BYTES: u64 = 512 << 10;
 const SEGMENT_HEAD_BYTES: usize = 20;
-/// Room for the header of a record. A segment with less room than this is full.
+/// The bytes that sled reserves for the header of a record. A segment with fewer bytes left is full.
 const RECORD_HEAD_BYTES: usize = 32;
 /// The kind of the record with which sled pads the rest of a segment.
 const CAP: u8 = 2;
@@ -33,7 +33,8 @@ pub(super) struct Damage {
 struct Segment {
     number: u64,
     offset: u64,
-    /// The first segment that was not yet stable when this segment was started. None if this segment's header is damaged.
+    /// The first segment that sled had not completely written (made *stable*) when it started this one. None if this segment's header is
+    /// damaged.
     stable: Option<u64>,
 }
 
@@ -104,7 +105,8 @@ pub(super) fn read(file: &File, offset: u64, bytes: u64) -> io::Result<Vec<u8>> 
     Ok(buffer)
 }
 
-/// Decodes a segment header into the segment's number and the number of the first segment that was not stable. None if it is corrupted.
+/// Decodes a segment header into the segment's number and the number of the first segment that sled had not completely written at that
+/// time. None if the header is corrupted.
 fn head(bytes: &[u8]) -> Option<(u64, u64)> {
     let (sum, rest) = bytes.split_first_chunk::<4>()?;
     let number =
@@ -120,7 +122,8 @@ fn end_of(bytes: &[u8], number: u64) -> End {
         match record(rest).filter(|record| record.segment == number) {
             Some(record) if record.kind == CAP => break,
             Some(record) => at += record.bytes,
-            // Records of lower numbers are left from an earlier use of the segment.
+            // No valid record of this segment starts here, so look at the valid records further on. Those with a lower segment number are
+            // left from an earlier use of this part of the file.
             None => {
                 return match records_in(rest).map(|record| record.segment).max() {
                     Some(newest) if newest > number => End::Closed,
@@ -140,7 +143,7 @@ struct Record {
     bytes: usize,
 }
 
-/// The good records anywhere in `bytes`.
+/// Finds the records with a valid checksum anywhere in `bytes`, and skips the bytes between them.
 fn records_in(mut bytes: &[u8]) -> impl Iterator<Item = Record> {
     std::iter::from_fn(move || {
         let (at, found) = (0..bytes.len()).find_map(|at| Some((at, record(&bytes[at..])?)))?;
@@ -149,7 +152,7 @@ fn records_in(mut bytes: &[u8]) -> impl Iterator<Item = Record> {
     })
 }
 
-/// The record at the start of `bytes`, if it is good.
+/// Decodes the record at the start of `bytes`. None unless it is complete and has a valid checksum.
 fn record(bytes: &[u8]) -> Option<Record> {
     let (sum, checked) = bytes.split_first_chunk::<4>()?;
     let (kind, mut rest) = checked.split_first().filter(|(kind, _)| (1..=LAST_KIND).contains(*kind))?;
@@ -161,7 +164,7 @@ fn record(bytes: &[u8]) -> Option<Record> {
     (!u32::from_le_bytes(*sum) == hash.finalize()).then_some(Record { kind: *kind, segment, bytes: sum.len() + head.len() + body.len() })
 }
 
-/// Takes a variable-length number. Its first byte tells how many follow.
+/// Decodes one of sled's variable-length integers, and advances `bytes` past it. Its first byte tells how many bytes follow.
 fn number(bytes: &mut &[u8]) -> Option<u64> {
     let (first, rest) = bytes.split_first()?;
     let (more, rest) = rest.split_at_checked(match *first {
@@ -188,7 +191,8 @@ mod tests {
     use crate::DataSync;
     use crate::orders::engine::{Batch, Engine};
 
-    /// 900 rounds write a few segments. Keys repeat, so that segments become free and are used again.
+    /// Writes `rounds` batches to a database; 900 of them fill a few segments. Keys repeat, so that segments become free and are used
+    /// again.
     fn write(dir: &Path, rounds: u32) {
         let engine = Engine::open(dir, Arc::new(DataSync)).unwrap();
         for round in 0..rounds {

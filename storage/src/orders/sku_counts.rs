@@ -1,5 +1,5 @@
-//! How many SKUs there were at the end of each missing range. A SKU that was created later has no orders in the range, so its lists need
-//! not wait for it.
+//! Records how many SKUs existed at the end of each missing range of history. A SKU that was created later has no orders in the range, so
+//! listing its orders need not wait until the range is fetched.
 //!
 //! The state does not record when a SKU was created, but SKU ids are assigned in sequence, so a count is enough. A stored count stays true
 //! for ever, even if an older build that ignores the item runs in between.
@@ -14,7 +14,8 @@ use super::memtable::Memtable;
 pub(crate) type SkuCounts = Vec<(LogIndex, u32)>;
 
 impl Memtable {
-    /// Notes that `skus` SKUs had been created up to the entry `at`, if that tells something about a missing range.
+    /// Notes that `skus` SKUs had been created up to the entry `at`. For each missing range, only the earliest count at or after its end is
+    /// kept.
     pub(crate) fn count_skus(&mut self, at: LogIndex, skus: u32) {
         let mut known = self.sku_counts.clone();
         known.push((at, skus));

@@ -9,8 +9,8 @@ use super::keys::{changes_range, status_in};
 use super::statuses::{ByOrder, StatusV1, group_of, put_newest, stored};
 
 impl OrderCore {
-    /// The statuses of a group of orders. Reads the memtable first, because the writer removes an item from the memtable only after the
-    /// database has it.
+    /// The current statuses of the group of neighbouring orders whose first order is `group`. Reads the memtable first, because the writer
+    /// removes an item from the memtable only after the database has it.
     fn statuses_of(&self, group: OrderRef) -> io::Result<ByOrder> {
         let mut statuses = ByOrder::new();
         for (order, status) in self.unwritten_statuses(group)?.into_iter().chain(stored(&self.layers(), group)?) {
@@ -19,7 +19,7 @@ impl OrderCore {
         Ok(statuses)
     }
 
-    /// The changes of status in a group that only the memtable may have, in no order.
+    /// The status changes in the memtable, unsorted, for the group of neighbouring orders whose first order is `group`.
     pub(crate) fn unwritten_statuses(&self, group: OrderRef) -> io::Result<Vec<(OrderRef, StatusV1)>> {
         let (from, to) = changes_range(group);
         let keys = self.memtable().keys_in(&from, &to);

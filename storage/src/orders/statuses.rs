@@ -3,12 +3,12 @@
 //! From level 11 on, each change is a key of its own in a pack. Below level 11, statuses are written as plain items, as described here.
 //! Readers always read both forms.
 //!
-//! A group is the orders of one entry within [`STATUS_GROUP`] neighbouring positions. Each round of the writer stores its changes of a
-//! group as one item, and an order's status is the newest in all items of its group. One item for each order would make confirming an
-//! order three times as expensive as placing it.
+//! A *group* is the orders of one entry within [`STATUS_GROUP`] neighbouring positions. The writer stores many entries at a time, in one
+//! *round*. Each round stores its changes of a group as one item, and an order's status is the newest in all items of its group. One item
+//! for each order would make confirming an order three times as expensive as placing it.
 //!
-//! To write an item, the writer does not read the others of the group, so confirming an old order costs no more than before. In return, a
-//! look-up reads the items of the order's neighbours too.
+//! To write an item, the writer does not read the other items of the group, so confirming an order does not get more expensive with its
+//! age. The price is that a look-up reads the items of the order's neighbours too.
 //!
 //! Two items of a group have the same key only if their newest change is the same. This happens when a round is written again after a
 //! crash. The second round may lack statuses that a peer sent before the crash, so the writer merges it with the stored item.
@@ -36,7 +36,7 @@ pub(crate) struct StatusV1 {
     pub(crate) status: StatusAt,
 }
 
-/// An item's body: for each order its position within the group, and its status.
+/// The body of a stored status item. For each order it has the offset from the first order of the item's group, and the status.
 type StatusesV2 = Vec<(u8, StatusV1)>;
 
 /// Statuses by order.
@@ -47,7 +47,8 @@ pub(crate) fn put_newest(statuses: &mut ByOrder, order: OrderRef, status: Status
     statuses.entry(order).and_modify(|known| *known = if known.at < status.at { status } else { *known }).or_insert(status);
 }
 
-/// The first order of the group that `order` is in.
+/// The first order of the group that `order` is in. A group is the orders in `STATUS_GROUP` consecutive positions of one entry, whose
+/// statuses are stored and read together.
 pub(crate) fn group_of(order: OrderRef) -> OrderRef {
     OrderRef { position: order.position - order.position % STATUS_GROUP, ..order }
 }
@@ -69,7 +70,7 @@ pub(crate) fn puts_of(statuses: &ByOrder) -> impl Iterator<Item = Put> {
     })
 }
 
-/// Merges two items of the same key.
+/// Merges two stored status items that have the same key, and keeps the newest status of each order.
 pub(crate) fn merged(key: &[u8], one: &[u8], other: &[u8]) -> io::Result<Slice> {
     let mut statuses = ByOrder::new();
     read(key, one, &mut statuses)?;
@@ -90,7 +91,8 @@ pub(crate) fn read(key: &[u8], value: &[u8], statuses: &mut ByOrder) -> io::Resu
     Ok(())
 }
 
-/// Visits every written status of a group, in no order.
+/// Visits every status that the databases and volumes have for the group of neighbouring orders whose first order is `group`. The visits
+/// are unsorted, and include statuses that newer ones have replaced.
 pub(crate) fn each_of(layers: &Layers, group: OrderRef, mut visit: impl FnMut(OrderRef, StatusV1)) -> io::Result<()> {
     let (from, to) = changes_range(group);
     layers.each_in(&from, &to, |key, _| status_in(key).map(|(order, status)| visit(order, status)))?;
@@ -108,7 +110,7 @@ pub(crate) fn each_of(layers: &Layers, group: OrderRef, mut visit: impl FnMut(Or
     })
 }
 
-/// The newest written statuses of a group.
+/// The newest status that the databases and volumes have for each of the neighbouring orders in the group that begins at `group`.
 pub(crate) fn stored(layers: &Layers, group: OrderRef) -> io::Result<ByOrder> {
     let mut statuses = ByOrder::new();
     each_of(layers, group, |order, status| put_newest(&mut statuses, order, status))?;
@@ -134,7 +136,7 @@ mod tests {
     use crate::limits::MAX_VALUE_BYTES;
     use crate::orders::engine::{Batch, Engine};
 
-    /// The status that a change sets. Each change has a log position of its own.
+    /// Makes the status that change number `change` gives to `order`. Each change has a log position of its own.
     fn status(order: OrderRef, change: u64) -> StatusV1 {
         let status = StatusAt { status: Status::Held { until: Stamp(u64::MAX), extended: true }, since: Stamp(u64::MAX - change) };
         StatusV1 { at: (LogIndex(u64::MAX - 99 + 2 * change + order.index.0), order.position), status }
@@ -149,7 +151,8 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(32))]
 
-        /// Rounds of the writer, with changes in any order as peers send them. The last one is written again as two, as after a crash.
+        /// A reader must get each order's newest status, in whichever order the changes were written; peers may send old ones late. Each
+        /// element of `rounds` is one write. The final write is then repeated, first in part and then in full, as after a crash.
         #[test]
         fn the_newest_status_of_each_order_is_found(
             rounds in prop::collection::vec(prop::collection::btree_set((order(), 0..9_u64), 0..90), 1..5),

@@ -1,7 +1,8 @@
 //! A volume: an immutable file with the pages of a gapless span of history, and with all keys that are derived from those pages.
 //!
-//! The cancellation of an old order is stored in a later volume, so the order's own volume never has to change. A volume has no items of
-//! `S` or `L`. Its keys of buyers and references are one [run](super::runs).
+//! The cancellation of an old order is stored in a later volume, so the order's own volume never has to change. A volume stores each status
+//! change and each SKU mark as a key of its own, so it has no `S` or `L` items (see `keys.rs`). Its keys of buyers and references are one
+//! [run](super::runs).
 //!
 //! Layout, integers little-endian:
 //!
@@ -29,10 +30,11 @@ use crate::disk::frame::damaged;
 
 const MAGIC: [u8; 4] = *b"HFV\x01";
 const TRAILER_BYTES: usize = 16;
-/// Bytes of a row of the table before its key.
+/// The bytes before the key in each row of a volume's table of packs: the pack's end offset (4) and the key's length (1).
 const ROW_BYTES: usize = 5;
 
-/// The number of the single run in which a volume stores its keys of buyers and references.
+/// The run number in the keys of buyers and references of a volume. A database has many sorted sequences (runs) of such keys, but a volume
+/// has only one.
 pub(crate) const ONLY_RUN: u32 = 0;
 
 /// An open volume.
@@ -45,12 +47,13 @@ pub(crate) struct Volume {
     pub(crate) health: Health,
     file: File,
     table: Vec<u8>,
-    /// Where each row of the table begins.
+    /// The offset of each row in `table`, which has one row for each pack in the file.
     rows: Vec<u32>,
 }
 
 impl Volume {
-    /// Reads table and filter. `InvalidData` if they are damaged, or belong to another volume.
+    /// Opens a volume, and loads its table of packs and its Bloom filter. Fails with `InvalidData` if they are damaged, or belong to
+    /// another volume.
     pub(crate) fn open(path: &Path, number: u64, span: Span) -> io::Result<Self> {
         let file = File::open(path)?;
         let bytes = file.metadata()?.len();
@@ -70,7 +73,7 @@ impl Volume {
     }
 
     /// Returns false if the volume certainly has no key in `from..to`. Does not read the disk. All keys of the range must begin with the
-    /// same letter, and must share one topic if keys of that letter have topics.
+    /// same letter. If `topic_of` gives them a hash for the Bloom filter, it must be the same for all of them.
     pub(crate) fn may_have(&self, from: &[u8], to: &[u8]) -> bool {
         let meets_span_behind = |prefix: usize| {
             from[prefix..] < bytes_of(self.span.end)[..]
@@ -106,10 +109,10 @@ impl Packs for Volume {
     }
 }
 
-/// The *topic* of a key, which is the hash that a volume's filter stores for it. It is the hash of a buyer, of a reference, of a SKU, or
-/// of the entry that accepted the order that an event changes.
+/// The *topic* of a key, which is the hash that a volume's Bloom filter stores for it. It is the hash of the key's buyer, reference or SKU.
+/// For the key of an event that changes an order, it is the hash of the entry that accepted the order.
 ///
-/// Without the last kind, each read of an old order's status would touch every later volume.
+/// Without the topics of changed orders, each read of an old order's status would touch every later volume.
 pub(crate) fn topic_of(key: &[u8]) -> Option<u64> {
     match key {
         [b'K', rest @ ..] => rest.first_chunk().map(|sku| scattered(!u64::from(u32::from_be_bytes(*sku)))),
@@ -131,7 +134,7 @@ fn scattered(number: u64) -> u64 {
     number ^ (number >> 31)
 }
 
-/// Adds the row of a pack that ends at `end` to a table.
+/// Adds a row to a volume's table of packs, for the pack with this `key` that ends at the file offset `end`.
 #[allow(clippy::cast_possible_truncation, reason = "the keys of packs are short")]
 pub(crate) fn add_row(table: &mut Vec<u8>, key: &[u8], end: u32) {
     table.extend_from_slice(&end.to_le_bytes());

@@ -47,12 +47,13 @@ impl Keys {
         self.0.extend(puts.marks.iter().flat_map(|(page, skus)| skus.iter().map(|sku| Key::joined(&[&sku_key(*sku, *page)]))));
     }
 
-    /// The keys in order, and their filter.
+    /// Returns the keys, sorted, and the Bloom filter for a volume that holds them and covers `span`.
     fn finish(self, span: &Span) -> (Vec<Key>, Filter) {
         let Self(mut keys) = self;
         keys.sort_unstable();
         keys.dedup();
-        // Keys about the volume's own orders stay out of the filter, because look-ups of those orders do not consult it.
+        // Keys about orders that were accepted within this volume stay out of the Bloom filter, because look-ups of those orders do not
+        // consult the filter.
         let is_asked =
             |key: &&Key| entry_of_order(key).is_none_or(|entry| entry < span.start.0.0 && !planted::is(Planted::FilterOmitsOlder));
         let topic = |key: &Key| topic_of(if key[0] == b'U' { &key[RUN_BYTES..] } else { key });
@@ -82,7 +83,8 @@ impl<'a> VolumeWriter<'a> {
         self.take_packs()
     }
 
-    /// Adds keys, table and filter. Order: sync the file, read it back, sync the directory.
+    /// Completes the volume: appends the index keys, the table of packs and the Bloom filter. Then syncs the file, reads it back as a
+    /// check, and syncs the directory.
     pub(crate) fn finish(mut self, span: Span) -> io::Result<Volume> {
         let (keys, filter) = std::mem::take(&mut self.keys).finish(&span);
         for key in keys {

@@ -1,6 +1,6 @@
-//! Compares a log with packs to one with plain items: while it packs, after a crash following any batch, and after a scrub.
+//! Checks that a log with packs reads like one without: while it packs, after a crash following any batch, and after a scrub.
 //!
-//! The tests take the writer's steps themselves, with tiny packs and sets.
+//! The tests start no writer thread, and call its steps themselves. Size limits are tiny, so that a short history makes many packs.
 
 pub(super) mod story;
 
@@ -26,7 +26,7 @@ use crate::{ClusterId, DataDir, DataSync, Disk, OpenMode, OrderLog, Query, Roste
 
 const TINY: Packing =
     Packing { pack_bytes: 200, round_bytes: 1_000, round_ms: 60_000, set_keys: 30, set_page_bytes: 1 << 20, slice_keys: 20, ..PACKING };
-/// The last entry before the level rises.
+/// The last entry that the tests append before they allow packs, as raising the cluster's level to 11 does.
 const PLAIN_THROUGH: u64 = 8;
 /// The entries that a snapshot skips.
 const GAP: std::ops::RangeInclusive<u64> = 13..=21;
@@ -43,7 +43,7 @@ impl Rig {
         Self { core: Arc::new(OrderCore::open(&root.path().join("orders"), &Disk::default(), Form::of(TINY), lock).unwrap()), root }
     }
 
-    /// A log with the whole story, in plain items.
+    /// A log with all entries of the generated history `story`, stored without packs. The tests compare other logs with it.
     fn plain(story: &Story) -> Self {
         let rig = Self::new();
         (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
@@ -67,7 +67,8 @@ impl Rig {
         Self { core: Arc::new(Arc::into_inner(self.core).unwrap().restarted().unwrap()), root: self.root }
     }
 
-    /// Writes what the log lacks of the story. It skips the gap, and fetches it from `peer` in small blocks among the last entries.
+    /// Writes the entries of the generated history `story` that the log lacks. The entries in `GAP` are skipped at first, and are fetched
+    /// from `peer` in small blocks while the last entries are appended.
     fn tell(&self, story: &Story, peer: &Rig) {
         let log = self.log();
         for step in (1..).filter(|index| !GAP.contains(index)) {
@@ -90,7 +91,7 @@ impl Rig {
         self.round();
     }
 
-    /// The keys of all items, also of those in packs.
+    /// The keys of all items in the open database, including the items inside packs.
     fn stored_keys(core: &OrderCore) -> Vec<Vec<u8>> {
         let mut keys = Vec::new();
         for (key, value) in core.layers().open.engine.range(ALL_ITEMS.0, ALL_ITEMS.1).map(Result::unwrap) {

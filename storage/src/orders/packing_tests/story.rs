@@ -14,7 +14,7 @@ pub(in crate::orders) const ENTRIES: u64 = 36;
 const BUYERS: usize = 5;
 const SKUS: u32 = 3;
 
-/// The events of entries 1 to [`ENTRIES`].
+/// A generated history for tests: the events of entries 1 to [`ENTRIES`].
 pub(in crate::orders) struct Story {
     entries: Vec<Vec<Event>>,
 }
@@ -62,7 +62,7 @@ impl Teller {
     }
 
     fn order(&mut self, at: OrderRef, buyer: usize) -> Vec<EventKind> {
-        // Near the end, one order has enough marks for a list.
+        // The first order of entry 30 has so many SKUs that the index by SKU stores them as a list, so that the tests cover that form too.
         let sku = self.chance.random_range(0..SKUS);
         let lines =
             lines(if (at.index.0, at.position) == (30, 0) { 0..u32::try_from(MAX_SINGLE_MARKS).unwrap() + 1 } else { sku..sku + 1 });
@@ -119,7 +119,7 @@ impl Story {
         newest.flatten()
     }
 
-    /// Every kind of read of a log that ends with the entry `last`.
+    /// Runs every kind of read on a log that ends with the entry `last`. Returns the results as text, so that two logs can be compared.
     pub(in crate::orders) fn reads(&self, log: &OrderLog, last: u64) -> Vec<String> {
         let all = Query { limit: LIST_MAX, ..Query::default() };
         let chain = |buyer| BuyerChain { hash: hash(buyer), name: name(buyer), head: self.head(buyer, last) };

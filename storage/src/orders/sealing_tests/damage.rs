@@ -1,4 +1,5 @@
-//! Damage in every kind of layer: no read is wrong, the store works on, and a peer refills what is lost.
+//! Damages every kind of layer, and checks that no read returns wrong data, that the store keeps working, and that lost history is fetched
+//! from a peer.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -71,22 +72,24 @@ pub(super) fn a_flipped_bit_anywhere_in_a_volume_fails_reads_until_it_is_repaire
         let (missing, why) = (rig.log().missing(), why_set_aside(rig.root.path(), "orders.damaged-1").unwrap());
         lost_entries.push(missing.iter().map(|range| range.through.0 + 1 - range.from.0.0).sum::<u64>());
         assert!(missing.iter().all(|range| why.contains(&format!("from index {} to {}", range.from.0, range.through))), "{why}");
-        // After a restart, the damaged file is no layer any more.
+        // Restart in some cases, to test the repair also when the damaged file is no longer among the log's layers.
         let rig = if at % 20 == 0 { rig.restarted() } else { rig };
         assert_eq!(set_aside_in(assert_refilled(rig, &plain, &story).root.path()), ["orders.damaged-1"]);
     }
-    // Damage in a pack of keys loses nothing. In a pack of pages it loses that pack's entries and the one before, and in the table the
-    // whole volume.
+    // How much is lost depends on where the bit flipped. In a pack of index keys, nothing is lost. In a pack of pages, that pack's entries
+    // and the entry before them are lost. In the volume's table of packs, the whole volume is lost.
     let whole = lost_entries[lost_entries.len() - 1];
     assert!(lost_entries.contains(&0) && lost_entries.iter().any(|lost| (1..whole).contains(lost)), "{lost_entries:?}");
 }
 
-/// A log with a flipped bit in entry 20. None if sled has moved that page to the end of its file, where the start has found the damage.
+/// Makes a log with a flipped bit in the page of entry 20, which opening the log has not noticed. None if opening did notice it, because
+/// sled had moved that page to the end of its file.
 fn with_unnoticed_damage(story: &Story, plain: &Rig) -> Option<Rig> {
     let rig = Rig::new();
     (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
     rig.round();
-    // A start reads the newest segments of the file again, and all that was written since the last start.
+    // Append filler and restart, so that the next opening does not read entry 20. sled's recovery reads the newest segments of the file,
+    // and all that was written since the last start.
     let filler = EventKind::Noted { order: story.orders_of(0)[0], reference: None, metadata: Some("x".repeat(1_000).into()) };
     let events: Vec<Event> = (0..1_500).map(|position| Event { position, kind: filler.clone() }).collect();
     rig.log().append(LogIndex(ENTRIES + 1), Stamp(0), &events).unwrap();

@@ -1,6 +1,7 @@
-//! Compares a log with volumes to one with plain items: while it seals, after a power cut at any sync, with damage, and after a scrub.
+//! Checks that a log with volumes reads like one without packs or volumes: while it seals, after a power cut at any sync, with damage, and
+//! after a scrub.
 //!
-//! The tests take the steps of writer and sealer themselves, with tiny volumes.
+//! The tests start no threads, and call the steps of the writer and the sealer themselves. Volumes are tiny.
 
 mod damage;
 mod retention;

@@ -1,4 +1,4 @@
-//! Dropping the oldest history: reads, files, power cuts and peers.
+//! Tests of dropping the oldest history: what reads return, which files are removed, what a power cut leaves, and what peers exchange.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ fn before(index: u64) -> ErasedOrders {
     dropped
 }
 
-/// The reads of a log that has never had the events before `begin`.
+/// The expected results after a drop: what all reads return from a log that has never stored the events before `begin`.
 fn reads_without(story: &Story, begin: u64) -> Vec<String> {
     let rig = Rig::new();
     rig.log().erase(&before(begin));
@@ -33,7 +33,7 @@ fn reads_without(story: &Story, begin: u64) -> Vec<String> {
 fn reads_lose_only_the_dropped_history_at_once_and_the_files_follow() {
     let (story, mut rig) = (Story::new(6), Rig::new());
     rig.tell(&story, &Rig::plain(&story));
-    // Within a volume, between two, and within the open database.
+    // Drop history up to an entry inside a volume, then at the boundary of two volumes, then inside the open database.
     for begin in [7, 25, 35] {
         let (expected, promised) = (reads_without(&story, begin), rig.log().bytes_before(LogIndex(begin)));
         let sealed = |rig: &Rig| rig.core.layers().volumes.iter().map(|volume| volume.bytes).sum::<u64>();
@@ -93,7 +93,8 @@ pub(super) fn dropped_history_is_neither_fetched_nor_sent() {
     while rig.fetch(&peer) {}
     assert!(story.reads(&rig.log(), ENTRIES) == reads_without(&story, 20));
     assert_eq!(rig.core.first_in(b"E", b"F").unwrap().unwrap().0, page_key((LogIndex(20), 0)));
-    // A node that has not applied the drop would take an empty block for entries without orders.
+    // A peer must refuse a request for history that it has dropped. If it sent an empty block, a node that has not applied the drop would
+    // conclude that those entries have no orders.
     peer.log().erase(&before(20));
     assert!(block(19, 30).is_none() && block(20, 30).is_some());
 }

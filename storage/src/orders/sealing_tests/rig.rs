@@ -18,7 +18,8 @@ use crate::orders::packing_tests::story::{ENTRIES, Story};
 use crate::orders::page_writer::write_round;
 use crate::{Disk, OrderLog, Syncer};
 
-/// Tiny sizes. No database reaches `volume_bytes`, so the tests decide when to rotate.
+/// Tiny size limits, so that a short history makes many packs and volumes. No database reaches `volume_bytes`, so the tests decide when a
+/// database is closed and a new one begins.
 const TINY: Packing =
     Packing { pack_bytes: 400, set_keys: 30, slice_keys: 20, volume_bytes: 1 << 30, volume_keys: 50, merged_bytes: 2_500, ..PACKING };
 /// The entries that a snapshot skips.
@@ -29,7 +30,7 @@ pub(super) struct Rig {
     pub(super) root: TempDir,
 }
 
-/// Copies the order log before each sync. A volume keeps only its synced bytes.
+/// Simulates a power cut before each sync, by saving a copy of the order log. In the copy, a volume keeps only its synced bytes.
 #[derive(Default)]
 pub(super) struct Cuts {
     orders: OnceLock<PathBuf>,
@@ -63,7 +64,7 @@ fn files_in(dir: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
 }
 
-/// Returns each file and its copy.
+/// Copies a directory tree. Returns the path of each file with the path of its copy.
 pub(super) fn copy(from: &Path, to: &Path) -> Vec<(PathBuf, PathBuf)> {
     let one = |file: PathBuf| {
         let target = to.join(file.strip_prefix(from).unwrap());
@@ -74,7 +75,7 @@ pub(super) fn copy(from: &Path, to: &Path) -> Vec<(PathBuf, PathBuf)> {
 }
 
 impl Rig {
-    /// An empty log below level 11.
+    /// An empty log that writes neither packs nor volumes, as below level 11.
     pub(super) fn new() -> Self {
         Self::open(tempfile::tempdir().unwrap(), &Disk::default())
     }
@@ -85,7 +86,7 @@ impl Rig {
         Self::open(root, &Disk { syncer: cuts.clone(), ..Disk::default() })
     }
 
-    /// Opens the log in `root` at level 12.
+    /// Opens the log in `root`, and allows packs and volumes, as at level 12.
     pub(super) fn in_dir(root: TempDir) -> Self {
         let rig = Self::open(root, &Disk::default());
         rig.raise();
@@ -97,7 +98,7 @@ impl Rig {
         Self { core: Arc::new(OrderCore::open(&root.path().join("orders"), disk, Form::of(TINY), lock).unwrap()), root }
     }
 
-    /// A log with the whole story, in plain items.
+    /// A log with all entries of the generated history `story`, stored without packs or volumes. The tests compare other logs with it.
     pub(super) fn plain(story: &Story) -> Self {
         let rig = Self::new();
         (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
@@ -146,7 +147,8 @@ impl Rig {
         true
     }
 
-    /// Writes and seals what the log lacks of the story. It skips the gap, and fetches it from `peer` among the last entries.
+    /// Writes and seals the entries of the generated history `story` that the log lacks. The entries in `GAP` are skipped at first, and are
+    /// fetched from `peer` while the last entries are appended.
     pub(super) fn tell(&self, story: &Story, peer: &Rig) {
         for step in (1..=ENTRIES).filter(|index| !GAP.contains(index)) {
             if step > 5 {
@@ -173,14 +175,15 @@ impl Rig {
     pub(super) fn assert_whole(&self, story: &Story) {
         for index in 1..=self.log().appended_index().unwrap_or_default().0 {
             let events = self.log().events_of(LogIndex(index)).unwrap();
-            // A drop masks the later events of its orders.
+            // Dropping history also removes the texts of the dropped orders from later events. So after a drop, only the number of events
+            // must match.
             let is_masked = |events: &[Event]| self.log().begin() > LogIndex(0) && events.len() == story.events(index).len();
             assert!(events.is_none_or(|events| events == story.events(index) || is_masked(&events)), "entry {index} is lost");
         }
         self.log().check().unwrap();
     }
 
-    /// The entries of `orders/`.
+    /// The paths of the files and directories directly in `orders/`.
     pub(super) fn names(&self) -> Vec<PathBuf> {
         fs::read_dir(&self.core.dir).unwrap().map(|entry| entry.unwrap().path()).collect()
     }
