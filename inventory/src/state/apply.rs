@@ -1,4 +1,5 @@
-//! Applies an entry: moves the clock, sweeps what has expired, runs the command, serves the lines, adds notices, updates the digest.
+//! Applies an entry: advances the cluster clock, removes expired holds and records, runs the command, serves the waiting lines, records
+//! notices such as "sold out", and updates the digest.
 //!
 //! `Inventory::run` dispatches the commands that nodes propose. Operator commands go to the dispatcher in `commands`.
 
@@ -20,7 +21,8 @@ impl Inventory {
         self.apply_hashed(index, entry, None)
     }
 
-    /// Like [`apply`](Self::apply), with the same result, but uses precomputed hashes to save time. `hashed` must belong to **this** entry.
+    /// Like [`apply`](Self::apply), with the same result, but saves time by using `hashed`, the precomputed hashes of the orders in the
+    /// entry. They must have been computed for **this** entry.
     ///
     /// # Panics
     /// Like [`apply`](Self::apply).
@@ -83,7 +85,8 @@ impl Inventory {
         CommandOutcome::Done
     }
 
-    /// Changes a SKU and marks it as touched by this entry. The only way to change a SKU after its creation, until it is retired.
+    /// Changes a SKU and marks it as *touched* by this entry. At the end of the entry, the unit counts of each touched SKU are checked and
+    /// added to the digest. This is the only way to change a SKU after its creation, until it is retired.
     pub(super) fn touch<R>(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut Sku) -> R) -> Option<R> {
         self.skus.get_mut(id).map(|sku| change(cx.touch(sku)))
     }

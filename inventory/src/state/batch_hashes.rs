@@ -10,7 +10,8 @@ pub struct BatchHashes {
     of_requests: Vec<RequestHashes>,
 }
 
-/// The hashes used to look up an order request and to recognize its retries. All zero for other kinds of request.
+/// The hashes used to look up an order request and to recognize its retries: those of its idempotency key, of its buyer's name and of what
+/// it asks for. All are zero for other kinds of request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RequestHashes {
     pub(super) key: KeyHash,

@@ -1,5 +1,6 @@
-//! The rolling digest, by which replicas are compared. Each entry adds its results, and every `state_hash_every` entries the hash of the
-//! whole state is added. So two replicas that ever differ in an outcome, a SKU's numbers or a record have different digests.
+//! The rolling digest, by which replicas are compared. Each entry adds its results to the digest. At a fixed interval of entries (the
+//! parameter `state_hash_every`), the hash of the whole state is added too. So two replicas that ever differ in an outcome, a SKU's unit
+//! counts or a record have different digests.
 //!
 //! Nodes of different builds compare digests, so a build may hash additional data only together with a new kind of command.
 
@@ -14,7 +15,7 @@ const BATCH_BYTES: usize = 32;
 /// Upper estimate of the encoded size of a typical outcome. Used to preallocate a buffer.
 const OUTCOME_BYTES: usize = 24;
 
-/// Upper estimate of the encoded size of a typical annotation event. Used to preallocate a buffer.
+/// Upper estimate of the encoded size of a typical `Annotated` event, which carries an order's options. Used to preallocate a buffer.
 const EVENT_BYTES: usize = 256;
 
 impl Inventory {
@@ -95,7 +96,8 @@ impl Inventory {
         hash.wide()
     }
 
-    /// Hashes the optional parts of the state. They leave the digest unchanged until an operator sets them.
+    /// Hashes the optional parts of the state: the start of history, and the parameters that were added after the first release. They leave
+    /// the digest unchanged until an operator sets them.
     fn hash_if_set(&self, hash: &mut Keyed) {
         if let Some(begin) = self.history_begin {
             hash.bytes(&codec::encode(&begin));
@@ -133,7 +135,8 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
     };
 }
 
-/// Adds an event to the digest. For an accepted order the id is enough, because the order's record has a fingerprint of the content.
+/// Adds an event to the digest. For an accepted order the id is enough, because the order's record in the state has a fingerprint (a hash)
+/// of its buyer, lines and seats.
 fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
     match kind {
         EventKind::Accepted { order, .. } => hash.u64(0).u64(order.at.index.0).u64(u64::from(order.at.position)),

@@ -1,21 +1,22 @@
-//! The events of an entry, and the SKUs that it touches.
+//! What is collected while one log entry is applied: its events, and the SKUs that it *touches* (changes).
 
 use super::prefetch::prefetch_ahead;
 use super::{BatchHashes, Sku};
 use crate::planted::{self, Planted};
 use crate::{Event, EventKind, LogIndex, MAX_CHANGES, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
 
-/// Collects events and touched SKUs while an entry is applied.
+/// Collects the events and the changed (*touched*) SKUs while an entry is applied.
 pub(super) struct EntryContext {
     /// Index of the entry.
     pub(super) index: LogIndex,
-    /// The cluster clock after this entry's stamp.
+    /// The cluster time at which this entry is applied: its stamp, or the previous cluster time if that is later.
     pub(super) clock: Stamp,
     pub(super) events: Vec<Event>,
     pub(super) touched: Vec<Touched>,
     /// How many bitmap words of seat maps this entry has scanned in its searches for seats.
     pub(super) scanned: usize,
-    /// How many requests of this entry were [changes](OrderOptions::is_change) so far.
+    /// How many requests of this entry so far were [changes](OrderOptions::is_change): requests that replace an order, take house seats or
+    /// keep returned units off sale.
     pub(super) changes: usize,
     /// The hashes of the entry's batch, if they were precomputed.
     pub(super) hashed: Option<BatchHashes>,
@@ -43,13 +44,14 @@ impl EntryContext {
         sku
     }
 
-    /// Counts one more change request. Returns false if the entry now exceeds `MAX_CHANGES`, which no Desk's batch does.
+    /// Counts one more *change*: a request that replaces an order, takes house seats or keeps returned units off sale. Returns false if the
+    /// entry now has more than `MAX_CHANGES` of them. No Desk proposes such a batch.
     pub(super) fn has_room_for_change(&mut self) -> bool {
         self.changes += 1;
         self.changes <= MAX_CHANGES || planted::is(Planted::EventsUnbounded)
     }
 
-    /// Position of the next event.
+    /// The position that the next event will have among the events of this entry.
     ///
     /// # Panics
     /// If the position exceeds 65,535. The limits on requests and on swept records keep an entry far below that.
@@ -70,23 +72,23 @@ impl EntryContext {
         self.events.push(Event { position, kind });
     }
 
-    /// Annotates the last event with those options of its request that the order's history keeps.
+    /// Records an *annotation* of the last event: a further event with those `options` of the request that the order's history keeps.
     pub(super) fn annotate(&mut self, order: OrderRef, options: &OrderOptions) {
         self.annotate_with(order, options.kept_of_request());
     }
 
-    /// Records the `kept` options as an annotation after the last event. Does nothing if there are none.
+    /// Records an `Annotated` event with the `kept` options, which describes the order of the last event. Does nothing if `kept` is empty.
     #[inline]
     pub(super) fn annotate_with<'a>(&mut self, order: OrderRef, kept: impl Iterator<Item = &'a OrderOption> + Clone) {
         match self.events.last_mut().map(|last| &mut last.kind) {
             _ if kept.clone().next().is_none() => {}
-            // The order's seats were just annotated. An event has only one annotation, so extend that one.
+            // The last event is already an annotation, with the order's seats. An event has only one annotation, so add the options to it.
             Some(EventKind::Annotated { options, .. }) => options.extend(kept.cloned()),
             _ => self.record(EventKind::annotated_with(order, kept)),
         }
     }
 
-    /// Records the seats of the order of the last event, if it has any.
+    /// Records an `Annotated` event with the seats of `order`, if it has any. The last event must be about that order.
     #[inline]
     pub(super) fn annotate_seats(&mut self, order: OrderRef, seats: Option<Seats>) {
         if let Some(seats) = seats {
@@ -94,7 +96,7 @@ impl EntryContext {
         }
     }
 
-    /// Records an optional event, such as "sold out". If the entry has no event position left, every node drops the event.
+    /// Records an optional event, such as "sold out". If the entry already has the maximum of 65,536 events, every node drops the event.
     pub(super) fn notice(&mut self, kind: EventKind) {
         if u16::try_from(self.events.len()).is_ok() {
             self.record(kind);

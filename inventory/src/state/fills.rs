@@ -8,13 +8,13 @@ use crate::{Level, MAX_LINES, MAX_PLACES};
 /// The usage of one bounded table. `used` can exceed `limit` if an operator has lowered the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fill {
-    /// What counts towards the limit.
+    /// How much of the table is in use: a number of records or of bytes, depending on the table.
     pub used: u64,
     /// The capacity, in the same unit as `used`.
     pub limit: u64,
 }
 
-/// Every table of the state that fills up over time.
+/// The usage of every table of the state that fills up over time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fills {
     /// Remembered orders.
@@ -42,7 +42,7 @@ pub struct Fills {
 }
 
 impl Fill {
-    /// Whether nothing more fits.
+    /// Whether the table has reached its limit.
     pub fn is_full(self) -> bool {
         self.used >= self.limit
     }
@@ -67,7 +67,7 @@ impl Inventory {
         }
     }
 
-    /// See [`Fills::places`].
+    /// The number of places in all waiting lines together, and its limit. The same as [`Fills::places`].
     pub fn fill_of_places(&self) -> Fill {
         Fill { used: self.lines.places(), limit: MAX_PLACES.into() }
     }

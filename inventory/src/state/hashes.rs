@@ -24,7 +24,8 @@ impl Hashes {
         BuyerHash(Keyed::new(&self.0, Domain::Buyer).bytes(buyer.as_bytes()).wide())
     }
 
-    /// Fingerprint of an order request. The sequence of the lines matters, because a retry sends the same body.
+    /// Fingerprint of an order request: a hash that tells a retry from a different request with the same idempotency key. The sequence of
+    /// the lines matters, because a retry sends the same body.
     pub fn fingerprint(&self, buyer: &str, lines: &[Line], confirm: bool) -> Fingerprint {
         Fingerprint(self.request(buyer, lines, confirm).narrow())
     }
@@ -58,7 +59,8 @@ impl Hashes {
         Fingerprint(Keyed::new(&self.0, Domain::Presale).bytes(name.as_bytes()).narrow())
     }
 
-    /// The key of a buyer's quota record `number`. Each partial return made with a buyer's token occupies one such record.
+    /// The table key of record `number` in a buyer's quota of partial returns. Each partial return made with a buyer's token occupies one
+    /// such record, which limits how many the buyer can make.
     pub(super) fn part_share(&self, buyer: &str, number: u32) -> KeyHash {
         KeyHash(Keyed::new(&self.0, Domain::PartShare).bytes(buyer.as_bytes()).u64(number.into()).wide())
     }

@@ -1,7 +1,7 @@
-//! Keyed hashes, for the keys of maps and for the digest.
+//! Keyed hashes, for the keys of hash maps and for the digest.
 //!
-//! Every value that a client chooses is hashed with the replicated secret before it becomes a map key. So an attacker cannot choose values
-//! that all fall into one shard.
+//! Every value that a client chooses is hashed with the replicated secret before it becomes a key of a hash map. So an attacker cannot
+//! choose values that all fall into one shard of that map.
 //!
 //! Numbers are hashed little-endian, texts with their length.
 
@@ -121,7 +121,8 @@ pub(super) fn record_hash(secret: &Secret, hash_key: impl FnOnce(&mut Keyed), re
     hash.wide()
 }
 
-/// Fingerprint of an accepted order's content and seats. The state keeps it and forgets the content.
+/// Fingerprint of an accepted order's *content* (its buyer, lines, creation time and node) and of its seats. The state keeps this hash
+/// after it has dropped the content, to verify the content that later commands carry.
 pub(super) fn order_fingerprint(secret: &Secret, order: &Order, seats: &[Seated]) -> u64 {
     content_hash(secret, order.buyer.as_bytes(), &order.lines, order.created.0, order.node.0, seats)
 }

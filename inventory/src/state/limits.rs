@@ -4,11 +4,12 @@ use crate::Millis;
 
 // The outcomes of `apply` depend on the following limits, and all replicas must decide alike. Change one only with a new level.
 
-/// Shards of an empty map; a power of two. A tick forgets the buyers of one shard.
+/// The number of shards that an empty hash map (`GradualMap`) starts with; a power of two. It affects outcomes, because each tick looks for
+/// buyers to forget in only one shard.
 pub(super) const FIRST_SHARDS: usize = 16;
-/// Average number of records per shard above which a map splits its next shard.
+/// Average number of records per shard above which a hash map grows by splitting its next shard.
 pub(super) const SHARD_RECORDS: usize = 1_536;
-/// Time span of one bucket of hold deadlines. If ticks are on time, a hold is swept at most this long after its deadline.
+/// Time span of one bucket of hold deadlines. If ticks are on time, a hold's units are freed at most this long after its deadline.
 pub(super) const HOLD_GRANULE: Millis = Millis(50);
 /// Time span of one bucket of deadlines for idempotency keys and finished orders. They are forgotten at most this much too late.
 pub(super) const KEEP_GRANULE: Millis = Millis(60_000);
@@ -31,10 +32,10 @@ pub(super) const MAX_JUDGED: usize = 16_384;
 /// Replaces `MAX_JUDGED` once the cluster has a seating plan: with seats, a request may use four event positions and an expiry two. Nodes
 /// allow no larger batches.
 pub(super) const MAX_JUDGED_WITH_SEATS: usize = 8_192;
-/// Maximum number of records of one kind that an entry sweeps, regardless of the parameters. Each may use one event position.
+/// Maximum number of expired records of one kind that an entry removes, regardless of the parameters. Each may add one event to the entry.
 pub(super) const MAX_SWEPT: u32 = 8_192;
-/// A rate-limited waiting line makes up for missed turns that are at most this old. This exceeds the interval between ticks, so the line
-/// can sustain its rate.
+/// A waiting line that may serve only so many places per second catches up on missed turns that are at most this old. This time exceeds the
+/// interval between ticks, so the line can sustain its rate.
 pub(super) const PACE_CREDIT: Millis = Millis(100);
 /// How long a waiting line pauses when the table of remembered orders is full.
 pub(super) const LINE_PAUSE: Millis = Millis(1_000);
@@ -43,23 +44,25 @@ pub(super) const LINE_PAUSE: Millis = Millis(1_000);
 
 /// Most shards that a snapshot may have. They hold 1.6 billion records of at least 64 bytes.
 pub(super) const MOST_SHARDS: usize = 1 << 20;
-/// Extra slots at the end of a shard's hash index, for probes that run past the last home slot. They fill one cache line.
+/// Extra slots at the end of a shard of a hash map. Linear probing uses them when it continues past the last slot that a key can hash to.
+/// They fill one cache line.
 pub(super) const SPILL_SLOTS: usize = 8;
-/// Records per shared page of a map.
+/// Records per copy-on-write page of a hash map's list of records (`Dense`).
 pub(super) const DENSE_PAGE_RECORDS: usize = 512;
-/// Records per page of orders.
+/// Records per page in the tables that are keyed by order id (`Pages`).
 pub(super) const PAGE_RECORDS: usize = 256;
 /// Places per copy-on-write page of a waiting line. Also the chunk size of the list of places that are set aside.
 pub(super) const PAGE_PLACES: usize = 512;
-/// SKUs per shared chunk.
+/// SKUs per copy-on-write chunk of the table of SKUs.
 pub(super) const SKU_CHUNK: usize = 64;
-/// Entries per shared chunk of a deadline bucket.
+/// Entries per copy-on-write chunk in a time bucket of `Deadlines`.
 pub(super) const DEADLINE_CHUNK: usize = 512;
-/// How many requests ahead a batch prefetches memory. Evaluating this many requests takes longer than a cache miss.
+/// While a batch is applied, memory is prefetched for the request that is this many positions ahead. Evaluating this many requests takes
+/// longer than a cache miss.
 pub(super) const READ_AHEAD: usize = 8;
 /// The records that confirms need are prefetched for this many requests at a time.
 pub(super) const STEPS_AHEAD: usize = 32;
-/// How many bytes past the end of a list memory is prefetched for the next orders.
+/// When a record is appended to a list, the memory this many bytes past the list's end is prefetched for the next orders.
 pub(super) const PREFETCH_DISTANCE_BYTES: usize = 512;
 /// A list of records in a snapshot is cut into parts of about this many bytes.
 pub(super) const SNAPSHOT_PART_BYTES: usize = 1 << 20;

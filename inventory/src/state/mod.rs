@@ -2,11 +2,12 @@
 //!
 //! Promises:
 //!
-//! * [`Inventory::apply`] is total and deterministic. Time is the entry's stamp and never goes back. An order's id is its entry and
-//!   position. Every number that decides an outcome is in the replicated [`Params`](crate::Params) and
-//!   [`MoreParams`], or a constant that changes only together with a [`Level`].
+//! * [`Inventory::apply`] is deterministic and has an outcome for every entry. Time is the entry's stamp and never goes back. An order's id
+//!   is the log index of its entry and its position among that entry's events. Every number that decides an outcome is in the replicated
+//!   [`Params`](crate::Params) and [`MoreParams`], or is a constant that changes only together with a [`Level`].
 //! * No iteration order of a hash map reaches state, snapshot or digest.
-//! * `stock = pool + Σ slice + held + confirmed` is asserted for each touched SKU after each entry, also in release builds.
+//! * `stock = pool + Σ slice + held + confirmed` is asserted after each entry for each SKU that the entry *touched* (changed), also in
+//!   release builds.
 //!
 //! *Architecture invariant:* the state lives in memory, in copy-on-write shards and pages. A clone copies one pointer for each of them, a
 //! few thousand in all, and a later write copies only the shard or page that it touches. So a snapshot is a clone that is taken under the
@@ -105,8 +106,8 @@ pub struct Inventory {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<Hold>,
-    /// The fingerprint of the payment id of each remembered order that has one. For an expired order it is the late payment that was
-    /// refused. Empty below [`Level::L6_SAFEGUARDS`].
+    /// The fingerprint (a hash) of the payment id of each remembered order that has one. For an expired order it belongs to the late
+    /// payment that was refused. Empty below [`Level::L6_SAFEGUARDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,
@@ -119,7 +120,7 @@ pub struct Inventory {
     part_deadlines: Deadlines<KeyHash>,
     /// Number of remembered orders whose idempotency key is forgotten. They count towards the limit on remembered orders.
     keyless: u64,
-    /// Shard of `buyers` that the next tick sweeps.
+    /// The shard of the hash map `buyers` in which the next tick looks for buyers to forget.
     buyer_cursor: usize,
     level: Level,
     /// Maps cluster time to log indexes. Empty below [`Level::L1_SHOPS`].
@@ -134,13 +135,15 @@ pub struct Inventory {
     gaps: Arc<AcceptedGaps>,
     /// Which SKUs belong to each sale. Empty below [`Level::L7_SALES`].
     sales: Sales,
-    /// Recent cancels, for validating cancels of forgotten orders. Empty below [`Level::L9_YEARS`], like the next two fields.
+    /// The cancel slots: an upper bound on when each order was last cancelled, for validating cancels of forgotten orders. Empty below
+    /// [`Level::L9_YEARS`], like the next two fields.
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
     /// Seating plans and seat maps. Empty below [`Level::L10_SEATS`].
     maps: Maps,
-    /// For each erased order, the hash of the buyer whose unit counts include it. Empty below [`Level::L11_CHANGES`], like the next field.
+    /// For each erased order, the hash of its buyer's name, so that a cancel can still lower the units counted towards that buyer's limits.
+    /// Empty below [`Level::L11_CHANGES`], like the next field.
     erased_buyers: Pages<BuyerHash>,
     /// For each held or expired order that named a presale, the hash of the presale's name.
     presales: Pages<Fingerprint>,

@@ -1,4 +1,4 @@
-//! Read access to the state. Each function is a look-up.
+//! Read access to the state. Each function only looks something up and changes nothing.
 
 use std::sync::Arc;
 
@@ -16,11 +16,13 @@ use crate::{
 pub struct OrderNow<'a> {
     /// The order's status at the current cluster time. A hold past its deadline counts as expired even before it is swept.
     pub status: StatusAt,
-    /// The order's content. Present only until its hold ends or is swept; afterwards only the order log has it.
+    /// The order's buyer, lines and other data. Present only while the state has the order's hold, which may be past its deadline but not
+    /// yet removed. Afterwards only the order log has this data.
     pub content: Option<&'a Arc<Order>>,
     /// The order's seats. Empty once `content` is `None`.
     pub seats: &'a [Seated],
-    /// The order's reference and its link to a replaced order. `None` once `content` is `None`, or if the hold was loaded from a snapshot.
+    /// The order's reference text, and the id of the order that it replaced. `None` once `content` is `None`, or if the hold was loaded
+    /// from a snapshot.
     pub notes: Option<&'a HoldNotes>,
 }
 
@@ -31,17 +33,17 @@ pub struct Gauges {
     pub skus: u64,
     /// Remembered idempotency keys of orders.
     pub keys: u64,
-    /// Orders with a status: held, or finished and remembered.
+    /// Remembered orders, whether held or finished.
     pub orders: u64,
-    /// Orders whose hold has not ended or been swept.
+    /// Orders that are held, including those past their deadline that the state has not expired yet.
     pub held_orders: u64,
-    /// Remembered orders whose key is forgotten. [`Params::max_orders`] bounds their number together with `keys`.
+    /// Remembered orders whose idempotency key is forgotten. [`Params::max_orders`] limits the sum of this number and `keys`.
     pub keyless_orders: u64,
     /// Buyers that the state remembers.
     pub buyers: u64,
-    /// Adjustments whose key is remembered.
+    /// Adjustments whose idempotency key is remembered.
     pub adjustments: u64,
-    /// Partial returns whose key is remembered.
+    /// Partial returns whose idempotency key is remembered.
     pub part_keys: u64,
     /// Sessions that may currently propose orders.
     pub open_sessions: u64,
@@ -86,12 +88,12 @@ impl Inventory {
         self.more_params
     }
 
-    /// The replicated secret; all zero before the bootstrap.
+    /// The cluster's secret, which is the key of all keyed hashes and order ids. All zero before the bootstrap.
     pub fn secret(&self) -> &Secret {
         &self.founding.secret
     }
 
-    /// The cluster's epoch: always 1 in this version, and 0 before the bootstrap.
+    /// The cluster's epoch, a number that is encoded in every order id: always 1 in this version, and 0 before the bootstrap.
     pub fn epoch(&self) -> Epoch {
         self.epoch
     }
@@ -106,7 +108,7 @@ impl Inventory {
         &self.members
     }
 
-    /// The voters, ascending: all members below [`Level::L2_MEMBERS`].
+    /// The ids of the voters, in ascending order. Below [`Level::L2_MEMBERS`] every member is a voter.
     pub fn voters(&self) -> &[NodeId] {
         if self.member_records.is_empty() { &self.members } else { self.member_records.membership().voters() }
     }
@@ -135,12 +137,12 @@ impl Inventory {
         self.skus.id(name)
     }
 
-    /// A SKU by number; none if it was removed.
+    /// Looks up a SKU by id. None if it is unknown, removed or retired.
     pub fn sku(&self, id: SkuId) -> Option<&Sku> {
         self.skus.get(id)
     }
 
-    /// All SKUs by number, without removed ones.
+    /// All SKUs in ascending order of id, without removed and retired ones.
     pub fn skus(&self) -> impl Iterator<Item = &Sku> {
         self.skus.iter()
     }
@@ -170,22 +172,22 @@ impl Inventory {
         self.sessions.get(id)
     }
 
-    /// The latest session of each node, by node.
+    /// The latest session of each node, in ascending order of node id.
     pub fn sessions(&self) -> impl Iterator<Item = &Session> {
         self.sessions.iter()
     }
 
-    /// See [`Hashes::key`].
+    /// Hashes an idempotency key in the scope of its caller and buyer, with this cluster's secret. See [`Hashes::key`].
     pub fn key_hash(&self, caller: &str, buyer: &str, key: &str) -> KeyHash {
         Hashes::new(*self.secret()).key(caller, buyer, key)
     }
 
-    /// See [`Hashes::buyer`].
+    /// Hashes a buyer's name with this cluster's secret. See [`Hashes::buyer`].
     pub fn buyer_hash(&self, buyer: &str) -> BuyerHash {
         Hashes::new(*self.secret()).buyer(buyer)
     }
 
-    /// See [`Hashes::fingerprint`].
+    /// Hashes what an order request asks for, so that its retries can be recognized. See [`Hashes::fingerprint`].
     pub fn fingerprint(&self, buyer: &str, lines: &[Line], confirm: bool) -> Fingerprint {
         Hashes::new(*self.secret()).fingerprint(buyer, lines, confirm)
     }
@@ -210,8 +212,8 @@ impl Inventory {
         self.shortest_hold(lines).unwrap_or(Millis(0))
     }
 
-    /// Whether `order` and `seats` match the fingerprint in the state. They do not if a part of the order was returned after the caller
-    /// read it, for example from an order log that lags.
+    /// Whether `order` and `seats` are up to date, that is, whether they match the hash that the state keeps of the order. They do not if a
+    /// part of the order was returned after the caller read it, for example from an order log that lags.
     ///
     /// None if the state has forgotten the order. Also None if `order` is an erased copy from a peer, and this node has not applied the
     /// erasure yet.
@@ -257,7 +259,7 @@ impl Inventory {
         Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[], notes: None })
     }
 
-    /// All orders with a status, held and finished, oldest first.
+    /// The ids of all remembered orders, whether held or finished, oldest first.
     pub fn orders(&self) -> impl Iterator<Item = OrderRef> {
         let pages = self.orders.page_keys().filter_map(|first| self.orders.page(first));
         pages.flat_map(|page| page.iter().map(|(at, _)| at.order()))
@@ -273,26 +275,26 @@ impl Inventory {
         self.buyers.get(buyer).map_or(0, |record| record.units(sku))
     }
 
-    /// Checks that one more order fits both the buyer's limit and the cluster's limit on remembered orders.
+    /// Checks that one more order would exceed neither the buyer's limit nor the cluster's limit on remembered orders.
     ///
     /// # Errors
     ///
-    /// [`Refusal::Capacity`].
+    /// [`Refusal::Capacity`] if either limit is reached.
     pub fn has_room(&self, buyer: Option<BuyerHash>) -> Result<(), Refusal> {
         self.validate_capacity(buyer.and_then(|buyer| self.buyers.get(buyer)))
     }
 
-    /// An upper bound on how long the oldest unswept hold has been past its deadline. Zero while the sweep keeps up.
+    /// An upper bound on how long the oldest hold that still awaits expiry has been past its deadline. Zero while expiry keeps up.
     pub fn expiry_lag(&self) -> Millis {
         self.hold_deadlines.lag(self.clock)
     }
 
-    /// First stamp at which an entry would sweep a hold, or draw or serve a line.
+    /// The earliest cluster time at which an entry would expire a hold, close the draw of a waiting line, or serve a place.
     pub fn next_deadline(&self) -> Option<Stamp> {
         self.hold_deadlines.next().into_iter().chain(self.lines.next_due()).min()
     }
 
-    /// First stamp at which an entry would forget a key, an order or an adjustment.
+    /// The earliest cluster time at which an entry would forget an idempotency key, an order or an adjustment.
     pub fn next_forgetting(&self) -> Option<Stamp> {
         let firsts = [self.key_deadlines.next(), self.order_deadlines.next(), self.adjustment_deadlines.next(), self.part_deadlines.next()];
         firsts.into_iter().flatten().min()

@@ -14,10 +14,10 @@ use crate::{Applied, Entry, FirstMember, Level, LogIndex, MemberRecords, Members
 
 impl Inventory {
     /// Sets cluster time back, before a [`restore`](Self::restore). Every running timer keeps its remaining time: holds, the retention of
-    /// keys, orders and buyers, and the pace of waiting lines. Retention may end up to a minute later.
+    /// idempotency keys, orders and buyers, and the rate limits of waiting lines. Retention may end up to a minute later.
     ///
-    /// Dates that operators have set do not move: opening hours and the times of draws. Neither does an order's `created`, because the
-    /// order's fingerprint covers it.
+    /// Dates that operators have set do not move: opening hours and the times of draws. Neither does an order's creation time, because it
+    /// is part of the hash by which the state verifies the order.
     pub fn set_time_back(&mut self, by: Millis) {
         self.clock = self.clock.before(by);
         self.orders.update_all(|_, record| record.set_back(by));
@@ -59,7 +59,7 @@ impl Inventory {
     /// again.
     ///
     /// # Panics
-    /// If there is no index between the last one and `at`.
+    /// If no log index lies between the last applied one and `at`. The restore needs one for the entry that drops the old members.
     pub fn restore(&mut self, at: LogIndex, founders: &[FirstMember], policy: Option<&[u8]>) -> Applied {
         // Dropping all members closes their sessions. That moves units between slices and pool only, so it has no events.
         self.apply(LogIndex(at.0.saturating_sub(1)), &Entry::Membership(Membership::default()));

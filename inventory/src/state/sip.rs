@@ -1,8 +1,8 @@
 //! SipHash-1-3 with 128-bit output (Aumasson, Bernstein 2012), optimized for hashing integers.
 //!
-//! An order needs eight hashes of a few words each. The crate `siphasher` is fast only if all bytes are in one buffer, and filling that
-//! buffer costs as much as hashing it. This version feeds a record's fields from registers straight into the hash state. A test checks that
-//! both give the same result.
+//! An order needs eight hashes of a few 64-bit words each. The crate `siphasher` is fast only if all bytes are in one buffer, and filling
+//! that buffer costs as much as hashing it. This version feeds a record's fields from registers straight into the hash state. A test checks
+//! that both give the same result.
 
 use crate::Secret;
 
@@ -12,7 +12,7 @@ const WORD_BYTES: usize = 8;
 #[derive(Clone, Copy)]
 pub(super) struct Sip {
     state: [u64; 4],
-    /// The bytes after the last whole word, little-endian.
+    /// The input bytes after the last whole 8-byte word, little-endian. They are not yet mixed into `state`.
     tail: u64,
     /// How many bytes were added so far.
     count: usize,

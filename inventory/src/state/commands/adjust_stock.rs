@@ -46,7 +46,8 @@ impl Inventory {
         Ok(done)
     }
 
-    /// Checks the idempotency key, the bounds and the capacity for a change of stock. A repeated change gets its original outcome.
+    /// Checks a change of stock: its idempotency key, whether its values are in bounds, and whether the table of remembered adjustments has
+    /// room for it. A repeated change gets its original outcome.
     pub(super) fn validate_change_of_stock(
         &self,
         cx: &EntryContext,

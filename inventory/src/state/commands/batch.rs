@@ -69,7 +69,7 @@ impl Inventory {
             }
             self.request(cx, proposer, request, *hashes)
         }));
-        // Refuse requests above the bound, so that each has an outcome. No Desk sends so many.
+        // Refuse the requests beyond the first `most`, so that each request has an outcome. No Desk sends such a large batch.
         outcomes.resize(batch.requests.len(), Outcome::Refused(Refusal::Capacity { of_buyer: false }));
         let outcomes = Arc::new(BatchOutcomes { index: cx.index, stamp: cx.clock, outcomes });
         if let Some(session) = self.sessions.get_mut(proposer.session) {
@@ -79,7 +79,8 @@ impl Inventory {
         outcomes
     }
 
-    /// Prefetches the key record and the buyer record that an order needs. They load while the preceding requests are evaluated.
+    /// Prefetches the records of an order's idempotency key and of its buyer into the processor's cache. They load while the preceding
+    /// requests are evaluated.
     #[inline]
     fn read_ahead(&self, request: &Request<'_>, hashes: &RequestHashes) {
         if matches!(request.bare(), Request::Order(_)) {
@@ -88,7 +89,8 @@ impl Inventory {
         }
     }
 
-    /// Prefetches the records that the confirms in `requests` need. A buyer pays minutes after ordering, so they are no longer cached.
+    /// Prefetches the records that the confirms in `requests` need. A buyer pays minutes after ordering, so those records are no longer in
+    /// the processor's cache.
     fn fetch_for_confirms(&self, requests: &[Request<'_>]) {
         let of_confirm =
             |request: &Request<'_>| if let Request::Confirm(step) = request.bare() { Packed::try_new(step.order) } else { None };
@@ -96,7 +98,8 @@ impl Inventory {
         if orders.len() < 2 {
             return;
         }
-        // A confirm removes a hold and inserts a payment. Both shift the later records of a page, so prefetch those too.
+        // A confirm removes a hold and inserts a payment. Both operations shift the records that follow in the same page of their table, so
+        // prefetch those records too.
         let holds: SmallVec<[&Hold; STEPS_AHEAD]> =
             self.held.fetch(&orders).inspect(|rest| prefetch_all(rest)).map(|rest| &rest[0].1).collect();
         self.payments.fetch(&orders).for_each(prefetch_all);

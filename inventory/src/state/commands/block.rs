@@ -1,7 +1,7 @@
 //! `Block`: takes seats off sale, or puts them back; all or none. Only seats that are free on all legs can be blocked.
 //!
-//! Blocking is an adjustment: it has an idempotency key and records an adjustment event. A hall's stock changes by the number of seats. A
-//! train's stock does not change.
+//! Blocking is an adjustment: it has an idempotency key and records an adjustment event. The stock of a hall (a SKU with seats but no
+//! stops) changes by the number of seats. A train's stock does not change.
 
 use super::adjust_stock::{Change, texts_in_bounds};
 use crate::seat::repeated;

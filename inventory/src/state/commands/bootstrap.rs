@@ -1,4 +1,4 @@
-//! `Bootstrap`: the first command of a cluster. A repeated one has no effect.
+//! `Bootstrap`: the first command of a cluster, which sets its parameters and its secret. A repeated bootstrap has no effect.
 
 use crate::state::{Founding, Inventory};
 use crate::{Bootstrap, CommandOutcome, Epoch};

@@ -1,8 +1,9 @@
-//! `CloseSession`: reclaim. Fences a node: no later batch of the session is applied, and all its slices return to the pool in this entry.
+//! `CloseSession`: reclaims a node's session, which fences the node. No later batch of the session is applied, and all its slices return to
+//! the pool in this entry.
 //!
-//! A slice belongs to a session, and only a log entry closes a session. A lease would need synchronized clocks, and a log entry does not.
-//! This has two costs: a paused node's units cannot be sold until it is reclaimed after 2 s, and every response waits until the node has
-//! applied the request's entry.
+//! A slice belongs to a session, and only a log entry closes a session. A lease that expires by time would need synchronized clocks,
+//! whereas a log entry needs none. This design has two costs: a paused node's units cannot be sold until it is reclaimed after 2 s, and
+//! every response waits until the node has applied the request's entry.
 
 use std::sync::Arc;
 

@@ -1,11 +1,12 @@
-//! `EraseBuyer` and the older `Erase`: remove the buyer's name from orders and places, all or none. The units stay sold, and the buyer's
-//! counts stay under the hash of the name.
+//! `EraseBuyer` and the older `Erase`: remove the buyer's name from orders and from places in waiting lines, all or none. The units stay
+//! sold. The buyer's *counts* (the units that count towards per-buyer limits) stay stored under the hash of the name.
 //!
 //! The state keeps the ids of erased orders, so that readers of history can [`mask`](crate::mask) them. An order whose idempotency key is
 //! still remembered cannot be erased. That rules out holds, retries and late confirms, which all need the buyer's name.
 //!
 //! A remembered order keeps its record and the fingerprint of its payment until its cancel window ends. While the buyer has counts, each
-//! erased order also keeps the buyer's hash. A cancel needs the hash to lower those counts, and can no longer supply the name.
+//! erased order also keeps the hash of the buyer's name. A cancel needs that hash to lower the counts, because the cancel request can no
+//! longer supply the name.
 
 use std::collections::BTreeSet;
 
@@ -44,14 +45,15 @@ impl Inventory {
         self.latest.erasure
     }
 
-    /// Validates an erasure of any size without applying it, and returns what it would erase. Validate the whole erasure before proposing
-    /// its first [piece](Erasure::pieces): the newest order decides whether the buyer is still active, and that order is in the last piece.
+    /// Validates an erasure of any size without applying it, and returns what it would erase. A large erasure is proposed as several
+    /// commands, its [pieces](Erasure::pieces). Validate the whole erasure before proposing the first piece: the newest order decides
+    /// whether the buyer is still too active to be erased, and that order is in the last piece.
     pub fn validate_erasure(&self, erasure: &Erasure) -> Result<UpkeepDone, UpkeepRefusal> {
         self.decide_erasure(erasure).map(|decision| decision.done())
     }
 
-    /// Builds the command for one piece of an erasure, in the form that the cluster's level allows. `read` must look up an order and its
-    /// seats in an order log that has caught up with this state.
+    /// Builds the command for one piece of an erasure (see `Erasure::pieces`), in the form that the cluster's level allows. `read` must
+    /// look up an order and its seats in an order log that has caught up with this state.
     pub fn erasing<E>(
         &self,
         buyer: &str,
@@ -110,8 +112,9 @@ impl Inventory {
         Ok(self.erase(cx, decision))
     }
 
-    /// Detects a request that carries the buyer's name of an erased order. A node that had not yet applied the erasure has then put the
-    /// name into the Raft log again. That counts as a new erasure, so that the nodes scrub their files up to and including this entry.
+    /// Detects a request that carries the buyer's name of an erased order. Such a request comes from a node that had not yet applied the
+    /// erasure, and it puts the name into the Raft log again. So it counts as a new erasure, which makes the nodes scrub their files up to
+    /// and including this entry.
     pub(in crate::state) fn note_texts_of_erased(&mut self, cx: &EntryContext, step: &Transition<'_>) {
         let has_name = || step.content.as_ref().is_some_and(|content| !content.buyer.is_empty());
         if self.level >= Level::L11_CHANGES && self.erased.contains(step.order) && has_name() {
@@ -136,17 +139,17 @@ impl Inventory {
     }
 
     fn decide_erasure(&self, erasure: &Erasure) -> Result<ErasureDecision, UpkeepRefusal> {
-        // Refuse ids of future entries: an order that later got such an id would count as erased from the start.
+        // Refuse order ids that point to future log entries: an order that later got such an id would count as erased from the start.
         let packed = |order: &OrderRef| Packed::try_new(*order).filter(|_| order.index <= self.last_index);
         let new = erasure.orders.iter().filter(|order| !self.erased.contains(**order));
         let orders: BTreeSet<Packed> = new.map(packed).collect::<Option<_>>().ok_or(UpkeepRefusal::OutOfBounds)?;
         let places = self.places_to_erase(&erasure.places);
         let keyed = orders.iter().find(|at| self.orders.get(**at).is_some_and(|record| record.keyed)).map(|at| at.order());
-        // A place may have received an order after the node listed the buyer's orders.
+        // Check the places too: a waiting line may have created an order for one after the proposing node listed the buyer's orders.
         if let Some(order) = keyed.or_else(|| places.iter().find_map(|place| self.order_of_place(*place))) {
             return Err(UpkeepRefusal::BuyerActive { order });
         }
-        // A repeated erasure adds no orders, so it succeeds even if the limit was lowered below the current count.
+        // A repeated erasure adds no orders, so it succeeds even if `max_erased_orders` was lowered below the number of erased orders.
         if !orders.is_empty() && (self.erased.len() + orders.len()) as u64 > self.more_params.max_erased_orders {
             return Err(UpkeepRefusal::TooManyErased);
         }

@@ -1,6 +1,7 @@
 //! One file for each replicated command, and the dispatcher for operator commands.
 //!
-//! Naming a command's author only adds an audit entry. With or without an author, the command runs through `operate`.
+//! An operator command may name its author, which only adds an entry to the audit log. With or without an author, `Inventory::operate`
+//! executes the command.
 
 pub(super) mod accept_gaps;
 pub(super) mod add_plan;
@@ -36,7 +37,8 @@ use crate::{
 };
 
 impl Inventory {
-    /// Runs an operator command that arrived in its older form, without an author. That form requires at least `level`.
+    /// Runs an operator command that arrived in its older encoding, which names no author. The command is refused if the cluster's level is
+    /// below `level`.
     pub(in crate::state) fn without_author(&mut self, cx: &mut EntryContext, command: &OperatorCommand, level: Level) -> CommandOutcome {
         if !self.is_bootstrapped {
             return refused(command, SkuRefusal::NotBootstrapped);
@@ -89,7 +91,8 @@ impl Inventory {
         }
     }
 
-    /// Whether the command would change nothing, which its audit entry reports. False for commands whose own outcome reports this.
+    /// Whether the command would change nothing. The command's audit entry reports this. Always false for the commands whose own outcome
+    /// already says whether they changed something.
     fn is_so(&self, command: &OperatorCommand) -> bool {
         match command {
             OperatorCommand::SetSale { sku, open } => self.skus.get(*sku).is_some_and(|sku| sku.stopped.is_none() == *open),

@@ -5,7 +5,7 @@ use crate::state::entry::EntryContext;
 use crate::{EntryAt, LogIndex, UpkeepDone, UpkeepRefusal};
 
 impl Inventory {
-    /// The index of the newest backup that was noted, and the time of that note.
+    /// The log index of the newest backup that a `NoteBackup` command has recorded, and the cluster time of that command.
     pub fn last_backup(&self) -> Option<EntryAt> {
         self.latest.backup
     }

@@ -1,4 +1,4 @@
-//! `OpenSession`: gives a node the right to propose.
+//! `OpenSession`: gives a node the right to propose orders.
 //!
 //! A node requests a session with (node, incarnation, attempt). The session's id is the log index of this entry, so ids only grow. The pair
 //! (incarnation, attempt) is compared with that of the node's latest session. An equal pair is a repeated command and gets the same

@@ -47,7 +47,7 @@ impl Inventory {
     }
 }
 
-/// `settings` with the changes of `patch` and `options`.
+/// Returns a copy of `settings` with the changes in `patch` and `options` applied.
 pub(in crate::state) fn patched(settings: &Settings, patch: &SettingsPatch, options: &SkuOptions) -> Settings {
     Settings {
         title: patch.title.clone().unwrap_or_else(|| settings.title.clone()),
@@ -60,7 +60,8 @@ pub(in crate::state) fn patched(settings: &Settings, patch: &SettingsPatch, opti
     }
 }
 
-/// Whether settings are valid. A limit of zero, or hours that end before they begin, would never sell: both are mistakes.
+/// Whether a SKU's settings are valid. A SKU whose per-buyer limit is zero, or whose opening hours end before they begin, would never sell,
+/// so both are refused as mistakes.
 pub(in crate::state) fn settings_in_bounds(level: Level, params: &Params, settings: &Settings) -> bool {
     let most_chars = if level >= Level::L1_SHOPS { MAX_TITLE_CHARS } else { RELEASED_TITLE_CHARS };
     let hours = settings.opens_at.zip(settings.closes_at).is_none_or(|(opens_at, closes_at)| opens_at < closes_at);

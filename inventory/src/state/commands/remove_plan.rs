@@ -1,4 +1,5 @@
-//! `RemovePlan`: deletes a seating plan that no live SKU uses as its plan or picture, to free its capacity.
+//! `RemovePlan`: deletes a seating plan, so that it no longer counts towards the limit on the total size of plans. No live SKU may use the
+//! plan, either for its seats or as its picture (an overview of the venue that is only displayed).
 //!
 //! Orders store their seats as numbers, so counts, journeys and cancels by quantity work without the plan. Only seat names need it. Adding
 //! the same plan again restores the names, because a plan's id is the hash of its content.

@@ -31,7 +31,8 @@ impl Inventory {
         Ok(done)
     }
 
-    /// Takes a SKU out of its sale, drops its line and its map, and frees its name. `last_change` must empty its slices.
+    /// Takes a SKU out of its sale, deletes its waiting line and its seat map, and frees its name. `last_change` is applied to the SKU
+    /// before its removal, and must empty its slices.
     pub(super) fn take_off(&mut self, cx: &mut EntryContext, id: SkuId, last_change: impl FnOnce(&mut Sku)) {
         let Some(sku) = self.skus.get(id) else { return };
         let slices: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
@@ -48,7 +49,7 @@ impl Inventory {
         self.skus.remove(id);
     }
 
-    /// A SKU, if it has the version that the caller has seen.
+    /// Looks up a SKU. Refuses if `if_version`, the version that the caller has seen, is given and is not the SKU's current version.
     pub(super) fn sku_of_version(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
         if if_version.is_some_and(|version| version != sku.version) {

@@ -22,12 +22,12 @@ impl Inventory {
         Ok(sku)
     }
 
-    /// The last SKU that was retired with this name. The keys of its orders may still be remembered.
+    /// The last SKU that was retired with this name. The state may still remember the idempotency keys of its orders.
     pub fn retired_sku_id(&self, name: &str) -> Option<SkuId> {
         self.skus.retired_id(name)
     }
 
-    /// The retired SKUs, by number.
+    /// The retired SKUs, in ascending order of id.
     pub fn retired_skus(&self) -> impl Iterator<Item = &Sku> {
         self.skus.records().filter(|sku| sku.retired)
     }

@@ -26,8 +26,8 @@ impl Inventory {
         CommandOutcome::MembersSet
     }
 
-    /// Forgets the sessions of removed members. Each session keeps the outcomes of its last batch, and hundreds of them would not fit in a
-    /// snapshot's head.
+    /// Forgets the sessions of removed members. Each session keeps the outcomes of its last batch. A snapshot stores all sessions in its
+    /// first part (`Head`), and hundreds of them would exceed the size limit of a part.
     fn forget_sessions(&mut self) {
         for record in self.member_records.iter().filter(|record| self.member_records.standing(record.node) == Some(Standing::Gone)) {
             self.sessions.remove(record.node);

@@ -1,5 +1,6 @@
-//! `SetMode`: switches SKUs between pooled and sliced. When a SKU becomes pooled, all its slices return to the pool in this entry. No
-//! effect on an unknown SKU, or one that has the mode already. A SKU with a line or a plan, a sale, and the SKUs in a sale stay pooled.
+//! `SetMode`: switches SKUs between pooled and sliced. When a SKU becomes pooled, all its slices return to the pool in this entry. The
+//! command has no effect on an unknown SKU, or on one that has the mode already. These SKUs always stay pooled: those with a waiting line
+//! or a seating plan, sales, and the SKUs in a sale.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

@@ -1,5 +1,5 @@
-//! `SetSale`: stops or resumes the sale of a SKU at once. A repeated command has no effect. The SKU's version does not change, because a
-//! stop is not a setting.
+//! `SetSale`: stops or resumes the selling of a SKU at once. A repeated command has no effect. The SKU's version does not change, because
+//! the version covers only the settings, and being stopped is not a setting.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

@@ -5,8 +5,9 @@
 //! Otherwise a warehouse that reports every SKU every minute would fill the table of keys.
 //!
 //! The stock never falls below the held and confirmed units. If the caller asks for less, it can choose to have the SKU stopped instead of
-//! getting a refusal. A stop keeps the units of expiring holds off sale, so the state need not count the missing units. Late confirms
-//! ignore a stop, so the SKU is also marked as short, until it is reopened or gets a stock that covers its orders.
+//! getting a refusal. Stopping keeps the units of expiring holds off sale, so the state need not count the missing units. A late confirm
+//! succeeds even on a stopped SKU, so the SKU also gets the flag `is_short`, which refuses late confirms. The flag stays until the SKU is
+//! reopened or gets a stock that covers its orders.
 
 use super::adjust_stock::{Change, texts_in_bounds};
 use crate::planted::{self, Planted};

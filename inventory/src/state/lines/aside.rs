@@ -1,8 +1,8 @@
 //! The places that were set aside because too few units were free at their turn, stored by rank (position in the serving order).
 //!
-//! There is one queue for each choice and quantity, so the earliest rank that fits is found without a search. A place is in the queues of
-//! all its choices. Entries are removed lazily: a place stays in a queue until it is popped, even if it has left, lowered its quantity or
-//! received another choice.
+//! There is one queue for each choice (a SKU that places can ask for) and quantity. So the earliest rank for which enough units are free is
+//! found without a search. A place is in the queues of all its choices. Entries are removed lazily: a place stays in a queue until it is
+//! popped, even if it has left, lowered its quantity or received another choice.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,14 +15,14 @@ use crate::{Rank, Secret};
 /// A piece of a queue: ranks in ascending order, never empty. Clones of the state share it.
 pub(super) type Chunk = Arc<VecDeque<Rank>>;
 
-/// The key of a queue: the number of a choice, and the requested quantity.
+/// The key of a queue: the number that the waiting line has given to the requested SKU (its *choice*), and the requested quantity.
 pub(super) type QueueKey = (u8, u8);
 
 #[derive(Clone)]
 pub(super) struct Aside {
-    /// One queue for each choice and quantity. Empty queues are removed.
+    /// The ranks of the set-aside places, in one queue for each requested SKU and quantity. Empty queues are removed.
     queues: BTreeMap<QueueKey, VecDeque<Chunk>>,
-    /// Sum of the hashes of all entries.
+    /// Sum of the hashes of all entries in the queues, for the digest.
     sum: u128,
     secret: Secret,
 }
@@ -59,7 +59,7 @@ impl Aside {
         self.sum = self.sum.wrapping_add(hash);
     }
 
-    /// Removes and returns the earliest rank whose choice has enough free units for its quantity.
+    /// Removes and returns the earliest set-aside rank that can be served now. `rooms` says how many units each requested SKU has free.
     pub(super) fn pop(&mut self, rooms: &Rooms) -> Option<Rank> {
         let fitting = self.queues.iter().filter(|((choice, quantity), _)| rooms.fits(*choice, *quantity));
         let (rank, queue_key) = fitting.filter_map(|(queue_key, queue)| Some((*queue.front()?.front()?, *queue_key))).min()?;
@@ -76,12 +76,12 @@ impl Aside {
         Some(rank)
     }
 
-    /// All chunks in order.
+    /// The chunks of all queues, each with the key of its queue. Sorted by that key, and then by rank.
     pub(super) fn chunks(&self) -> impl Iterator<Item = (QueueKey, &Chunk)> {
         self.queues.iter().flat_map(|(queue_key, queue)| queue.iter().map(|chunk| (*queue_key, chunk)))
     }
 
-    /// Appends a chunk of a snapshot; false if it is empty or out of order.
+    /// Appends a chunk of ranks from a snapshot to a queue. Returns false if the chunk is empty or its ranks are out of order.
     pub(super) fn push_chunk(&mut self, queue_key: QueueKey, chunk: Chunk) -> bool {
         self.sum = chunk.iter().fold(self.sum, |sum, rank| sum.wrapping_add(self.hash(queue_key, *rank)));
         let queue = self.queues.entry(queue_key).or_default();

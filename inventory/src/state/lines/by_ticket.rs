@@ -28,7 +28,7 @@ impl ByTicket {
         Arc::make_mut(page)[ticket.0 as usize % PAGE_PLACES] = byte;
     }
 
-    /// The pages that have a byte other than zero, each with its first ticket.
+    /// The pages that contain a non-zero byte, each with the ticket that its first byte belongs to.
     pub(super) fn pages(&self) -> impl Iterator<Item = (Ticket, &BytePage)> {
         let pages = (0..).step_by(PAGE_PLACES).map(Ticket).zip(&self.pages);
         pages.filter_map(|(first, page)| Some((first, page.as_ref().filter(|page| page.iter().any(|byte| *byte != 0))?)))

@@ -46,8 +46,8 @@ impl Inventory {
         Ok(Some(next).filter(|next| *next != claim))
     }
 
-    /// Applies a validated change to a place. `fate` is None if the place keeps waiting. All replicas must write the same text into the
-    /// audit entry, so changing it requires a new level.
+    /// Applies a validated change to a place. `fate` is None if the place keeps waiting. A change by an operator gets an audit entry. All
+    /// replicas must write the same text into that entry, so changing the text requires a new level.
     fn carry_out_change(
         &mut self,
         cx: &mut EntryContext,

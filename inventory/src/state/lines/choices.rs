@@ -10,30 +10,32 @@ use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
 use crate::{Choices, MAX_CHOICES, MAX_LINE_SKUS, MAX_PLACE_UNITS, Rank, SkuId, Stamp};
 
-/// The numbers of a place's choices, preferred first, padded with zeros. The choice that the place received has the bit [`GOT`] set. The
-/// serialized layout is frozen.
+/// The goods that a place asks for (its *choices*), as the numbers that the waiting line has given them: preferred first, padded with
+/// zeros. The choice that the place received has the bit [`GOT`] set. The serialized layout is frozen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Picks(pub(super) [u8; MAX_CHOICES]);
 
 const GOT: u8 = 0x80;
 
-/// Goods that at least one place has chosen. The serialized layout is frozen and hashed: never add a field.
+/// A SKU that at least one place in a sale's waiting line has asked for. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Choice {
     pub(super) sku: SkuId,
     pub(super) served_to: Option<Rank>,
 }
 
-/// How many units a place could get of each choice now, up to [`MAX_PLACE_UNITS`].
+/// For each SKU that the places of a waiting line ask for, how many units one place could get now, up to [`MAX_PLACE_UNITS`]. Indexed by
+/// the number that the line has given to the SKU.
 pub(super) struct Rooms([u8; MAX_LINE_SKUS as usize + 1]);
 
-/// How many units of a choice can be served, and when, considering its SKU and the sales above it.
+/// How many units of a SKU a waiting line can hand out, and when, considering that SKU and the sales above it.
 #[derive(Clone, Copy)]
 pub(super) struct Reach {
-    /// The smallest pool among those SKUs. With a seat map, the longest run of adjacent free seats counts instead.
+    /// The smallest pool among the SKU and the sales above it. For one with a seat map, the largest number of adjacent free seats takes the
+    /// place of its pool.
     pub(super) free: u64,
     pub(super) opens_at: Stamp,
-    /// The earliest closing time among those SKUs, or zero if one of them is stopped.
+    /// The earliest closing time among the SKU and the sales above it, or zero if one of them is stopped.
     pub(super) closes_at: Option<Stamp>,
 }
 
@@ -45,7 +47,7 @@ impl Picks {
         self.0.into_iter().enumerate().filter(|(at, number)| *at == 0 || *number != 0).map(|(_, number)| number & !GOT)
     }
 
-    /// The choice that the place got. None outside a sale.
+    /// The number of the choice that the place was served with. None until then, and in a waiting line that is not a sale's.
     pub(super) fn got(self) -> Option<u8> {
         self.0.into_iter().find(|number| number & GOT != 0).map(|number| number & !GOT)
     }
@@ -67,7 +69,7 @@ impl Rooms {
         self.0.get(usize::from(number)).is_some_and(|room| quantity <= *room)
     }
 
-    /// The most preferred choice that has `quantity` units free.
+    /// The number of the place's most preferred choice in `picks` that has at least `quantity` units free.
     pub(super) fn best(&self, picks: Picks, quantity: u8) -> Option<u8> {
         let mut fitting = picks.numbers().filter(|number| self.fits(*number, quantity));
         if planted::is(Planted::ServeLastChoice) { fitting.next_back() } else { fitting.next() }
@@ -75,13 +77,14 @@ impl Rooms {
 }
 
 impl WaitingLine {
-    /// The number and the SKU of each choice. `own` is the SKU of the line.
+    /// Each SKU that the places of this line ask for, with the number that the line has given it. A line without chosen goods yields only
+    /// `own`, the SKU that the line belongs to, with the number 0.
     pub(super) fn numbered(&self, own: SkuId) -> impl Iterator<Item = (u8, SkuId)> {
         let own = self.choices.is_empty().then_some((0, own));
         own.into_iter().chain((1..=u8::MAX).zip(self.choices.iter().map(|choice| choice.sku)))
     }
 
-    /// The goods of a choice; none for the line's own SKU.
+    /// Looks up chosen goods by the number that this line has given them. None for 0, which stands for the line's own SKU.
     pub(super) fn choice(&self, number: u8) -> Option<&Choice> {
         self.choices.get(usize::from(number).checked_sub(1)?)
     }

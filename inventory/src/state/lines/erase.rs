@@ -12,7 +12,7 @@ use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
 use crate::{Fate, Party, PlaceRef, PlaceStatus, Receipt, SkuId, Ticket};
 
-/// Hexadecimal digits of a receipt.
+/// The length of a receipt in hexadecimal digits.
 const DIGITS: usize = 2 * size_of::<Receipt>();
 
 /// Parses the receipt that replaces the name of an erased place. None if `name` is a real name.

@@ -5,8 +5,8 @@
 //! return.
 //!
 //! Staff could favour a friend by moving a winner to another size, which frees the old size. So the line records the units that each
-//! exchange has freed, and treats them as the last units of their SKU to be sold. If a later rank gets one, the winner's
-//! [`Mark`](crate::Mark) shows publicly that the author of the exchange changed the winner's turn.
+//! exchange has freed, and treats them as the last units of their SKU to be sold. If a place with a later rank gets such a unit, the public
+//! record of the winner's ticket (its [`Mark`](crate::Mark)) names the author of the exchange as having changed that turn.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ use crate::state::limits::PAGE_PLACES;
 use crate::state::requests::exchange::units_of;
 use crate::{Author, Fate, Level, Line, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
 
-/// The latest exchange of one ticket. The serialized layout is frozen and hashed: never add a field.
+/// The latest exchange by one winner of a waiting line: the order that replaced the winner's previous order, for example in another size.
+/// The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Exchange {
     pub(super) order: OrderRef,
@@ -41,7 +42,7 @@ pub(in crate::state) enum ExchangesPart {
     Freed(SkuId, Vec<Ticket>),
 }
 
-/// The exchanges of one line.
+/// The exchanges in one waiting line: which winners have replaced their order, for example for another size, and the units that this freed.
 #[derive(Clone)]
 pub(super) struct Exchanges {
     latest: BTreeMap<Ticket, Exchange>,
@@ -75,7 +76,8 @@ impl Exchanges {
         latest.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Latest(chunk.to_vec())).chain(freed).collect()
     }
 
-    /// Adds a part of a snapshot to a line of `places` places; false if it is malformed.
+    /// Loads exchanges from a part of a snapshot. `places` is the number of places in the waiting line. Returns false if the part is
+    /// malformed.
     pub(super) fn push_part(&mut self, part: ExchangesPart, places: u32) -> bool {
         match part {
             ExchangesPart::Latest(all) => {
@@ -101,7 +103,8 @@ impl Exchanges {
         freed.push(ticket);
     }
 
-    /// If the SKU has more than `left` freed units, removes one and returns the ticket that freed it.
+    /// If more than `left` units of the SKU are listed as freed by exchanges, removes one from the list and returns the ticket that freed
+    /// it.
     fn take_freed(&mut self, sku: SkuId, left: u64) -> Option<Ticket> {
         let freed = self.freed.get_mut(&sku).filter(|freed| freed.len() as u64 > left)?;
         let ticket = freed.pop()?;
@@ -115,7 +118,8 @@ fn hash(secret: &Secret, entry: &impl Serialize) -> u128 {
 }
 
 impl Inventory {
-    /// Links a place to the order that has just replaced its old order, if the replacement is an exchange. Both have the same buyer.
+    /// Links a winner's place in a waiting line to the order that has just replaced its `old` order. Does so only for an *exchange*: the
+    /// new order has at least as many units under the line's SKU. The caller has checked that both orders have the same buyer.
     pub(in crate::state) fn follow_exchange(
         &mut self,
         old: (OrderRef, &[Line]),
@@ -146,7 +150,8 @@ impl Inventory {
         });
     }
 
-    /// If the place at `rank` is about to get units that an earlier rank's exchange has freed, records that in the earlier ticket's mark.
+    /// Called before the place at `rank` gets the units `served`. If an earlier winner freed some of them by exchanging an order, names the
+    /// author of that exchange in the public record (the `Mark`) of that winner's ticket.
     pub(super) fn pass_on_freed(&mut self, sale: SkuId, rank: Rank, served: Line) {
         if self.lines.get(sale).is_none_or(|line| line.exchanges.latest.is_empty()) {
             return;
@@ -155,7 +160,7 @@ impl Inventory {
         let mut givers = Vec::new();
         self.lines.change(sale, |line| {
             for (sku, pool) in pools {
-                // Freed units beyond the pool's size were taken by direct orders, so drop them.
+                // If more units are listed as freed than the pool has, orders from outside the line took the excess. Drop it from the list.
                 while line.exchanges.take_freed(sku, pool).is_some() {}
                 while let Some(ticket) = line.exchanges.take_freed(sku, pool.saturating_sub(served.units.into())) {
                     let is_earlier = line.turns.as_ref().is_some_and(|turns| turns.rank(ticket) < rank);

@@ -15,8 +15,8 @@ impl Inventory {
 
     /// Whether the SKU's waiting line has first claim to the free units: a draw is pending, or the line could serve somebody, now or later.
     ///
-    /// Neither simpler test suffices: `work_at` misses a draw that waits for its beacon number, and the line's `due` misses units that this
-    /// entry has freed.
+    /// Neither of two simpler tests would suffice. `work_at`, the time at which the line next has work, misses a draw that waits for its
+    /// beacon number. The line's stored copy of that time, `due`, misses units that this entry has freed.
     pub(in crate::state) fn has_claim(&self, sku: SkuId) -> bool {
         (self.is_kept_for_draw(sku) || self.work_at(sku, self.clock).is_some()) && !self.yields_to_presales(sku, self.clock)
     }
@@ -34,7 +34,7 @@ impl Inventory {
         self.lines.running(sku).is_some_and(|line| self.level < Level::L12_CHAINS || line.head.joined > 0)
     }
 
-    /// Whether the places in the line of a sale wait only for goods that are past their closing time, such as this morning's time slot.
+    /// Whether all places in a sale's waiting line wait only for goods that are past their closing time, such as this morning's time slot.
     pub(in crate::state) fn waits_only_for_closed_goods(&self, sale: SkuId, clock: Stamp) -> bool {
         let is_over = |goods| self.upwards(goods).any(|sku| sku.settings.closes_at.is_some_and(|at| at <= clock));
         let line = self.lines.get(sale).filter(|line| self.level >= Level::L12_CHAINS && !line.choices.is_empty());
@@ -45,7 +45,7 @@ impl Inventory {
         self.lines.running(sku).is_some()
     }
 
-    /// Validates new settings of a SKU against its running waiting line, or that of its top sale.
+    /// Validates new settings of a SKU against the running waiting line of the SKU itself or of its top sale.
     pub(in crate::state) fn validate_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
         match self.lines.running(self.top(sku.id)).map(|line| &line.head) {
             None => Ok(()),
@@ -75,16 +75,18 @@ impl Inventory {
         })
     }
 
-    /// Refuses a change that shortens the time for which winners' orders are held, once buyers have joined and the draw has closed.
-    /// Compares `before` under the terms of `head` with `after` under `terms`.
+    /// Refuses a change that shortens the time for which winners' orders are held, once buyers have joined and the draw has closed. The old
+    /// time follows from the SKU's settings `before` and the line's terms in `head`. The new time follows from the settings `after` and
+    /// `terms`.
     fn validate_offers(&self, head: &Head, before: &Settings, terms: &LineTerms, after: &Settings) -> Result<(), SkuRefusal> {
-        // With offers that expire after a millisecond, an operator could skip ahead to any rank. For the same reason, orders that are
-        // confirmed at once cannot become offers. Nor can offers become such orders, because that change could not be undone.
+        // An offer is the held order that a winner gets. With offers that expire after a millisecond, an operator could skip ahead to any
+        // rank. For the same reason, a line that confirms its orders at once cannot switch to offers. The opposite switch is refused too,
+        // because it could not be undone.
         let falls = match (head.terms.offer_time(before), terms.offer_time(after)) {
             (Some(before), Some(after)) => after < before,
             (before, after) => before != after,
         };
-        // Check `frozen` too, because a restore may set the clock back to before the draw closed.
+        // `frozen` is set once the draw has closed. Check it as well as the time, because a restore may set the clock back to before that.
         let has_closed = head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
         if falls && head.joined > 0 && has_closed && !planted::is(Planted::ShortenOffers) {
             Err(SkuRefusal::OfferShortened)

@@ -17,8 +17,8 @@ use crate::state::requests::basket::validate_limit;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{Join, Level, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
 
-/// What a validated join does: keep the live place, return to the ticket that the buyer left, or append a new ticket. The claim's `picks`
-/// are filled in only when the join is applied.
+/// What a validated join does: keep the buyer's current place, return to the ticket that the buyer left, or append a new ticket. The
+/// `Claim` is what the place asks for. Its chosen goods (`picks`) are filled in only when the join is applied.
 enum JoinDecision {
     Keep,
     /// The buyer returns to the old ticket. The flag says whether the place now asks for something different.
@@ -41,8 +41,8 @@ impl Inventory {
                     let picks = line.pick(choices);
                     line.places.set(ticket, Claim { picks, ..claim });
                 });
-                // If the place now asks for something different, attribute that change to the party that had taken the place out of the
-                // line.
+                // If the place now asks for something different, its public record attributes that change to whoever had taken the place
+                // out of the line (`mark.by`).
                 self.change_mark(place, |mark| mark.changed(mark.by.filter(|_| is_other)).with(None, None));
             }
             JoinDecision::Append(claim) => {
@@ -58,7 +58,7 @@ impl Inventory {
     }
 
     fn validate_join(&self, clock: Stamp, join: &Join<'_>, choices: &[SkuId]) -> Result<(Ticket, JoinDecision), Refusal> {
-        // The HTTP interface rejects longer names. Refuse them here too, because they would not fit in a page of places.
+        // The HTTP interface rejects overlong buyer names. Refuse them here too, because a `Page` of places has no room for them.
         let sku = self
             .skus
             .get(join.sku)

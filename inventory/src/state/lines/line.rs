@@ -26,13 +26,15 @@ pub(in crate::state) struct Head {
     pub(super) served: u32,
     pub(super) front: Rank,
     pub(super) roll: [u8; 32],
-    /// Number of tickets in the draw, once it has closed.
+    /// The number of tickets that take part in the draw. None until the draw has closed to new tickets.
     pub(super) frozen: Option<u32>,
     pub(super) drawn: Option<Drawn>,
     pub(super) ended: bool,
-    /// Cluster time before which nobody is served, in nanoseconds. Milliseconds are too coarse for a pace above 1,000 places a second.
+    /// Cluster time before which nobody is served, in nanoseconds. Milliseconds are too coarse for a line that serves more than 1,000
+    /// places a second.
     next_turn_ns: u128,
-    /// The time from which the line has work to do. Only `LineTable` sets it, to keep its own index in step.
+    /// The time from which the line can close its draw or serve a place. Only `LineTable` sets this field, so that its index of lines by
+    /// this time stays correct.
     pub(super) due: Option<Stamp>,
 }
 
@@ -50,12 +52,12 @@ impl Head {
         }
     }
 
-    /// When the draw closes, if that is still to come.
+    /// When the draw closes to new tickets. None if there is no draw, if it has already closed, or if the line has ended.
     pub(super) fn freezes_at(&self) -> Option<Stamp> {
         self.terms.order.draw_at().filter(|_| self.frozen.is_none() && !self.ended)
     }
 
-    /// Counts a served place. If the line has a pace, also computes the earliest time of the next turn.
+    /// Counts a served place. If the line limits how many places it serves per second, also computes the earliest time of the next turn.
     pub(super) fn count_served(&mut self, clock: Stamp) {
         self.served = self.served.saturating_add(1);
         if let Some(pace) = self.terms.per_second {
@@ -82,7 +84,7 @@ pub(super) struct WaitingLine {
     pub(super) aside: Aside,
     pub(super) record: Record,
     pub(super) exchanges: Exchanges,
-    /// The cached result of [`Head::turns`].
+    /// The order in which tickets are served, cached from [`Head::turns`]. None while the draw is pending.
     pub(super) turns: Option<Shuffle>,
 }
 
@@ -134,7 +136,8 @@ impl WaitingLine {
         first
     }
 
-    /// Picks the place whose turn is next: the earliest set-aside rank that now fits, or else the rank at the front of the line.
+    /// Picks the place whose turn is next: the earliest set-aside rank for which enough units are now free, or else the rank at the front
+    /// of the line. `rooms` has the free units of each requested SKU.
     pub(super) fn take_turn(&mut self, rooms: &Rooms) -> Option<(Rank, Ticket)> {
         let turns = self.turns.as_ref()?;
         let front = &mut self.head.front;

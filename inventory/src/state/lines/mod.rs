@@ -4,11 +4,11 @@
 //!
 //! Promises:
 //!
-//! * Free units go to the earliest rank that they can serve, in the entry that freed them, as far as the opening hours, the pace and
-//!   [`MAX_LOOKS`](crate::MAX_LOOKS) allow.
+//! * Free units go to the earliest rank that they can serve, in the entry that freed them. Serving is subject to the opening hours,
+//!   the line's rate limit (its *pace*), and the limit on places that one entry examines ([`MAX_LOOKS`](crate::MAX_LOOKS)).
 //! * In the line of a sale, a place gets its most preferred choice that has enough free units.
-//! * A buyer has at most one live place in a line, and a place gets at most one order.
-//! * An entry does work only for the lines whose SKUs it touches, and for lines that are due.
+//! * A buyer has at most one live place in a line (see `join`), and a place gets at most one order.
+//! * An entry does work only for the lines whose SKUs it changes, and for lines that are *due*: their time to draw or serve has come.
 //!
 //! | file | holds |
 //! |---|---|
@@ -73,7 +73,7 @@ impl LineTable {
         self.places
     }
 
-    /// First stamp at which an entry would do something for a line.
+    /// The earliest cluster time at which an entry would close the draw of a waiting line or serve a place.
     pub(super) fn next_due(&self) -> Option<Stamp> {
         self.due.first().map(|(at, _)| *at)
     }
@@ -92,7 +92,8 @@ impl LineTable {
         }
     }
 
-    /// Frees a part of the discarded places. Freeing ten million at once would block all selling for a tenth of a second.
+    /// Frees a part of the memory of the places whose lines have ended or were removed. Freeing ten million places at once would block all
+    /// selling for a tenth of a second.
     fn free_some(&mut self) {
         if let Some(places) = self.discarded.pop() {
             self.discarded.extend(places.free_some());
@@ -143,7 +144,8 @@ impl Inventory {
         }
     }
 
-    /// Adjusts each line's pace and schedule after the clock was set back. Use it only in a restore.
+    /// After the cluster clock was set back by `by`, moves the next turn that each line's rate limit allows back too, and recomputes when
+    /// each line has work to do. Use it only in a restore.
     pub(super) fn set_lines_back(&mut self, by: Millis) {
         for id in self.lines.by_sku.keys().copied().collect::<Vec<_>>() {
             self.lines.change(id, |line| line.head.set_pace_back(by));
@@ -151,7 +153,8 @@ impl Inventory {
         }
     }
 
-    /// Changes a line and touches its SKU, so that the digest covers the change and Desks see the new number of waiting places.
+    /// Changes a waiting line and marks its SKU as changed by this entry, so that the digest covers the change and Desks see the new number
+    /// of waiting places.
     fn change_line(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut WaitingLine)) {
         let waiting = self.lines.change(id, |line| {
             change(line);

@@ -10,7 +10,7 @@ use crate::state::tables::shard::{Shard, Tagged};
 
 #[derive(Clone)]
 pub(super) struct Names {
-    /// The low bits of a tag select the shard. Within a shard, entries are sorted by the high bits.
+    /// The low bits of a tag (the 32-bit hash of a name) select the shard. Within a shard, entries are sorted by the high bits.
     shards: Vec<Shard>,
     len: usize,
 }
@@ -26,7 +26,7 @@ impl Names {
         self.shards[self.shard_of(tag)].find(tag, |number| has_name(Ticket(number))).map(Ticket)
     }
 
-    /// Notes a buyer's new ticket, which replaces the `earlier` one.
+    /// Stores a buyer's new ticket, which replaces the `earlier` one. `tag` is the 32-bit hash of the buyer's name.
     pub(super) fn insert(&mut self, tag: u32, ticket: Ticket, earlier: Option<Ticket>) {
         let at = self.shard_of(tag);
         match earlier {

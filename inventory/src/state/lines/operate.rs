@@ -90,7 +90,7 @@ impl Inventory {
     fn set_terms(&mut self, cx: &mut EntryContext, sku: SkuId, terms: &LineTerms, secret: DrawSecret) {
         self.set_mode(cx, &[sku], Mode::Pooled);
         if self.lines.get(sku).is_none_or(|line| line.head.ended || line.head.terms.order != terms.order) {
-            // Nobody has joined, so start afresh with the new secret. A draw without participants may have published the old one.
+            // Nobody has joined, so start afresh with the new draw secret. A draw without participants may have published the old secret.
             self.lines.remove(sku);
             let line = WaitingLine::new(Head::new(terms.clone(), secret), *self.secret());
             self.lines.by_sku.insert(sku, Arc::new(line));

@@ -21,7 +21,7 @@ pub(super) fn longest_buyer(level: Level) -> usize {
 /// What a place asks for, and its status: all of a place except the buyer's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Claim {
-    /// From 1 to [`MAX_PLACE_UNITS`].
+    /// The number of units that the place asks for, from 1 to [`MAX_PLACE_UNITS`].
     pub(super) quantity: u8,
     pub(super) confirm: bool,
     pub(super) status: PlaceStatus,
@@ -43,9 +43,10 @@ impl Claim {
 /// Up to [`PAGE_PLACES`] places. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Page {
-    /// All names, concatenated. They have their own `Arc`, so that serving a place during a snapshot does not copy them.
+    /// The buyers' names of all places in this page, concatenated. They have their own `Arc`, so that serving a place while a snapshot
+    /// shares the page does not copy them.
     names: Arc<String>,
-    /// The offset at which each name ends, modulo 65,536. Only a page of long names wraps around.
+    /// The offset in `names` at which each name ends, modulo 65,536. The offsets wrap around only in a page of long names.
     ends: Vec<u16>,
     claims: Vec<u8>,
     /// How many offsets in `ends` have wrapped around. Derived from `ends`.
@@ -63,7 +64,8 @@ impl Page {
         Some((self.names.get(begin..end(at)?)?, Claim::of_byte(*self.claims.get(at)?)?))
     }
 
-    /// Iterates over the places of a page that was read from a snapshot, where `beyond` is not set. Yields None for a malformed place.
+    /// Iterates over the places of a page that was read from a snapshot. Unlike `get`, this does not need the field `beyond`, which
+    /// snapshots do not store. Yields None for a malformed place.
     fn written_places(&self) -> impl Iterator<Item = Option<(&str, Claim)>> {
         let (mut rest, mut begin) = (self.names.as_str(), 0);
         self.ends.iter().enumerate().map(move |(at, &end)| {
@@ -87,19 +89,19 @@ impl Page {
     }
 }
 
-/// The choices of the places of one [`Page`].
+/// The goods that each place of one [`Page`] has chosen.
 pub(super) type PicksPage = Arc<Vec<Picks>>;
 
 #[derive(Clone)]
 pub(super) struct Places {
     pages: Vec<Arc<Page>>,
-    /// The choices for each page in `pages`. Empty unless the line belongs to a sale.
+    /// The goods that each place has chosen, in pages parallel to `pages`. Empty unless the waiting line belongs to a sale.
     picks: Vec<PicksPage>,
     names: Names,
     /// For each ticket, how many earlier tickets its buyer has, capped at 255. Derived from the pages.
     earlier: ByTicket,
     len: u32,
-    /// Number of waiting places of each choice and quantity.
+    /// The number of waiting places, indexed by the number of the SKU that they ask for, and then by their quantity minus one.
     demand: Vec<[u32; MAX_PLACE_UNITS as usize]>,
     waiting: u32,
     /// How many of the waiting places are set aside.
@@ -143,7 +145,7 @@ impl Places {
         self.aside
     }
 
-    /// Whether `free` units of a choice are enough for some place that waits for it.
+    /// Whether `free` units of the SKU with the number `choice` are enough for at least one place that waits for that SKU.
     pub(super) fn any_fits(&self, choice: u8, free: u64) -> bool {
         self.demand.get(usize::from(choice)).is_some_and(|demand| (1..=free).zip(demand).any(|(_, waiting)| *waiting > 0))
     }
@@ -198,7 +200,7 @@ impl Places {
         self.pages[page] = Arc::new(renamed);
     }
 
-    /// Gives the next ticket to a buyer, whose name has at most [`MAX_BUYER_BYTES`].
+    /// Gives the next ticket to a buyer. The buyer's name must be at most [`MAX_BUYER_BYTES`] bytes long.
     pub(super) fn push(&mut self, buyer: &str, claim: Claim) {
         let (ticket, tag) = (Ticket(self.len), self.tag(buyer));
         let latest = self.find_tagged(tag, buyer);
@@ -230,7 +232,7 @@ impl Places {
         }
     }
 
-    /// Appends the places of a snapshot's page, each with the next of `picks`; false if one is malformed.
+    /// Appends the places of a page from a snapshot. `picks` yields the chosen goods of each place. Returns false if a place is malformed.
     pub(super) fn push_page(&mut self, page: &Page, mut picks: impl Iterator<Item = Picks>, level: Level) -> bool {
         let mut places = page.written_places().map(|place| place.filter(|(buyer, _)| buyer.len() <= longest_buyer(level)));
         places.all(|place| place.zip(picks.next()).map(|((buyer, claim), picks)| self.push(buyer, Claim { picks, ..claim })).is_some())
@@ -301,7 +303,7 @@ mod tests {
     #[test]
     fn pages_of_long_names_read_back() {
         let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, picks: Picks::NONE };
-        // Names of the last length fill a page to exactly 65,536 bytes.
+        // Long names make a page's 16-bit offsets wrap around. Names of 128 bytes are the edge case: they fill exactly 65,536 bytes.
         for length in [MAX_BUYER_BYTES, 200, 128] {
             let (mut places, mut read) = (Places::new(Secret([1; 16])), Places::new(Secret([1; 16])));
             let name = |buyer: u32| format!("{buyer:x>length$}");

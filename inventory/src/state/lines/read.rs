@@ -1,4 +1,5 @@
-//! Read access to waiting lines. No function here computes a shuffle, so each is fast enough to call while holding the state's lock.
+//! Read access to waiting lines. No function here computes which rank a ticket has in a draw, so each is fast enough to call while holding
+//! the state's lock.
 
 use super::erase::kept_receipt;
 use super::exchanges::Exchange;

@@ -1,8 +1,8 @@
-//! The public record of one waiting line. It has a [`Mark`] for each ticket, and maps orders to tickets: the orders that the line created,
-//! and those that winners got in exchange for them.
+//! The public record of one waiting line. For each ticket it has a [`Mark`], which says what happened to the ticket and who caused that. It
+//! also maps orders to tickets: the orders that the line created, and those that winners got in exchange for them.
 //!
-//! An order's idempotency key also identifies its place, but the key is forgotten while the order can still be cancelled. The record is
-//! empty below [`Level::L6_SAFEGUARDS`].
+//! That mapping is needed although an order's idempotency key also identifies its place, because the key is forgotten while the order can
+//! still be cancelled. The record is empty below [`Level::L6_SAFEGUARDS`].
 
 use std::sync::Arc;
 
@@ -22,9 +22,9 @@ pub(super) struct Record {
     marks: ByTicket,
     offers: Vec<Offers>,
     pub(super) shortest_offer: Option<Millis>,
-    /// Number of removed places. Derived from the marks.
+    /// Number of places that were removed from the line. Derived from `marks`, which says what happened to each ticket.
     pub(super) removed: u32,
-    /// Sum of the hashes of all marks and offers.
+    /// Sum of the hashes of all entries in `marks` and `offers`, for the digest.
     sum: u128,
     secret: Secret,
 }
@@ -60,7 +60,8 @@ impl Record {
         &self.offers
     }
 
-    /// Adds the marks of a snapshot to a line of `places` places; false if they are malformed.
+    /// Loads a page of marks (the public records of tickets, one byte each) from a snapshot, starting at ticket `first`. `places` is the
+    /// number of places in the line. Returns false if a mark is malformed or its ticket does not exist.
     pub(super) fn push_marks(&mut self, first: Ticket, page: &[u8], places: u32) -> bool {
         let mut marks = (first.0..=u32::MAX).map(Ticket).zip(page).filter(|(_, byte)| **byte != 0);
         marks.all(|(ticket, &byte)| {
@@ -72,7 +73,8 @@ impl Record {
         })
     }
 
-    /// Appends the offers of a snapshot to a line of `places` places; false if they are out of order.
+    /// Appends orders with their tickets from a snapshot. `places` is the number of places in the line. Returns false if the orders are not
+    /// ascending or a ticket does not exist.
     pub(super) fn push_offers(&mut self, offers: &[(OrderRef, Ticket)], places: u32) -> bool {
         offers.iter().all(|&(order, ticket)| {
             let follows = self.offers.last().and_then(|chunk| chunk.last()).is_none_or(|(last, _)| *last < order);
@@ -112,8 +114,8 @@ impl Record {
 }
 
 impl Inventory {
-    /// If a waiting line created the order, records its new phase in the ticket's mark. The entry must touch the line's SKU, so that the
-    /// digest covers the record.
+    /// If a waiting line created the order, records its new status (`phase`) in the public record of its ticket. The entry must also mark
+    /// the line's SKU as changed (`touch`), so that the digest covers the record.
     pub(in crate::state) fn note_phase_of_offer(&mut self, order: OrderRef, lines: &[Line], phase: Phase) {
         let Some(place) = self.place_of_offer(order, lines) else { return };
         let fate = match phase {
@@ -125,7 +127,7 @@ impl Inventory {
         self.change_mark(place, |mark| mark.with(Some(fate), None));
     }
 
-    /// Records who has just returned an order or a part of it, if a line made it.
+    /// If a waiting line created the order, notes in the public record of its ticket who has just returned the order or a part of it.
     pub(in crate::state) fn note_return_of_offer(&mut self, order: OrderRef, lines: &[Line], by: &Author) {
         if let Some(place) = self.place_of_offer(order, lines) {
             let by = Some(by.into());
@@ -133,8 +135,8 @@ impl Inventory {
         }
     }
 
-    /// Changes a place's public mark. Has no effect below `Level::L6_SAFEGUARDS`. The entry must touch the line's SKU, so that the digest
-    /// covers the change.
+    /// Changes a place's `Mark`, the public record of what happened to its ticket. Has no effect below `Level::L6_SAFEGUARDS`. The entry
+    /// must also mark the line's SKU as changed (`touch`), so that the digest covers the change.
     pub(super) fn change_mark(&mut self, place: PlaceRef, change: impl FnOnce(Mark) -> Mark) {
         if self.level < Level::L6_SAFEGUARDS {
             return;

@@ -1,10 +1,11 @@
 //! Serves the waiting lines at the end of every command, so that a returned unit goes to the next buyer in the entry that returned it.
 //!
-//! An entry takes at most [`MAX_LOOKS`] steps, and scans at most [`MAX_SCAN_WORDS`] words of seat maps. A line with work left stays due,
-//! but queues after the other due lines, and the leader's ticks continue it.
+//! An entry examines at most [`MAX_LOOKS`] places, and scans at most [`MAX_SCAN_WORDS`] 64-bit words of seat maps. A line with work left
+//! stays *due* (scheduled to run now), but queues after the other due lines, and the leader's ticks continue its work.
 //!
 //! The front of a line advances only while the free units suffice for some waiting place. So one leftover unit does not make the line step
-//! through a million buyers who each want two. However, a unit of an unpopular size does, if its only buyer is last in line.
+//! through a million buyers who each want two. However, a unit of an unpopular size does make it step through all of them, if the only
+//! buyer of that size is last in line.
 
 use std::sync::Arc;
 
@@ -30,7 +31,8 @@ impl Inventory {
         let may_scan = |cx: &EntryContext| cx.scanned + MAX_PLAN_WORDS <= MAX_SCAN_WORDS;
         for looks_left in (0..MAX_LOOKS).rev() {
             let Some(&(_, sku)) = self.lines.due.first().filter(|(at, _)| *at <= cx.clock && may_scan(cx)) else { return };
-            // Touch the SKU so that the digest covers the change of `due`, even if the sale has closed since the line became due.
+            // The line's `due`, the time of its next work, changes below. Mark the SKU as changed so that the digest covers this, even if
+            // the sale has closed since the line became due.
             self.touch(cx, sku, |_| ());
             if !self.freeze_if_due(cx, sku) && self.work_at(sku, cx.clock) == Some(cx.clock) {
                 self.look(cx, sku);
@@ -42,7 +44,7 @@ impl Inventory {
         }
     }
 
-    /// Recomputes when a line next has work to do. A line that was already due keeps its position among the due lines.
+    /// Recomputes when a waiting line next has work to do. A line that was already waiting to run keeps its position among such lines.
     pub(super) fn schedule(&mut self, sku: SkuId, clock: Stamp) {
         let Some(line) = self.lines.get(sku) else { return };
         let due = self.work_at(sku, clock).map(|at| line.head.due.filter(|due| at == clock && *due < at).unwrap_or(at));
@@ -53,7 +55,7 @@ impl Inventory {
         self.lines.get(sku)?.work_at(sku, clock, |goods| self.reach(goods))
     }
 
-    /// Gives one place its turn.
+    /// Gives the next place in the SKU's waiting line its turn: the place gets an order, is set aside, or drops out.
     fn look(&mut self, cx: &mut EntryContext, sku: SkuId) {
         let clock = cx.clock;
         if self.validate_capacity(None).is_err() {
@@ -104,8 +106,8 @@ impl Inventory {
         });
     }
 
-    /// Refreshes the cache of refused buyers if the policy has changed. Below `Level::L6_SAFEGUARDS` a line serves them like all other
-    /// buyers.
+    /// Refreshes the cache of the buyers whom the access policy refuses, if that policy has changed. Below `Level::L6_SAFEGUARDS` a waiting
+    /// line serves them like all other buyers.
     fn learn_refused(&mut self) {
         if self.level >= Level::L6_SAFEGUARDS && self.lines.refused.0 != self.policy.version {
             self.lines.refused = (self.policy.version, Arc::new(self.policy.refused_buyers()));

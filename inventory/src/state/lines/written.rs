@@ -1,5 +1,5 @@
-//! How snapshots store waiting lines. Each line has its head, its choices, its pages of places, its chunks of set-aside ranks and its
-//! public record. Everything else is derived from these. A state without lines writes nothing here.
+//! How snapshots store waiting lines. Each line has its `Head` (terms, counters and draw), its chosen goods, its pages of places, its
+//! chunks of set-aside ranks and its public record. Everything else is derived from these. A state without lines writes nothing here.
 
 use std::iter::repeat;
 use std::sync::Arc;
@@ -26,15 +26,16 @@ pub(in crate::state) enum LinePart {
     Places(SkuId, Arc<Page>),
     /// A chunk of set-aside ranks. The `u8` is the quantity that these places ask for.
     Aside(SkuId, u8, Chunk),
-    /// A page of marks. The ticket is that of the page's first mark.
+    /// A page of marks: the public records of what happened to tickets, one byte each. The `Ticket` is the first ticket of the page.
     Marks(SkuId, Ticket, BytePage),
     Offers(SkuId, Offers),
     ShortestOffer(SkuId, Millis),
-    /// The choices in the line of a sale. They precede the line's places.
+    /// The goods that the places in a sale's line have chosen. This part comes before the line's places in the snapshot.
     Choices(SkuId, Vec<Choice>),
     /// Like [`Places`](Self::Places), for the line of a sale: it also has the choices of each place.
     PlacesWith(SkuId, Arc<Page>, PicksPage),
-    /// Like [`Aside`](Self::Aside), for the line of a sale. The first `u8` is the number of the choice, and the second is the quantity.
+    /// Like [`Aside`](Self::Aside), for the line of a sale. The first `u8` is the number that the line has given to the requested goods,
+    /// and the second is the quantity.
     AsideFor(SkuId, u8, u8, Chunk),
     Exchanges(SkuId, ExchangesPart),
 }
@@ -62,15 +63,15 @@ impl LineTable {
         })
     }
 
-    /// Drops the name indexes from a snapshot's clone of the lines. Snapshots do not store them, and while the clone shares them, joins
-    /// have to copy them.
+    /// Drops the indexes of buyers' names from a snapshot's clone of the lines. Snapshots do not store these indexes, and while the clone
+    /// shares them with the live state, a join has to copy the part that it changes.
     pub(in crate::state) fn give_up_names(&mut self) {
         self.by_sku.values_mut().for_each(|line| Arc::make_mut(line).places.give_up_names());
     }
 }
 
 impl Inventory {
-    /// Sum of the hashes of all lines; zero without one.
+    /// Sum of the hashes of all waiting lines, for a snapshot's checksum. Zero if there is no line.
     pub(in crate::state) fn lines_sum(&self) -> u128 {
         let hashes = self.lines.by_sku.iter().map(|(sku, line)| record_hash(self.secret(), |hash| _ = hash.u64(sku.0.into()), &**line));
         hashes.fold(0, u128::wrapping_add)

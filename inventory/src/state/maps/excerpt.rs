@@ -1,8 +1,8 @@
-//! A partial copy of the state, with only what one SKU's offers depend on. Computing the offers of a large sale scans hundreds of seat
-//! maps, which takes too long to hold the state's lock.
+//! A partial copy of the state, with only what is needed to compute one SKU's *offers*: what a buyer can get of it (`Inventory::offer`).
+//! For a large sale that computation scans hundreds of seat maps, which takes too long to hold the state's lock.
 //!
-//! A clone of the whole state would make `apply` copy each shard and page that it touches meanwhile. An excerpt shares only the SKUs, and
-//! the maps that it needs.
+//! A clone of the whole state would share all copy-on-write shards and pages, so `apply` would have to copy each one that it changes
+//! meanwhile. An excerpt shares only the SKUs, and the seat maps that it needs.
 
 use std::sync::Arc;
 
@@ -11,8 +11,8 @@ use crate::SkuId;
 use crate::state::Inventory;
 
 impl Inventory {
-    /// Returns a partial state that gives the same paths, seatings and offers for this SKU and the SKUs above and under it. It has no
-    /// orders, waiting lines or members, so never apply an entry to it.
+    /// Returns a partial state in which `path`, `seating` and `offer` give the same results for this SKU and the SKUs above and under it.
+    /// It has no orders, waiting lines or members, so never apply an entry to it.
     #[must_use]
     pub fn excerpt(&self, sku: SkuId) -> Self {
         let related = self.upwards(sku).chain(self.under(sku));

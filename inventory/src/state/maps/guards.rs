@@ -48,8 +48,8 @@ impl Inventory {
         options.picture().map_or(Ok(()), |id| self.plan(id).map(drop).ok_or(MapRefusal::UnknownPlan))
     }
 
-    /// Checks that a SKU with a seating plan may be in its sale. Only the sales above need checking, because a SKU that is new or moves has
-    /// no SKUs under it.
+    /// Checks that a SKU with a seating plan may be in its sale: no sale above it has a plan too, and a train is not put under a running
+    /// waiting line. Only the sales above need checking, because a SKU that is new or moves has no SKUs under it.
     fn validate_path(&self, options: &SkuOptions) -> Result<(), MapRefusal> {
         match options.sale() {
             Some(sale) if self.with_plan(sale).is_some() => Err(MapRefusal::TwoMaps),

@@ -43,7 +43,7 @@ impl Inventory {
         Ok(house)
     }
 
-    /// Unblocks validated house seats. The caller must take them in the same request, so that nobody else can.
+    /// Unblocks validated house seats. The caller must give them to the order in the same request, so that no other buyer can take them.
     pub(in crate::state) fn unblock_house(&mut self, cx: &mut EntryContext, house: &[Seated]) {
         self.set_blocked(cx, house, false, REASON, None);
     }

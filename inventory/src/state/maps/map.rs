@@ -37,9 +37,9 @@ pub(in crate::state) struct Map {
     pub(super) plan: Arc<Plan>,
     pub(super) route: Journey,
     pub(in crate::state) is_train: bool,
-    /// The bitmap of free seats. For each word of the plan it has one `u64` per leg.
+    /// The bitmap of free seats. The plan divides its seats into *words* of up to 64 seats. This has one `u64` for each word and leg.
     pub(super) free: Vec<u64>,
-    /// The bitmap of blocked seats, with one `u64` for each word of the plan.
+    /// The bitmap of blocked seats, with one `u64` for each word (up to 64 seats) of the plan.
     pub(super) blocked: Vec<u64>,
     /// The bitmap of held seats, laid out like `free`. A cancel must never free these, whichever seats it names. Snapshots store neither
     /// this field nor those below.
@@ -47,10 +47,10 @@ pub(in crate::state) struct Map {
     /// The number of held seats on each leg.
     pub(super) held_on: Vec<u32>,
     pub(super) free_bits: u32,
-    /// For a hall, `runs[n]` counts the words whose longest run of free seats is `n`. So a waiting line or a Desk knows without a scan
-    /// which party sizes fit.
+    /// For a hall (a map that is not a train), `runs[n]` counts the words of `free` whose longest stretch of adjacent free seats has length
+    /// `n`. So a waiting line or a Desk knows without a scan how large a party can still sit together.
     pub(super) runs: [u16; MAX_PARTY as usize + 1],
-    /// Sum of the hashes of all free and blocked words.
+    /// Sum of the hashes of all elements of `free` and `blocked`, for the digest.
     sum: u64,
 }
 
@@ -76,7 +76,7 @@ impl Map {
         map
     }
 
-    /// Whether the bits fit the plan, and no blocked seat is free.
+    /// Whether the bitmaps have the right lengths for the plan and set bits only for its seats, and no blocked seat is free.
     pub(super) fn is_sound(&self) -> bool {
         let (words, legs) = (self.plan.words(), self.route.legs().len());
         let mut all = words.iter().zip(&self.blocked).zip(self.free.chunks(legs));
@@ -84,7 +84,8 @@ impl Map {
             && all.all(|((word, blocked), legs)| legs.iter().all(|free| (free | blocked) & !word.seats == 0 && free & blocked == 0))
     }
 
-    /// The number of words in the bitmap of free seats. A search of this map counts as that many against the entry's scan limit.
+    /// The number of 64-bit words in the bitmap of free seats. Each search of this map adds that number to the words that the entry has
+    /// scanned, which `MAX_SCAN_WORDS` limits.
     pub(in crate::state) fn words(&self) -> usize {
         self.free.len()
     }
@@ -105,7 +106,7 @@ impl Map {
         self.free.iter().map(|bits| bits.count_ones()).sum()
     }
 
-    /// The number of seats that are free on any leg, or would be if all holds ended.
+    /// The number of seats that are free on at least one leg. With `with_holds`, held seats count as free.
     pub(in crate::state) fn partly_free(&self, with_holds: bool) -> u64 {
         let (legs, any) = (self.route.legs().len(), |legs: &[u64]| legs.iter().fold(0, |bits, leg| bits | leg));
         let words = self.free.chunks(legs).zip(self.held.chunks(legs));
@@ -158,7 +159,8 @@ impl Map {
         }
     }
 
-    /// The range of indexes into `free` and `held` that covers the legs of `journey` for one word of the plan.
+    /// The range of indexes into the bitmaps `free` and `held` that covers the legs of `journey`, for one word (up to 64 seats) of the
+    /// plan.
     #[inline]
     pub(super) fn cells(&self, word: usize, journey: Journey) -> Range<usize> {
         let (first, legs) = (word * usize::from(self.route.to), journey.legs());
@@ -174,7 +176,7 @@ impl Map {
         }
     }
 
-    /// Groups seats into bit masks: pairs of a word's index and the mask of its seats.
+    /// Converts seats to bit masks. Each pair has the index of a 64-bit word of the plan, and the bits of the given seats in that word.
     fn masks(&self, seats: &[Seat]) -> SmallVec<[(usize, u64); 4]> {
         let mut masks = SmallVec::<[(usize, u64); 4]>::new();
         for (word, bit) in seats.iter().filter_map(|seat| self.plan.bit(*seat)) {
@@ -202,8 +204,8 @@ impl Map {
     }
 }
 
-/// Hashes a word and its index with the finalizer of `SplitMix64`. The hash only has to reveal that replicas differ. A keyed hash of each
-/// leg would cost more than the rest of an order.
+/// Hashes a 64-bit word of a bitmap and its index with the finalizer of `SplitMix64`. The hash only has to reveal that replicas differ.
+/// Computing a keyed hash for each leg of a journey would cost more than the rest of an order.
 fn word_hash(at: usize, bits: u64) -> u64 {
     let mixed = bits.wrapping_add((at as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -3,10 +3,10 @@
 //! Promises:
 //!
 //! * On each leg a seat has at most one live order, and none if it is blocked. Each flip of a bit asserts its old value.
-//! * A live order has one seat for each unit of a line with a map, and returns exactly its own.
-//! * A hall's free seats equal its pool. That is asserted after each entry that touches it. A train's stock is `max_stock`, and its map
-//!   alone decides.
-//! * An entry that changes a map touches its SKU.
+//! * A held or confirmed order has one seat for each unit of an order line whose SKU has a map. It returns exactly those seats.
+//! * A hall's free seats equal its pool. That is asserted after each entry that changes its SKU. A train's stock is the parameter
+//!   `max_stock`, so its map alone decides what can be sold.
+//! * An entry that changes a map also marks the map's SKU as changed (*touches* it).
 //!
 //! A failed assertion would stop every replica, and again at every replay of the log. So all seats of a request are validated before any
 //! bit changes.
@@ -79,7 +79,7 @@ impl Maps {
         self.plans.is_empty() && self.removed.is_empty()
     }
 
-    /// The numbers of plans and of maps.
+    /// How many seating plans and how many seat maps there are.
     pub(super) fn counts(&self) -> (u64, u64) {
         (self.plans.len() as u64, self.by_sku.len() as u64)
     }
@@ -123,7 +123,7 @@ impl Maps {
         }
     }
 
-    /// Keeps the id of a removed plan. False if the id is known already.
+    /// Keeps a placeholder with the id of a removed plan. Returns false if a plan or a placeholder with this id already exists.
     pub(super) fn note_removed(&mut self, id: PlanId) -> bool {
         let is_new = self.plan_or_removed(id).is_none();
         if is_new {
@@ -149,13 +149,13 @@ impl Maps {
         }
     }
 
-    /// Recounts a hall's free seats and checks that they equal its pool. Always true for a SKU that is not a hall.
+    /// Recounts the free seats of a hall (a seat map that is not a train) and checks that they equal its pool. Always true for other SKUs.
     pub(super) fn adds_up(&self, sku: &Sku) -> bool {
         self.get(sku.id).is_none_or(|map| map.is_train || u64::from(map.count_free_bits()) == sku.pool)
     }
 
-    /// Adds the plans and the held seats to the hash. A state without plans leaves the hash unchanged. Each map enters the digest
-    /// separately, when its SKU is touched.
+    /// Adds the plans and the held seats to the hash. A state without plans leaves the hash unchanged. Each seat map enters the digest
+    /// separately, whenever an entry changes its SKU.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if !self.is_empty() {
             hash.u128(self.plans_sum).u128(self.holds.sum());

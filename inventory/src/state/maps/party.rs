@@ -1,9 +1,9 @@
 //! Assigns the seats of a new order. The order's lines that share a seat map form one *party*, which has one journey. A *seat preference*
 //! is the seating that a line asks for.
 //!
-//! An invalid seat preference has the precedence of an unknown SKU, so it is refused before opening hours and limits. The map is checked
-//! after the unit counts. "Sold out" and "insufficient stock" refer to the requested journey, and take precedence over "taken" and "not
-//! together".
+//! If several refusals apply, an invalid seat preference ranks like an unknown SKU, so it is reported before opening hours and limits. The
+//! map is checked after the unit counts. "Sold out" and "insufficient stock" refer to the requested journey, and take precedence over
+//! "taken" and "not together".
 
 use std::borrow::Cow;
 
@@ -19,7 +19,7 @@ use crate::{
     APART_SEATS, Journey, Level, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatPreference, SeatRefusal, Seated, Seats, SkuId,
 };
 
-/// What an order asks of one map.
+/// What an order asks of one seat map: the combined request of all its lines that share the map.
 pub(crate) struct SeatParty {
     pub(crate) map: SkuId,
     pub(crate) journey: Journey,
@@ -61,10 +61,11 @@ impl Inventory {
         }
     }
 
-    /// Chooses the refusal for an order whose lines are refused, and whose seats may be refused too. The stricter one wins, so that a buyer
-    /// does not read "1 left" for a sold-out journey.
+    /// Chooses the refusal for an order whose lines are refused, and whose seats may be refused too. The refusal with the higher precedence
+    /// or the fewer available units wins, so that a buyer does not read "1 left" for a sold-out journey.
     ///
-    /// Unit counts are compared only within one path, because a map on another path may be in a sale that has even fewer units.
+    /// Available units are compared only if one SKU is the other or a sale above it. The seat map of an unrelated SKU may be in a sale that
+    /// has even fewer units.
     pub(crate) fn stricter(&self, by_lines: Refusal, by_seats: impl IntoIterator<Item = Refusal>) -> Refusal {
         let decides = |by_seats: &Refusal| match (by_lines, by_seats) {
             (Refusal::SoldOut { .. }, Refusal::InsufficientStock { .. }) => false,
@@ -112,7 +113,7 @@ impl Inventory {
         Ok(parties)
     }
 
-    /// The size of a SKU's own seat map in words, which is the cost of searching it. Zero without a map.
+    /// The size of a SKU's own seat map in 64-bit words, which is the cost of searching it. Zero without a map.
     pub(crate) fn words_of_map(&self, sku: SkuId) -> usize {
         self.maps.get(sku).map_or(0, Map::words)
     }

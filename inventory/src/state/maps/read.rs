@@ -7,12 +7,12 @@ use crate::state::Inventory;
 use crate::{Journey, Plan, PlanId, SeatMap, Seating, SkuId, SkuOption, SkuView};
 
 impl Inventory {
-    /// A plan by its id.
+    /// Looks up a seating plan by its id. None if it is unknown or was removed.
     pub fn plan(&self, id: PlanId) -> Option<&Arc<Plan>> {
         self.maps.plans.get(&id)
     }
 
-    /// All plans, by id.
+    /// All seating plans, in ascending order of id.
     pub fn plans(&self) -> impl Iterator<Item = &Arc<Plan>> {
         self.maps.plans.values()
     }
@@ -27,7 +27,8 @@ impl Inventory {
         Some(Seating { map: sku.id, plan: Arc::clone(self.maps.plan_or_removed(options.plan()?)?), stops: stops.unwrap_or_default() })
     }
 
-    /// The plan that is shown as a SKU's picture: its own, or that of the nearest sale above it that has one.
+    /// The seating plan that is shown as the overview of a SKU's venue: the SKU's own picture, or else the picture of the nearest sale
+    /// above it that has one.
     pub fn picture(&self, sku: SkuId) -> Option<PlanId> {
         std::iter::successors(self.skus.get(sku), |sku| self.skus.get(sku.sale()?)).find_map(|sku| sku.settings.options.picture())
     }
@@ -44,13 +45,14 @@ impl Inventory {
         })
     }
 
-    /// The number of blocked seats of the map on a SKU's path; zero without one.
+    /// The number of blocked seats in the seat map of a SKU or of a sale above it. Zero if there is no such map.
     pub fn blocked_seats(&self, sku: SkuId) -> u32 {
         self.map_of(sku).map_or(0, |(_, map)| map.blocked.iter().map(|bits| bits.count_ones()).sum())
     }
 
-    /// The [`offer`](Self::offer) of a SKU for one journey of the map on its path. `pool` is at most the seats that are free all the way.
-    /// A sell-out is final exactly if `held` is zero. None if there is no such map or journey.
+    /// What a buyer can get of a SKU (its [`offer`](Self::offer)) for one journey, in the seat map of the SKU or of a sale above it. In the
+    /// result, `pool` is at most the number of seats that are free for the whole journey. A sell-out is final exactly if `held` is zero.
+    /// None if there is no such map or journey.
     pub fn journey_offer(&self, sku: SkuId, journey: Journey) -> Option<SkuView> {
         let (_, map) = self.map_of(sku).filter(|(_, map)| map.has_journey(journey))?;
         let (offer, room) = (self.offer(sku)?, map.room(journey));
@@ -65,14 +67,16 @@ impl Inventory {
         self.together(self.with_plan(sku)?.id)
     }
 
-    /// The most adjacent seats that one place could get from a SKU's own map. None without a map. Zero for a train, which no line serves.
+    /// The most adjacent seats that one place in a waiting line could get from a SKU's own map. None without a map. Zero for a train,
+    /// because a train cannot have a waiting line.
     pub(in crate::state) fn together(&self, sku: SkuId) -> Option<u64> {
         self.maps.get(sku).map(|map| if map.is_train { 0 } else { map.room(map.route).together.into() })
     }
 }
 
 impl Map {
-    /// Packs the words that `bits` returns into a bitmap indexed by seat number, leaving out the bits that are not seats.
+    /// Builds a bitmap indexed by seat number. `bits` returns the bits for each 64-bit word of the plan. Bits that stand for no seat are
+    /// left out.
     fn by_seat(&self, bits: impl Fn(usize) -> u64) -> Vec<u8> {
         let mut bytes = vec![0; self.plan.seat_count().div_ceil(8) as usize];
         for (at, word) in self.plan.words().iter().enumerate() {

@@ -5,12 +5,12 @@
 //!    seats each meet that condition on one side. This keeps seats free for long journeys.
 //! 2. A run that leaves no single free seat beside it.
 //! 3. The earliest row. In a hall, the run nearest to the middle of the row, and the first on a tie. In a train, the first run, because
-//!    choosing the middle would split several times as many parties there.
+//!    choosing the middle would force several times as many parties to sit apart.
 //!
-//! If no run fits, a party that accepts separate seats gets the free seats with the smallest span of seat numbers. Ties go to the fewest
-//! separate runs, and then to the earliest seats.
+//! If no run is long enough, a party that accepts separate seats gets the free seats with the smallest span of seat numbers. Ties go to the
+//! fewest separate runs, and then to the earliest seats.
 //!
-//! These rules decide outcomes: change one only together with a level.
+//! These rules decide outcomes, and all replicas must decide alike. So changing a rule requires a new cluster level.
 
 use super::map::Map;
 use crate::planted::{self, Planted};
@@ -19,16 +19,16 @@ use crate::{Journey, MAX_PARTY, Seat, SeatList};
 /// The counts of free and held seats for one journey in a map.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Room {
-    /// Seats that are free all the way.
+    /// The number of seats that are free on every leg of the journey.
     pub(super) free: u32,
-    /// The longest run of adjacent free seats, capped at [`MAX_PARTY`].
+    /// The largest number of adjacent free seats in one row, capped at [`MAX_PARTY`].
     pub(super) together: u32,
-    /// The most seats that are held on one leg.
+    /// The largest number of held seats on any one leg of the journey.
     pub(super) held: u32,
 }
 
 impl Map {
-    /// The best run of 1 to [`MAX_PARTY`] seats.
+    /// Finds the best `length` adjacent seats in one row that are free for `journey`. `length` is from 1 to [`MAX_PARTY`].
     pub(super) fn best(&self, journey: Journey, length: u32) -> Option<SeatList> {
         let (at, starts) = if self.is_train { self.best_in_train(journey, length) } else { self.best_in_hall(length) }?;
         let word = self.plan.words()[at];
@@ -36,8 +36,9 @@ impl Map {
         Some((first..first + length).map(Seat).collect())
     }
 
-    /// Returns the index of the best word, and a mask of the best starting seats in it. A hall has no legs and so no gaps to fill. It has
-    /// its own simpler search, because that often scans a thousand words.
+    /// Searches a hall (a map that is not a train) for `length` adjacent free seats. Returns the index of the best 64-bit word of the plan,
+    /// and a mask of the best starting seats in it. A hall has no legs, and so no gaps between journeys to fill. It has its own simpler
+    /// search, because searching a hall often scans a thousand words.
     fn best_in_hall(&self, length: u32) -> Option<(usize, u64)> {
         let words = || self.plan.words().iter().zip(&self.free).enumerate();
         let any = words().map(|(at, (word, open))| (at, starts(*open, word.joined, length))).find(|(_, starts)| *starts != 0)?;
@@ -85,7 +86,7 @@ impl Map {
         Some(best.iter().map(|(seat, _)| *seat).collect())
     }
 
-    /// Counts the free and held seats for a journey. A train needs a scan, whereas a hall keeps its counts up to date.
+    /// Counts the free and held seats for a journey. A train needs a scan, whereas any other map keeps its counts up to date.
     pub(super) fn room(&self, journey: Journey) -> Room {
         let held = self.held_on[journey.legs()].iter().copied().max().unwrap_or(0);
         if !self.is_train {
@@ -103,13 +104,14 @@ impl Map {
         room
     }
 
-    /// The seats of a word that are free for the whole journey.
+    /// The mask of the seats in one 64-bit word of the plan that are free for the whole journey.
     #[inline]
     pub(super) fn open(&self, word: usize, journey: Journey) -> u64 {
         self.free[self.cells(word, journey)].iter().fold(u64::MAX, |open, leg| open & leg)
     }
 
-    /// Two masks for a word: the seats that are not free on the leg before the journey, and those not free on the leg after it.
+    /// Returns two masks for one 64-bit word of the plan: the seats that are not free on the leg before the journey, and those not free on
+    /// the leg after it. Where the route has no such leg, all bits are set.
     fn closed_sides(&self, word: usize, journey: Journey) -> (u64, u64) {
         let (legs, Journey { from, to }) = (&self.free[self.cells(word, self.route)], journey);
         let closed = |leg: Option<u8>| leg.and_then(|leg| legs.get(usize::from(leg))).map_or(u64::MAX, |free| !free);
@@ -117,7 +119,8 @@ impl Map {
     }
 }
 
-/// The length of the longest run in a word, up to [`MAX_PARTY`].
+/// The largest number of adjacent free seats in one 64-bit word, up to [`MAX_PARTY`]. `open` has a bit for each free seat, and `joined` for
+/// each seat whose next seat is in the same row.
 pub(super) fn longest_run(open: u64, joined: u64) -> u32 {
     let (mut starts, mut length) = (open, 0);
     while starts != 0 && length < MAX_PARTY {
@@ -139,7 +142,7 @@ fn pairs(open: u64, joined: u64) -> u64 {
     open & (open >> 1) & joined
 }
 
-/// The mask of seats at which a run of `length` free seats begins.
+/// The mask of the seats at which `length` adjacent free seats in one row begin. `open` is the mask of free seats.
 #[inline]
 fn starts(open: u64, joined: u64, length: u32) -> u64 {
     if length == 1 {
@@ -154,7 +157,7 @@ fn starts(open: u64, joined: u64, length: u32) -> u64 {
     starts
 }
 
-/// The mask of starting seats whose run would leave a single isolated free seat on either side.
+/// The mask of the starting seats from which taking `length` adjacent seats would leave a single isolated free seat on either side.
 #[inline]
 fn stranding(open: u64, joined: u64, length: u32) -> u64 {
     if planted::is(Planted::StrandSingle) {
@@ -164,7 +167,8 @@ fn stranding(open: u64, joined: u64, length: u32) -> u64 {
     ((pairs << 1) & !(pairs << 2)) | ((pairs & !(pairs >> 1)) >> (length - 1))
 }
 
-/// Among the `starts` in the first row that has any, picks the one whose run is nearest to the middle of that row.
+/// `starts` is a mask of the seats at which `length` adjacent free seats begin. In the first row that has such a start, picks the one that
+/// puts the seats nearest to the middle of the row.
 fn middle(starts: u64, joined: u64, length: u32) -> u32 {
     let first = starts.trailing_zeros();
     let begin = first - joined.checked_shl(u64::BITS - first).unwrap_or(0).leading_ones();

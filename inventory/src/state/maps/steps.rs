@@ -1,8 +1,9 @@
 //! Seats in the requests that follow an order: confirms, cancels and partial returns.
 //!
-//! The state keeps the seats of held orders only. For any other order the request carries the seats, and the fingerprint of the order's
-//! content verifies them. But `apply` trusts the content of a forgotten order, and wrong content may have freed the seats of a remembered
-//! order. So every cancel is also validated against the map. A cancel never frees a held seat, so a hold can always end.
+//! The state keeps the seats of held orders only. For any other order the request carries the seats, and they are verified against the
+//! fingerprint (a hash) in the order's record. A forgotten order has no record, so `apply` trusts what the request says about it. A wrong
+//! request of that kind may have freed the seats of a remembered order. So every cancel is also validated against the map. A cancel never
+//! frees a held seat, so a hold can always end.
 
 use super::map::Use;
 use super::party::validate_named;
@@ -10,7 +11,7 @@ use crate::seat::repeated;
 use crate::state::Inventory;
 use crate::{Line, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
 
-/// The seats of an order, divided by a partial return.
+/// The seats of an order after a partial return: those that it keeps, and those that it gives back.
 #[derive(Default)]
 pub(in crate::state) struct Divided {
     pub(in crate::state) kept: Vec<Seated>,
@@ -18,8 +19,8 @@ pub(in crate::state) struct Divided {
 }
 
 impl Inventory {
-    /// Changes the use of validated seats. Skips a retired SKU, which has no map any more. The caller must move the matching units, which
-    /// touches the SKUs.
+    /// Changes validated seats from one state to another, such as from free to held. Skips a retired SKU, which has no map any more. The
+    /// caller must move the matching units too, which also marks the SKUs as changed by this entry.
     #[inline]
     pub(in crate::state) fn flip_seats(&mut self, seats: &[Seated], from: Use, to: Use) {
         for seated in seats {
@@ -29,7 +30,8 @@ impl Inventory {
         }
     }
 
-    /// Whether an order with these lines could have these seats: one for each unit of each line with a plan, all of them different.
+    /// Whether an order with these lines could have these seats: one seat for each unit of each line whose SKU has a seating plan, and no
+    /// seat twice.
     #[inline]
     pub(in crate::state) fn could_have(&self, lines: &[Line], seats: &[Seated]) -> bool {
         if self.maps.is_empty() {

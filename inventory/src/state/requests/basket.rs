@@ -20,10 +20,10 @@ use crate::{BuyerHash, Fingerprint, Line, Presale, Refusal, SaleState, SessionId
 #[derive(Clone, Copy)]
 pub(in crate::state) struct Basket<'a> {
     pub(in crate::state) hours: Hours<'a>,
-    /// The session whose slices count beside the pool. None: all slices count.
+    /// The session whose slices are available to the order, in addition to the pool. With None, the slices of all sessions are.
     pub(in crate::state) session: Option<SessionId>,
     pub(in crate::state) buyer: Option<&'a Buyer>,
-    /// The units that the order supplies itself: those of the order that it replaces, and house seats.
+    /// The units that the order supplies itself: the units of the order that it replaces, and the house seats that it unblocks.
     pub(in crate::state) credit: Option<&'a Credit>,
 }
 
@@ -32,15 +32,15 @@ pub(in crate::state) struct Basket<'a> {
 pub(in crate::state) enum Hours<'a> {
     /// Each SKU must be on sale at this stamp, either to everybody or in the named presale.
     At(Stamp, Option<&'a str>),
-    /// A late confirm. It ignores the closing time, and a stop unless the SKU has a shortfall. Before the opening time it needs the presale
-    /// with this hash.
+    /// For a late confirm. The closing time is ignored. So is an operator's stop, unless the SKU has a shortfall. Before the opening time,
+    /// the order must be admitted by its presale; the value is the hash of that presale's name.
     Late(Option<Fingerprint>),
     /// Opening hours and stops are ignored.
     Any,
 }
 
 impl Inventory {
-    /// Validates the `written` lines and the lines that they imply for the sales above them. Returns both.
+    /// Validates the lines in the request (`written`), and the lines that they imply for the sales above their SKUs. Returns both.
     #[inline]
     pub(in crate::state) fn validate_lines<'a>(&self, basket: Basket<'_>, written: &'a [Line]) -> Result<Cow<'a, [Line]>, Refusal> {
         let all = self.with_implied(written);
@@ -96,8 +96,8 @@ impl Inventory {
     /// Refuses a direct order if the SKU's waiting line has first claim to the units.
     #[inline]
     pub(super) fn validate_waiting(&self, sku: &Sku, clock: Stamp) -> Result<(), Refusal> {
-        // Only a late confirm gets here while the sale is closed. It may pass the line: a closed line serves nobody, so the units would go
-        // unused.
+        // While the SKU is closed, only a late confirm gets here. It may go ahead of the waiting buyers: the line of a closed SKU serves
+        // nobody, so the units would go unused.
         if let Some(waiting) = sku.waiting
             && (waiting > 0 && !self.waits_only_for_closed_goods(sku.id, clock) || self.is_kept_for_draw(sku.id))
             && sku.closed_since(self.clock).is_none()

@@ -1,10 +1,11 @@
 //! `Cancel`: returns a confirmed order up to `cancel_window` after it was confirmed, or [at any age](super::forgotten). Its units go to the
 //! pool.
 //!
-//! The state does not keep the content of a confirmed order, so the command carries it, and the remembered fingerprint must match. Without
-//! a matching content the order counts as unknown.
+//! The state does not keep the *content* of a confirmed order (its buyer, lines, creation time and node), only a hash of it. So the command
+//! carries the content, which must match that hash. Otherwise the order counts as unknown.
 //!
-//! The cancel of a replaced order is refused. "Cancelled already" would let the shop refund a buyer who has the goods.
+//! The cancel of a replaced order is refused. The response "cancelled already" would let the shop refund a buyer who still has the goods
+//! through the replacement.
 
 use super::transition::{Ended, Found, shared, transitioned, wrong_state};
 use crate::planted::{self, Planted};

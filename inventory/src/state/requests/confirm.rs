@@ -84,7 +84,8 @@ impl Inventory {
         Ok(true)
     }
 
-    /// Keeps the first payment of a replaced order, and returns the refusal of its confirm.
+    /// Handles the confirm of an order that was replaced. Records its payment if it is the order's first, and returns the refusal that the
+    /// confirm gets in any case.
     ///
     /// Cancelling the newest order of a chain of replacements refunds all payments that the chain has at that time. So the chain accepts no
     /// payment after that cancel.
@@ -115,7 +116,7 @@ impl Inventory {
         found: &Found,
         seats: &[Seated],
     ) -> Result<(), Refusal> {
-        // If this entry has just expired the order, the state still has its content. Otherwise the command must carry the content.
+        // If this entry has just expired the order, `found` still has its buyer and lines. Otherwise the command must carry them.
         let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
         let order = own.or_else(|| self.checked_content(&found.record, step, seats).map(|content| (Ended::from(content), seats)));
         let (order, seats) = order.ok_or(EXPIRED)?;
@@ -143,8 +144,8 @@ impl Inventory {
         Ok(())
     }
 
-    /// Validates a late confirm, and returns the written and the implied lines. If the units are in other nodes' slices, the caller may
-    /// retry. Every other refusal requires a refund.
+    /// Validates a late confirm. Returns the order's own lines and the implied lines of the sales above them. If the units are in other
+    /// nodes' slices, the caller may retry. Every other refusal requires a refund.
     fn validate_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [Line]>, Refusal> {
         let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
         if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {

@@ -38,7 +38,8 @@ impl Inventory {
         Credit { old, is_same_buyer, house, exchanged }
     }
 
-    /// Validates one written or implied line at `clock`, in the presale `name`. The replaced order's units have not been freed yet.
+    /// Validates one line, the order's own or an implied one, of an order that replaces another or takes house seats. `name` is the presale
+    /// that the order names, if any. The replaced order's units have not been freed yet.
     pub(super) fn validate_changed_line(
         &self,
         Basket { session, buyer, .. }: Basket<'_>,
@@ -57,7 +58,8 @@ impl Inventory {
         };
         let own = if credit.is_same_buyer { old } else { 0 };
         if units > own {
-            // The state may have forgotten the buyer's count since the old order, so credit no more than is still counted.
+            // The state may have forgotten how many units the buyer has bought. So deduct no more of the old order's units than it still
+            // counts.
             let more = units - own.min(buyer.map_or(0, |buyer| buyer.units(sku.id)));
             validate_limit(sku, buyer, more)?;
             presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, more))?;
@@ -79,7 +81,8 @@ impl Inventory {
         presale.filter(|_| added > 0).map_or(Ok(()), |presale| presales::validate_ceiling(sku, presale, added))
     }
 
-    /// Whether an exchange may add units to a SKU that is past its closing time: after the end of the whole sale, or with house seats.
+    /// Whether an exchange (an order that takes no additional units from the top sale) may add units of a SKU that is past its closing
+    /// time. It may if the whole sale has ended, or if it takes house seats in that sale.
     fn may_enter(&self, credit: &Credit, sku: &Sku, clock: Stamp) -> bool {
         let top = self.top(sku.id);
         let has_ended = self.skus.get(top).and_then(|top| top.settings.closes_at).is_some_and(|at| at <= clock);
@@ -87,7 +90,7 @@ impl Inventory {
     }
 }
 
-/// The units of a SKU in these lines.
+/// The total number of units of `sku` in these order lines.
 pub(in crate::state) fn units_of(lines: &[Line], sku: SkuId) -> u32 {
     lines.iter().filter(|line| line.sku == sku).fold(0, |sum, line| sum.saturating_add(line.units))
 }

@@ -25,7 +25,8 @@ impl Inventory {
         let more = self.shortest_hold(&held.order.lines).unwrap_or(self.params().default_hold_ttl);
         let extended = HeldOrder { until: held.until + more, extended: true, ..held.clone() };
         let status = extended.status();
-        // Change the state. The old deadline stays in its bucket; the sweep skips it because the order now has a later one.
+        // Change the state. The old deadline stays in `hold_deadlines`. When it is due, `expire_holds` skips it, because the order now has
+        // a later one.
         self.hold_deadlines.push(extended.until, found.at);
         self.held.update(found.at, |held| *held = Hold::new(extended));
         self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());

@@ -1,5 +1,5 @@
-//! Cancels of orders of any age. The state has no record of a forgotten order, so it trusts the status and the content that a node has read
-//! from its order log. It only checks that the order has not changed since that read.
+//! Cancels of orders of any age. The state has no record of a forgotten order, so it trusts the status, buyer and lines that a node has
+//! read from its order log. It only checks that the order has not changed since that read.
 //!
 //! Every order hashes to one of a fixed number of *slots*. A confirmed order changes only when it returns units, and each return stores the
 //! entry's log index in the order's slot. So the order is unchanged if its slot is not above `read_at`, the index of the read. Ordinary
@@ -47,8 +47,9 @@ impl Inventory {
         options.forgotten().is_none() && cx.clock >= found.record.since + self.params().cancel_window
     }
 
-    /// Checks that the SKUs have at least these units confirmed. This fails only if a node has sent wrong order content. Such a request
-    /// must not crash the cluster, neither in its own entry nor in a later cancel of the order whose units it returned.
+    /// Checks that the SKUs have at least these units confirmed. This fails only if a node has sent wrong lines for a forgotten order. Such
+    /// a request must not crash the cluster: neither in its own entry, nor later, when the order that really owned the returned units is
+    /// cancelled.
     pub(in crate::state) fn validate_confirmed(&self, lines: &[Line]) -> Result<(), Refusal> {
         lines.iter().try_for_each(|&Line { sku, units }| {
             let confirmed = self.skus.record(sku).map_or(0, |sku| sku.confirmed);
@@ -79,8 +80,8 @@ impl Inventory {
         if self.last_cancel_in_slot(step.order) > read_at && !planted::is(Planted::IgnoreSlot) {
             return Err(Refusal::OrderChanged);
         }
-        // The node may have read the order while the history with its cancel was being dropped. On retry it finds that the order is
-        // dropped.
+        // The order is in the dropped part of history. The node may have read it while the history that contains its cancel was being
+        // dropped, so the status may be stale. On retry the node finds that the order is dropped.
         if step.order.index < self.erased.dropped_before() && !planted::is(Planted::RecallDropped) {
             return Err(Refusal::OrderChanged);
         }

@@ -1,9 +1,9 @@
 //! `Order`: buys units or holds them; all lines or none.
 //!
-//! The checks run in the order of [`Refusal`]'s variants: first the idempotency key (a replay, or a reused key), then `apply_before`, the
-//! limits on remembered orders, the lines (`basket.rs`) and their seats (`maps/party.rs`). The HTTP interface rejects malformed requests:
-//! no line, too many lines, a repeated SKU, or a quantity or an option out of bounds. If one gets here anyway, it is refused as "unknown
-//! SKU".
+//! The checks run in the order of [`Refusal`]'s variants: first the idempotency key (a replay, or a reused key), then the request's
+//! deadline (`apply_before`), the limits on remembered orders, the lines (`basket.rs`) and their seats (`maps/party.rs`). The HTTP
+//! interface rejects malformed requests: no line, too many lines, a repeated SKU, or a quantity or an option out of bounds. If one gets
+//! here anyway, it is refused as "unknown SKU".
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -114,7 +114,7 @@ impl Inventory {
             seats: self.seats_for_place(cx, units),
             options: &OrderOptions::default(),
         };
-        // No session has this number, so all units come from the pool.
+        // No session has the id 0, so the order has no slice to take from, and all units come from the pool.
         self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &decision).0
     }
 
@@ -153,7 +153,8 @@ impl Inventory {
         })
     }
 
-    /// Runs the checks that precede those of stock: idempotency key, deadline, capacity and shape. Returns the buyer's record, if any.
+    /// Runs the checks that precede those of stock: the idempotency key, the request's deadline, the limits on remembered orders, and
+    /// whether the lines and options are well-formed. Returns the buyer's record, if any.
     #[inline]
     pub(super) fn validate_request(
         &self,
@@ -298,6 +299,8 @@ impl Inventory {
     }
 }
 
+/// Packs an order's id into eight bytes.
+///
 /// # Panics
 /// Never: the log has no index above 48 bits.
 #[allow(clippy::expect_used)]

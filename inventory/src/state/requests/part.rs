@@ -11,9 +11,9 @@
 //! return has no further effect. When the table is full, new returns are refused instead of old keys evicted, so no return is ever applied
 //! twice.
 //!
-//! A buyer who uses a token has a quota in that table. Each of the buyer's returns also occupies one of [`MAX_PARTS_OF_BUYER`] keys that
-//! are derived from the buyer's name, and that key is forgotten together with the return's own. Buyers are refused while the table is at
-//! least half full, which reserves the rest for shops.
+//! A buyer who uses a token has a quota in that table. Each of the buyer's returns also occupies one of [`MAX_PARTS_OF_BUYER`] *quota keys*
+//! that are derived from the buyer's name. The quota key is forgotten together with the return's idempotency key. Buyers are refused while
+//! the table is at least half full, which reserves the rest for shops.
 
 use std::sync::Arc;
 
@@ -36,11 +36,11 @@ use crate::{
 /// A validated partial return: the changes to make.
 struct ReturnDecision<'a> {
     key: KeyHash,
-    /// The quota key that this return occupies, if a buyer made it with a token.
+    /// If a buyer made this return with a token: the table key that it occupies in the buyer's quota of partial returns.
     share: Option<KeyHash>,
     fingerprint: Fingerprint,
     found: Found,
-    /// The order's content before the return.
+    /// The order's buyer, lines, creation time and node, as they were before the return.
     content: &'a Content<'a>,
     left: Lines,
     seats: Divided,
@@ -48,7 +48,7 @@ struct ReturnDecision<'a> {
 }
 
 impl Inventory {
-    /// Returns a part of an order that is held or confirmed, as `phase` says.
+    /// Applies a partial return: gives back some units of an order. `phase` says whether the order must be held or confirmed.
     pub(in crate::state) fn return_part(
         &mut self,
         cx: &mut EntryContext,
@@ -187,7 +187,7 @@ impl Inventory {
         status
     }
 
-    /// Stores the seats that a reduced order keeps, and records an event with the kept and the returned seats.
+    /// After a partial return, stores the seats that the order keeps, and records an event with the kept and the returned seats.
     fn keep_seats(&mut self, cx: &mut EntryContext, at: Packed, kept: Seats, back: Vec<Seated>) {
         if kept.is_empty() {
             self.maps.holds.remove(at);
@@ -199,7 +199,8 @@ impl Inventory {
     }
 }
 
-/// A planted bug: as many seats as go `back`, but the first ones of each line.
+/// A planted bug, which the tests must detect: picks the first seats of each order line, instead of the equally many seats in `back` that
+/// are really returned.
 fn first_seats(had: &[Seated], back: &[Seated]) -> Vec<Seated> {
     let first =
         |line: &Seated| Some(Seated { seats: line.seats[..back.iter().find(|back| back.sku == line.sku)?.seats.len()].into(), ..*line });

@@ -162,9 +162,9 @@ impl Inventory {
         judged
     }
 
-    /// Computes how long the replacement's hold lasts. Editing a cart must not renew its hold, so by default the hold ends no later than
-    /// `until`, the old deadline. A request that names a hold time gets it, provided that the cart stays within the longest allowed hold,
-    /// counted from the cart's first order.
+    /// Computes how long the hold of a replacement lasts. A *cart* is a chain of held orders that replace each other. Editing a cart must
+    /// not renew its hold, so by default the hold ends no later than `until`, the old deadline. A request that names a hold time gets it,
+    /// provided that the cart stays within the longest allowed hold, counted from the cart's first order.
     fn validate_rest_of_hold(
         &self,
         new: &[Line],
@@ -184,7 +184,8 @@ impl Inventory {
         Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))
     }
 
-    /// Releases or cancels the old order. Returns the position of its annotation event, so that the caller can fill in the new order's id.
+    /// Releases or cancels the old order. Returns the position of the `Annotated` event that links it to its replacement, so that the
+    /// caller can fill in the new order's id.
     fn end_replaced(&mut self, cx: &mut EntryContext, Old { found, former }: &Old<'_>, options: &OrderOptions) -> usize {
         let order = found.at.order();
         if found.held.is_some() {

@@ -21,13 +21,13 @@ use crate::{
 pub(in crate::state) struct Found {
     pub(in crate::state) at: Packed,
     pub(in crate::state) record: OrderRecord,
-    /// The order's hold, which includes its content. Present while the order is held, and if the lookup has just expired it.
+    /// The order's hold, which includes its buyer and lines. Present while the order is held, and if the lookup has just expired it.
     pub(in crate::state) held: Option<Hold>,
     /// The seats of the hold, if it has any.
     pub(in crate::state) seats: Option<Seats>,
 }
 
-/// The parts of an order's content that a change of phase needs.
+/// The data of an order that is needed to change its status.
 #[derive(Clone, Copy)]
 pub(in crate::state) struct Ended<'a> {
     pub(in crate::state) buyer: &'a str,
@@ -78,8 +78,8 @@ impl Inventory {
         Ok(found)
     }
 
-    /// Whether a command carries the order's current content. If not, the node read the order before a partial return, and its response
-    /// would list outdated lines.
+    /// Whether a command carries the order's current lines and seats. If not, the proposing node read the order before a partial return,
+    /// and its response would list outdated lines.
     fn is_up_to_date(&self, found: &Found, content: &Content<'_>, seats: &[Seated]) -> bool {
         match &found.held {
             Some(held) => held.order.lines == content.lines && found.seats.as_deref().unwrap_or_default() == seats,
@@ -87,7 +87,8 @@ impl Inventory {
         }
     }
 
-    /// The content that a step carries, if its fingerprint is that of the order.
+    /// Returns the order data (buyer, lines, creation time and node) that the request `step` carries, if that data and `seats` match the
+    /// hash in the order's `record`.
     pub(in crate::state) fn checked_content<'a>(
         &self,
         record: &OrderRecord,
@@ -97,7 +98,7 @@ impl Inventory {
         step.content.as_ref().filter(|content| hashing::content_fingerprint(self.secret(), content, seats) == record.content)
     }
 
-    /// Ends a hold. Its units and seats either become confirmed, or return to the pool and are subtracted from the buyer's counts.
+    /// Ends a hold. Its units and seats either become confirmed, or return to the pool and no longer count towards the buyer's limits.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.held.remove(at) else { return };
         let (order, seats) = (Arc::clone(&held.order), self.maps.holds.remove(at));
@@ -155,8 +156,8 @@ impl Inventory {
         changed
     }
 
-    /// Returns the units of an order's lines to the pools of their SKUs and of the sales above them, and subtracts them from the buyer's
-    /// counts. Every unit that an order gives back goes through this function.
+    /// Returns the units of an order's lines to the pools of their SKUs and of the sales above them. They then no longer count towards the
+    /// buyer's limits. Every unit that an order gives back goes through this function.
     pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, at: Packed, buyer: &str, written: &[Line], from: Taken) {
         if from == Taken::Confirmed {
             self.note_cancel(cx, at);
@@ -171,7 +172,7 @@ impl Inventory {
                 self.note_return_of_retired(sale, line.units.into());
             }
         }
-        // An erased order can only be returned whole, so its buyer's hash is not needed again.
+        // An erased order has no buyer's name, so use the stored hash. Remove it too: an erased order can only be returned whole.
         let hash = self.erased_buyers.remove(at).unwrap_or_else(|| self.buyer_hash(buyer));
         self.buyers.update(hash, |buyer| {
             for line in lines.iter() {
@@ -180,7 +181,7 @@ impl Inventory {
         });
     }
 
-    /// Adds an order's units, with its implied lines, to its buyer's counts.
+    /// Counts an order's units towards its buyer's limits. `lines` must include the implied lines.
     pub(in crate::state) fn count(&mut self, buyer: &str, order: Packed, lines: &[Line]) {
         let hash = self.buyer_hash(buyer);
         let mut buyer = self.buyers.get(hash).cloned().unwrap_or_else(|| Buyer::new(order));
@@ -197,8 +198,9 @@ impl Inventory {
         cx.annotate_seats(at.order(), seats);
     }
 
-    /// Records who returned these units of an order that was in the phase `from`. A waiting line needs this for its offers, and a return by
-    /// an operator gets an audit entry. All replicas must write the same text, so changing it requires a new level.
+    /// Records who returned these units of an order whose status was `from`. A waiting line that created the order shows this in its public
+    /// record, and a return by an operator gets an audit entry. All replicas must write the same text into that entry, so changing the text
+    /// requires a new level.
     pub(in crate::state) fn record_return(&mut self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
         self.record_audit_entry(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
     }
@@ -211,7 +213,8 @@ impl Inventory {
         }
     }
 
-    /// Writes an audit entry for a request that changed the stock by these units, if the request names a caller to audit.
+    /// Writes an audit entry for a request that changed the stock by these units, if its `options` name a caller for the audit log
+    /// (`OrderOption::Audited`).
     pub(in crate::state) fn audit(
         &self,
         cx: &mut EntryContext,

@@ -1,8 +1,8 @@
 //! Write-offs keep returned units off sale, by removing them from the stock or by blocking their seats. Both are ordinary adjustments and
 //! record the usual events.
 //!
-//! Blocking seats changes the stock of the SKU that owns the seating plan, even if that SKU is a sale, because a hall's pool must equal its
-//! free seats. Retired SKUs are skipped, because they sell nothing any more.
+//! Blocking seats changes the stock of the SKU that owns the seating plan, even if that SKU is a sale, because that SKU's pool must equal
+//! its free seats. Retired SKUs are skipped, because they sell nothing any more.
 
 use super::exchange::{line_of, units_of};
 use crate::planted::{self, Planted};

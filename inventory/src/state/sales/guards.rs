@@ -59,7 +59,7 @@ impl Inventory {
         Err(SkuRefusal::Sale(match before {
             Some(sku) if path.contains(&sku.id) => SaleRefusal::Circle,
             Some(_) if is_sale => SaleRefusal::SaleMoves,
-            // A new sale needs room for goods under it.
+            // A new sale counts as one level deeper, because the goods under it must also stay within the depth limit `MAX_PATH`.
             _ if path.len() + 1 + usize::from(is_sale) > MAX_PATH => SaleRefusal::TooDeep,
             _ if is_new_there && self.count_under(top) >= most => SaleRefusal::TooManySkus { most },
             _ => return Ok(()),

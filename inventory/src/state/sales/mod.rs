@@ -3,7 +3,7 @@
 //! Promises:
 //!
 //! * A sale's held and confirmed units are the sums over the SKUs directly under it, including retired ones. That is asserted after each
-//!   entry that touches the sale.
+//!   entry that *touches* the sale (marks it as changed).
 //! * An entry that touches a SKU also touches the sales above it. So the digest, waiting lines and readers need to watch only the top sale.
 //!
 //! | file | holds |
@@ -32,7 +32,7 @@ use crate::{Line, MAX_PATH, Mode, Path, SkuId};
 pub(super) struct Sales {
     /// For each non-empty sale, the SKUs under it at any depth, ascending. Retired SKUs are left out, because their number is unbounded.
     under: Arc<BTreeMap<SkuId, Arc<Vec<SkuId>>>>,
-    /// For each sale with retired SKUs directly under it, their confirmed units.
+    /// For each sale with retired SKUs directly under it, the total confirmed units of those SKUs.
     retired: Arc<BTreeMap<SkuId, u64>>,
     /// All pairs of a sale and a retired SKU under it, at any depth.
     retired_under: Arc<BTreeSet<(SkuId, SkuId)>>,
@@ -114,7 +114,7 @@ impl Inventory {
         Arc::make_mut(&mut self.sales.retired).entry(sale).and_modify(|units| *units = units.saturating_sub(returned));
     }
 
-    /// Touches the sales above each SKU that the entry has touched.
+    /// Marks the sales above each SKU that this entry has changed as changed (*touched*) too.
     pub(super) fn touch_sales(&mut self, cx: &mut EntryContext) {
         // Loop by index, because touching a sale appends to `cx.touched`.
         let mut at = 0;
@@ -137,7 +137,7 @@ impl Inventory {
     pub(super) fn note_sales(&mut self) -> bool {
         let skus = self.skus.clone();
         let is_sound = |sku: &Sku| {
-            // A cycle of sales would make the path endless.
+            // Bound the number of sales above the SKU: if sales contained each other in a cycle, walking upwards would never end.
             let is_short = self.upwards(sku.id).nth(MAX_PATH).is_none();
             let has_sale = sku.sale().is_none_or(|sale| skus.get(sale).is_some_and(Sku::is_sale));
             is_short && has_sale && sku.settings.options.level() <= self.level && (sku.mode == Mode::Pooled || !sku.stays_pooled())

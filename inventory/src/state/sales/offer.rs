@@ -31,7 +31,8 @@ pub struct Paused {
 }
 
 impl Inventory {
-    /// Reports whether stopped SKUs under a sale keep units out of the sale's [`offer`](Self::offer).
+    /// Reports whether an operator has stopped SKUs under a sale, whose units are then missing from what buyers can get of the sale (its
+    /// [`offer`](Self::offer)).
     pub fn paused(&self, sale: &Sku) -> Paused {
         let (mut has_units, mut is_whole) = (false, None);
         for goods in self.under(sale.id).filter(|sku| !sku.is_sale()) {
@@ -45,12 +46,13 @@ impl Inventory {
         Paused { has_units, is_whole: is_whole.unwrap_or(false) }
     }
 
-    /// The view of a SKU, limited by the sales above it and the SKUs under it. For a SKU that is not a sale and not in one, this is the
-    /// ordinary view. Under a sale, a SKU that is stopped or past its closing time counts as empty, and one that is not open yet counts in
-    /// full. A train counts the seats that are free on any leg, so a sale is sold out only when no journey is left.
+    /// What a buyer can get of a SKU: its unit counts and settings, limited by the sales above it and the SKUs under it. For a SKU that is
+    /// not a sale and not in one, this equals `Sku::view`. Under a sale, a SKU that is stopped or past its closing time counts as empty,
+    /// and one that is not open yet counts with all its units. A train counts the seats that are free on any leg, so a sale is sold out
+    /// only when no journey is left.
     ///
-    /// `held` counts the units that could become available again, so a sell-out is final exactly if it is zero. `stock` is `max_stock`
-    /// exactly if nothing limits the SKU. `waiting` counts the places in the top sale's line.
+    /// In the result, `held` counts the units that could become available again, so a sell-out is final exactly if it is zero. `stock`
+    /// equals the parameter `max_stock` exactly if nothing limits the SKU. `waiting` counts the places in the top sale's waiting line.
     pub fn offer(&self, id: SkuId) -> Option<SkuView> {
         let (sku, terms) = (self.skus.get(id)?, self.terms(id)?);
         if !terms.is_sale && terms.sale.is_none() {
@@ -60,8 +62,9 @@ impl Inventory {
         Some(SkuView { pool, held: with_holds - pool, stock, ..terms })
     }
 
-    /// Like [`offer`](Self::offer) for opening hours, limit and waiting line, but with the SKU's own unit counts. This is cheaper, because
-    /// it reads no SKU under this one.
+    /// The SKU's own unit counts, with the strictest opening hours and per-buyer limit among the SKU and the sales above it, and the top
+    /// sale's number of waiting places. Cheaper than [`offer`](Self::offer), which also limits the unit counts, because this reads no SKU
+    /// under this one.
     pub fn terms(&self, id: SkuId) -> Option<SkuView> {
         let own = self.skus.get(id)?.view(None);
         if !own.is_sale && own.sale.is_none() {

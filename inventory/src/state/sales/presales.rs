@@ -23,7 +23,7 @@ pub(in crate::state) fn validate_limit(sku: &Sku, presale: &Presale, buyer: Opti
     exceeded.map_or(Ok(()), |limit| Err(Refusal::BuyerLimit { sku: sku.id, limit, bought }))
 }
 
-/// Checks that `units` more keep the SKU's held and confirmed units within the presale's ceiling.
+/// Checks that `units` more keep the SKU's held and confirmed units within `up_to`, the most that the presale may sell.
 pub(in crate::state) fn validate_ceiling(sku: &Sku, presale: &Presale, units: u32) -> Result<(), Refusal> {
     if presale.up_to.is_some_and(|most| (sku.held + sku.confirmed).saturating_add(units.into()) > most) {
         return Err(Refusal::PresaleFull { sku: sku.id, opens_at: sku.settings.opens_at.unwrap_or_default() });

@@ -7,7 +7,7 @@ use crate::{BuyerHash, Fingerprint, KeyHash};
 
 /// A value with a fixed layout in snapshots: its fields one after the other, without a length or a name.
 ///
-/// A changed layout needs a new kind of part (see `part.rs`).
+/// Changing a layout needs a new kind of snapshot part (see `part.rs`), so that old snapshots stay readable.
 pub(in crate::state) trait SnapshotBytes: Sized {
     /// Fewest bytes that one value takes.
     const LEAST_BYTES: usize;
@@ -18,7 +18,7 @@ pub(in crate::state) trait SnapshotBytes: Sized {
     fn read(rest: &mut Rest<'_>) -> Option<Self>;
 }
 
-/// Appends records.
+/// Serializes `records` one after the other, and appends them to `bytes`.
 pub(in crate::state) fn write_all<T: SnapshotBytes>(records: &[T], bytes: &mut Vec<u8>) {
     bytes.reserve(records.len() * T::LEAST_BYTES);
     let mut onto = Onto(bytes);
@@ -51,7 +51,7 @@ impl<K: SnapshotBytes, V: SnapshotBytes> SnapshotBytes for (K, V) {
     }
 }
 
-/// Implements the trait for newtypes of fixed-width integers, little-endian.
+/// Implements `SnapshotBytes` for newtypes of fixed-width integers, little-endian.
 macro_rules! fixed {
     ($($name:ident($inner:ty)),*) => {$(
         impl SnapshotBytes for $name {
@@ -72,7 +72,7 @@ macro_rules! fixed {
 
 fixed!(KeyHash(u128), BuyerHash(u128), Packed(u64), Fingerprint(u64));
 
-/// What the tests of all records share.
+/// Helpers for the serialization tests of all record types.
 #[cfg(test)]
 pub(in crate::state) mod testing {
     use proptest::prelude::*;

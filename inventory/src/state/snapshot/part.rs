@@ -1,9 +1,10 @@
 //! The parts of a snapshot. Each is prefixed with its length.
 //!
-//! A snapshot is `MAGIC`, the format version, and then: one head; the numbers of shards; SKUs; pages of keys, buyers and adjustments; pages
-//! of orders, holds, payments, erased orders, their buyers, and presales; chunks of deadlines; lines; seats; one end. The order is fixed,
-//! so equal logs give equal bytes. Pages and chunks are written as they are in memory, without sorting or lookups. The order of their
-//! records is part of the state, because it determines the bytes of later snapshots.
+//! A snapshot is the bytes `MAGIC`, the format version, and then these parts: one `Head` with the state's small fields; the shard counts of
+//! the hash maps; SKUs; pages of idempotency keys, buyers and adjustments; pages of orders, holds, payments, erased orders, their buyers,
+//! and presales; chunks of deadlines; waiting lines; seats; one end with checksums. The order is fixed, so equal logs give equal bytes.
+//! Pages and chunks are written as they are in memory, without sorting or lookups. The order of their records is part of the state, because
+//! it determines the bytes of later snapshots.
 //!
 //! The first byte of a part is its kind. Records have hand-written serialization ([`SnapshotBytes`]), and the few other values use serde. A
 //! changed layout gets a new kind, and the old kind stays readable.
@@ -30,17 +31,18 @@ use crate::{
 /// First bytes of every snapshot.
 pub(in crate::state) const MAGIC: [u8; 4] = *b"HFIS";
 
-/// Bytes of the length before each part.
+/// The size in bytes of the length prefix before each part.
 pub(in crate::state) const LENGTH_BYTES: usize = 8;
 
 /// Version of the format below [`Level::L1_SHOPS`](crate::Level::L1_SHOPS).
 pub(in crate::state) const VERSION: u16 = 3;
 
-/// Version of the format from `Level::L1_SHOPS` on. It adds [`Raised`] after the numbers of shards, a longer form of the SKUs, and the keys
-/// of partial returns. Higher levels only add kinds of parts, and need no new version: an older build refuses the level in [`Raised`].
+/// Version of the format from `Level::L1_SHOPS` on. It adds the part [`Raised`], which holds the cluster's level, after the shard counts.
+/// It also adds a longer form of the SKUs, and the idempotency keys of partial returns. Higher levels only add kinds of parts, and need no
+/// new version: an older build refuses the level in [`Raised`].
 pub(in crate::state) const VERSION_WITH_LEVEL: u16 = 4;
 
-// Kinds of parts. 2, 3, 5 and 7 to 10 belonged to version 2.
+// The first byte of a part, which says its kind. The values 2, 3, 5 and 7 to 10 belonged to version 2 of the format.
 const HEAD: u8 = 0;
 const SKUS: u8 = 1;
 const ADJUSTMENTS: u8 = 4;
@@ -163,14 +165,14 @@ impl PartsOnto<'_> {
         self.by_serde(SKUS, skus);
     }
 
-    /// Writes SKUs together with `max_hold_ttl` and `removed`, which [`PartsOnto::skus`] skips.
+    /// Writes SKUs together with their option `max_hold_ttl` and their flag `removed`, both of which [`PartsOnto::skus`] skips.
     pub(in crate::state) fn skus_with_more(&mut self, skus: &[Sku]) {
         let skus: Vec<(&Sku, Option<Millis>, bool)> =
             skus.iter().map(|sku| (sku, sku.settings.options.max_hold_ttl(), sku.removed)).collect();
         self.by_serde(SKUS_WITH_MORE, &skus);
     }
 
-    /// Writes SKUs with all their options. Further parts list the ids of those that are `retired` or `is_short`, if there are any.
+    /// Writes SKUs with all their options. Further parts list the ids of the SKUs that are retired or have a shortfall, if there are any.
     pub(in crate::state) fn skus_with_options(&mut self, skus: &[Sku]) {
         let skus: Vec<(&Sku, &SkuOptions, bool)> = skus.iter().map(|sku| (sku, &sku.settings.options, sku.removed)).collect();
         self.by_serde(SKUS_WITH_OPTIONS, &skus);
@@ -271,8 +273,8 @@ impl PartsOnto<'_> {
         }
     }
 
-    /// Writes a page or a chunk as one part, which is safe because its size is bounded. `at` is the page's first order or the chunk's
-    /// bucket.
+    /// Writes a page of records or a chunk of deadlines as one part. Both have a bounded size, so the part cannot get too long. `at` is the
+    /// page's first order id, or the chunk's time bucket.
     fn page<T: SnapshotBytes>(&mut self, kind: u8, at: u64, records: &[T]) {
         self.behind_its_length(|bytes| {
             bytes.push(kind);
@@ -281,7 +283,7 @@ impl PartsOnto<'_> {
         });
     }
 
-    /// Writes a page in the layout that has a record count and variable-length integers.
+    /// Writes a page of records as one part, prefixed with their count. Unlike `page`, this writes its header as variable-length integers.
     fn counted<K, T: SnapshotBytes>(&mut self, kind: u8, first: Option<Packed>, records: &[(K, T)], write_key: fn(&mut Onto<'_>, &K)) {
         self.behind_its_length(|bytes| {
             bytes.push(kind);
@@ -365,7 +367,7 @@ fn with_options((mut sku, options, removed): (Sku, SkuOptions, bool)) -> Sku {
     Sku { removed, ..sku }
 }
 
-/// Reads what [`PartsOnto::counted`] wrote. None if bytes follow.
+/// Reads the records that [`PartsOnto::counted`] wrote. None if they are malformed, or if bytes are left over after them.
 fn read_counted<K, T: SnapshotBytes>(rest: &mut Rest<'_>, read_key: fn(&mut Rest<'_>) -> Option<K>) -> Option<Vec<(K, T)>> {
     let mut records = Vec::new();
     for _ in 0..rest.number()? {

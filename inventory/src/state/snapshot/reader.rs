@@ -42,7 +42,7 @@ pub struct SnapshotReader {
     has_begun: bool,
     state: Option<Box<Inventory>>,
     shards: Option<Shards>,
-    /// Shard count and checksum for the keys of partial returns. Present only in snapshots above the first level.
+    /// Shard count and checksum of the hash map of partial returns. Present only in snapshots from `Level::L1_SHOPS` on.
     return_keys: Option<ReturnKeys>,
     end: Option<Sums>,
 }
@@ -277,7 +277,8 @@ impl Inventory {
         [Box::new(move || keys.place_all(shards.keys)), Box::new(move || buyers.place_all(shards.buyers)), Box::new(others)]
     }
 
-    /// Whether each SKU's held units are those of the holds. Otherwise a hold would return units that the SKU does not count as held.
+    /// Whether each SKU's count of held units equals the sum over all held orders. Otherwise an ending hold would return units that the SKU
+    /// does not count as held.
     fn holds_add_up(&self) -> bool {
         let mut held = BTreeMap::<SkuId, u64>::new();
         for hold in self.held.values() {
@@ -311,7 +312,8 @@ mod tests {
     use super::*;
     use crate::state::tables::pages::Pages;
 
-    /// If such a snapshot were accepted, the node could later panic, because it would return more units than are held.
+    /// The reader must refuse a snapshot in which a SKU's count of held units differs from its held orders. Otherwise the node could later
+    /// panic, because it would return more units than are held.
     #[test]
     fn a_snapshot_whose_held_units_no_order_holds_is_refused() {
         let mut state = crate::fuzz::sold();

@@ -13,7 +13,8 @@ pub(in crate::state) struct Shards {
     pub(in crate::state) adjustments: usize,
 }
 
-/// The state that was added by [`Level::L1_SHOPS`]. This type exists only in snapshots: a new field needs a new kind of part.
+/// The snapshot part with the fields that [`Level::L1_SHOPS`] added to the state. This type exists only in snapshots: a new field needs a
+/// new kind of part.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Raised {
     pub(in crate::state) level: Level,
@@ -58,12 +59,13 @@ pub(in crate::state) struct Head {
 pub(in crate::state) struct Sums {
     pub(in crate::state) skus: u64,
     pub(in crate::state) keys: u128,
-    /// Also covers the waiting lines. Adding them here keeps the bytes of a snapshot without lines the same as in older releases.
+    /// The checksum of the buyers, plus that of the waiting lines. Sharing this field keeps the bytes of a snapshot without lines the same
+    /// as in older releases.
     pub(in crate::state) buyers: u128,
     pub(in crate::state) adjustments: u128,
-    /// Also covers the payments, the erased orders with their buyers, and the presales.
+    /// The checksum of the orders. It also covers the payments, the erased orders with their buyers, and the presales.
     pub(in crate::state) orders: u128,
-    /// Also covers seating plans, seat maps and the seats of holds.
+    /// The checksum of the holds. It also covers seating plans, seat maps and the seats of holds.
     pub(in crate::state) held: u128,
     pub(in crate::state) deadlines: u64,
 }

@@ -52,8 +52,8 @@ struct Maps {
 
 /// The bytes of a snapshot in chunks of 64 KiB; the last one may be shorter. Equal logs give equal bytes.
 pub struct SnapshotChunks {
-    /// The cloned state, without the shards of its hash maps. Snapshots do not store those, and dropping them here saves `apply` from
-    /// copying a shard before changing it.
+    /// The cloned state, without the index shards of its hash maps. Snapshots do not store those. If this clone still shared them, `apply`
+    /// would have to copy a shard before changing it.
     state: Inventory,
     maps: Maps,
     pending: std::vec::IntoIter<PendingPart>,

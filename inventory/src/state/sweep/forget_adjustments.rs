@@ -1,4 +1,4 @@
-//! Forgets the keys of adjustments after `idempotency_ttl`.
+//! Forgets the idempotency keys of stock adjustments once the time in the parameter `idempotency_ttl` has passed.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

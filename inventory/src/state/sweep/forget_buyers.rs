@@ -34,8 +34,9 @@ impl Inventory {
         self.buyers.get(buyer).is_some_and(|buyer| buyer.bought().next().is_some())
     }
 
-    /// Removes the buyer's hash from erased orders whose buyer has no counts any more. Handles one page per call. The digest selects the
-    /// page, so that no cursor needs to be stored.
+    /// An erased order keeps the hash of its buyer's name only so that a cancel can lower the units counted towards the buyer's limits.
+    /// This removes the hash once no units are counted. Each call handles one page of `erased_buyers`. The digest serves as a random number
+    /// to select the page, so that no cursor needs to be stored.
     fn forget_erased_buyers(&mut self) {
         let table = &self.erased_buyers;
         let pick = self.digest.checked_rem(table.page_keys().count() as u128).and_then(|pick| usize::try_from(pick).ok());
@@ -54,12 +55,13 @@ impl Inventory {
         }
     }
 
-    /// How long after a buyer's last order the counts for SKUs without a per-buyer limit are forgotten.
+    /// How long after a buyer's last order the state forgets how many units the buyer has of SKUs without a per-buyer limit.
     fn quiet_for(&self) -> Millis {
         Millis(self.params().buyer_retention.0.saturating_add(self.params().idempotency_ttl.0))
     }
 
-    /// Returns the updated records of those buyers in the next shard that lose counts or can be forgotten, sorted by hash.
+    /// Finds the buyers in the next shard of `buyers` that have unit counts to forget, or can be forgotten entirely. Returns their updated
+    /// records, sorted by hash.
     fn changed_buyers(&self, cx: &EntryContext) -> Vec<(BuyerHash, Buyer)> {
         let quiet_since = self.timeline.last_older_than(cx.clock, self.quiet_for());
         let is_kept = |buyer: &Buyer, bought: &Bought| {

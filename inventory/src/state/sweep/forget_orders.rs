@@ -1,4 +1,4 @@
-//! Forgets confirmed orders that outlived their keys, at the end of `cancel_window`.
+//! Forgets confirmed orders at the end of their cancel window, if they were kept beyond their idempotency keys.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

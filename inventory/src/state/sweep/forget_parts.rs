@@ -1,4 +1,4 @@
-//! Forgets the keys of partial returns after `idempotency_ttl`.
+//! Forgets the idempotency keys of partial returns once the time in the parameter `idempotency_ttl` has passed.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

@@ -1,4 +1,4 @@
-//! Sweeps what has expired: holds end; keys, orders, adjustments and buyers are forgotten.
+//! The *sweep*, which removes what has expired: it ends overdue holds, and forgets old idempotency keys, orders, adjustments and buyers.
 
 pub(super) mod expire;
 pub(super) mod forget_adjustments;

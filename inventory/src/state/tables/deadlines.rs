@@ -1,7 +1,7 @@
 //! Deadlines, in buckets of time. Each bucket is a list, and entries are never removed from its middle.
 //!
-//! A hold that was confirmed or extended leaves its old entry behind. The sweep checks the record of each due entry, so a stale entry has
-//! no effect. It only costs a little memory until it is due.
+//! A hold that was confirmed or extended leaves its old entry behind. The code that handles a due entry first checks the entry's record, so
+//! a stale entry has no effect. It only costs a little memory until it is due.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,10 @@ use crate::state::limits::DEADLINE_CHUNK;
 use crate::state::prefetch::append;
 use crate::{Millis, Stamp};
 
-/// Chunks of one bucket. All but the last are full until the sweep reaches them.
+/// The entries of one time bucket, in copy-on-write chunks. All chunks but the last are full until `pop_due` reaches them.
 type Bucket<T> = Vec<Shared<Vec<T>>>;
 
-/// Entries by deadline. A granule is the width of a bucket in milliseconds.
+/// Entries, such as order ids, sorted into time buckets by their deadline. `granule` is the width of a bucket in milliseconds.
 #[derive(Clone)]
 pub(in crate::state) struct Deadlines<T> {
     granule: u64,
@@ -33,7 +33,7 @@ impl<T: Copy> Deadlines<T> {
     pub(in crate::state) fn push(&mut self, due: Stamp, entry: T) {
         self.len += 1;
         let key = due.0 / self.granule;
-        // Most deadlines are the latest so far, and the last bucket is found without a search.
+        // Most new deadlines belong in the last bucket, so try that one first: it is found without a search.
         let bucket = match self.buckets.last_entry() {
             Some(last) if *last.key() == key => last.into_mut(),
             _ => self.buckets.entry(key).or_default(),
@@ -44,14 +44,14 @@ impl<T: Copy> Deadlines<T> {
         }
     }
 
-    /// Makes all deadlines earlier by the whole granules in `by`.
+    /// Makes all deadlines earlier by `by`, rounded down to a multiple of the bucket width.
     pub(in crate::state) fn set_back(&mut self, by: Millis) {
         for (bucket, chunks) in std::mem::take(&mut self.buckets) {
             self.buckets.entry(bucket.saturating_sub(by.0 / self.granule)).or_default().extend(chunks);
         }
     }
 
-    /// Whether the whole bucket of a deadline is past, so that the sweep may take it.
+    /// Whether the time bucket that contains `due` lies entirely before `clock`, so that `pop_due` may return its entries.
     pub(in crate::state) fn is_due(&self, due: Stamp, clock: Stamp) -> bool {
         due.0 / self.granule < clock.0 / self.granule
     }
@@ -81,7 +81,7 @@ impl<T: Copy> Deadlines<T> {
         Some(Stamp(bucket.saturating_add(1).saturating_mul(self.granule)))
     }
 
-    /// How long the oldest entry of a past bucket has been due, at most.
+    /// An upper bound on how long the oldest entry has been past its deadline. Zero unless its whole time bucket is in the past.
     pub(in crate::state) fn lag(&self, clock: Stamp) -> Millis {
         match self.buckets.first_key_value() {
             Some((&bucket, _)) if bucket < clock.0 / self.granule => clock - Stamp(bucket * self.granule),
@@ -97,7 +97,7 @@ impl<T: Copy> Deadlines<T> {
         self.buckets.get(&bucket)?.get(at).map(|chunk| chunk.as_slice())
     }
 
-    /// Appends a chunk of a snapshot; false if it is empty.
+    /// Appends a chunk of entries from a snapshot to a time bucket. Returns false if the chunk is empty.
     pub(in crate::state) fn push_chunk(&mut self, bucket: u64, entries: Vec<T>) -> bool {
         if entries.is_empty() {
             return false;

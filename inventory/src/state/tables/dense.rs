@@ -24,6 +24,8 @@ impl<T: Clone> Dense<T> {
         self.pages.len() * DENSE_PAGE_RECORDS + self.last.len()
     }
 
+    /// The record with this number, which is its position in the list.
+    ///
     /// # Panics
     /// If no record has this number.
     pub(in crate::state) fn get(&self, number: u32) -> &T {
@@ -31,6 +33,8 @@ impl<T: Clone> Dense<T> {
         &self.pages.get(page).map_or(&self.last, |page| &**page)[place]
     }
 
+    /// The record with this number, for writing. Copies its page first if a clone shares that page.
+    ///
     /// # Panics
     /// If no record has this number.
     pub(in crate::state) fn get_mut(&mut self, number: u32) -> &mut T {
@@ -47,7 +51,7 @@ impl<T: Clone> Dense<T> {
         self.pages.len() + usize::from(!self.last.is_empty())
     }
 
-    /// The records of one page in the order of their numbers; none after the last page.
+    /// The records of page `at`, in the order of their numbers. Empty if there is no such page.
     pub(in crate::state) fn page(&self, at: usize) -> &[T] {
         match self.pages.get(at) {
             Some(page) => page,

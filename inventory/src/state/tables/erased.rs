@@ -18,12 +18,12 @@ pub struct ErasedOrders {
 }
 
 impl ErasedOrders {
-    /// Whether the order is erased or dropped.
+    /// Whether the order is erased, or is in the part of history that an operator has dropped.
     pub fn contains(&self, order: OrderRef) -> bool {
         order.index < self.dropped_before || Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some())
     }
 
-    /// The number of erased orders, without the dropped ones.
+    /// The number of erased orders, without those in the dropped part of history.
     pub fn len(&self) -> usize {
         self.listed.len()
     }
@@ -46,8 +46,8 @@ impl ErasedOrders {
         self.dropped_before
     }
 
-    /// Marks all orders before the entry `index` as dropped. Erased orders among them no longer need to be listed, which frees their
-    /// capacity.
+    /// Marks all orders before the entry `index` as dropped from history. Erased orders among them no longer need to be listed, so they
+    /// stop counting towards the limit on erased orders.
     pub fn drop_before(&mut self, index: LogIndex) {
         self.dropped_before = self.dropped_before.max(index);
         let needless: Vec<Packed> = self.iter().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
@@ -57,7 +57,7 @@ impl ErasedOrders {
         }
     }
 
-    /// The erased orders without the dropped ones, oldest first.
+    /// The erased orders, oldest first, without those in the dropped part of history.
     pub fn iter(&self) -> impl Iterator<Item = OrderRef> {
         self.listed.page_keys().filter_map(|first| self.listed.page(first)).flat_map(|page| page.iter().map(|(at, ())| at.order()))
     }

@@ -23,6 +23,6 @@ pub(super) mod sku_table;
 pub(super) mod slots;
 pub(super) mod timeline;
 
-/// The copy-on-write pointer for data that clones of the state share. An order writes through six of these. With the `Arc` of `std`, each
-/// write would begin with an atomic read-modify-write instruction, which waits until all earlier stores have reached the cache.
+/// The copy-on-write pointer for data that clones of the state share. Accepting one order writes through six of these. With the `Arc` of
+/// `std`, each write would begin with an atomic read-modify-write instruction, which waits until all earlier stores have reached the cache.
 type Shared<T> = triomphe::Arc<T>;

@@ -1,8 +1,8 @@
 //! A map from order id to record. Most ids arrive in ascending order, so each page of records is a sorted list, and most writes touch the
 //! last page.
 //!
-//! Clones share pages like the shards of [`GradualMap`](super::gradual_map::GradualMap), and the map keeps the sum of its records' hashes
-//! too.
+//! Clones of the map share its pages, and a write copies only the page that it changes. Like
+//! [`GradualMap`](super::gradual_map::GradualMap), the map keeps the sum of its records' hashes.
 //!
 //! Snapshots store the pages exactly as they are in memory. So the rules for starting, splitting and removing a page are part of the
 //! snapshot format.
@@ -38,8 +38,8 @@ type Page<V> = Vec<(Packed, V)>;
 /// A map from order to record.
 #[derive(Clone)]
 pub(in crate::state) struct Pages<V> {
-    /// The pages in ascending order, each with a key that is at most its first order. No page is empty. This is a deque because pages are
-    /// mostly added and removed near the ends.
+    /// The pages in ascending order. Each has a key: an order id that is not above the first id in the page. No page is empty. This is a
+    /// deque because pages are mostly added and removed near the ends.
     by_first: VecDeque<(Packed, Shared<Page<V>>)>,
     len: usize,
     sum: u128,
@@ -108,7 +108,7 @@ impl<V: Clone + StateHash> Pages<V> {
         if self.by_first.is_empty() {
             self.by_first.push_back((at, Shared::default()));
         }
-        // An order before all pages joins the first one.
+        // An order id that is below the keys of all pages goes into the first page.
         let number = self.number_of(at).unwrap_or(0);
         let Err(place) = place(&self.by_first[number].1, at) else {
             self.remove(at);
@@ -168,7 +168,7 @@ impl<V: Clone + StateHash> Pages<V> {
         self.by_first.iter().flat_map(|(_, page)| page.iter().map(|(_, value)| value))
     }
 
-    /// The key of each page.
+    /// The key of each page, by which `page` finds it: an order id that is not above the first id in that page.
     pub(in crate::state) fn page_keys(&self) -> impl Iterator<Item = Packed> {
         self.by_first.iter().map(|(first, _)| *first)
     }
@@ -193,7 +193,8 @@ impl<V: Clone + StateHash> Pages<V> {
         records.iter().fold(0, |sum: u128, (at, value)| sum.wrapping_add(self.hash(*at, value)))
     }
 
-    /// Like [`push_page`](Self::push_page), but the sum is wrong until [`add_up`](Self::add_up).
+    /// Like [`push_page`](Self::push_page), but does not hash the records. The map's sum of hashes is wrong until [`add_up`](Self::add_up)
+    /// is called.
     pub(in crate::state) fn push_page_unsummed(&mut self, first: Packed, records: Page<V>) -> bool {
         let after_last = self.by_first.back().and_then(|(_, page)| page.last()).is_none_or(|&(last, _)| last < first);
         let sorted = records.windows(2).all(|pair| pair[0].0 < pair[1].0);
@@ -212,7 +213,7 @@ impl<V: Clone + StateHash> Pages<V> {
         Some((number, place(&self.by_first[number].1, at).ok()?))
     }
 
-    /// The number of the last page whose key is not above `at`.
+    /// The index of the page that would contain the order `at`: the last page whose key is not above `at`.
     #[inline]
     fn number_of(&self, at: Packed) -> Option<usize> {
         self.by_first.partition_point(|(first, _)| *first <= at).checked_sub(1)

@@ -1,4 +1,5 @@
-//! A small hash table from tags to numbers, in one block of memory with eight bytes an entry.
+//! One shard of a hash map's index: a small hash table from *tags* (32 bits of a key's hash) to record numbers. It occupies one block of
+//! memory, with eight bytes per entry.
 //!
 //! The table uses linear probing, and keeps its entries sorted (O. Amble, D. E. Knuth, *Ordered hash tables*, 1974). Each entry is in its
 //! *home*, the slot that its tag maps to, or in the next free slot after it. So a lookup reads one or two adjacent cache lines, whether or
@@ -35,10 +36,11 @@ impl Tagged {
     }
 }
 
-/// A sorted hash table from tags to numbers.
+/// A sorted hash table from tags (32 bits of a key's hash) to record numbers.
 #[derive(Clone)]
 pub(in crate::state) struct Shard {
-    /// The home slots, followed by at least [`SPILL_SLOTS`] more. The last slot is always free, so every lookup ends within the block.
+    /// The home slots (those that a tag can map to), followed by at least [`SPILL_SLOTS`] more for entries that collisions push past them.
+    /// The last slot is always free, so every lookup ends within the block.
     slots: Shared<[u64]>,
     homes: usize,
     len: usize,
@@ -59,12 +61,13 @@ impl FromIterator<Tagged> for Shard {
 }
 
 impl Shard {
-    /// All entries, in ascending order.
+    /// All entries, in ascending order of tag.
     pub(in crate::state) fn iter(&self) -> impl Iterator<Item = Tagged> {
         self.slots.iter().filter(|&&slot| slot != FREE).map(|&slot| Tagged::read(slot))
     }
 
-    /// The number under `tag` for which `is_wanted` is true.
+    /// Finds the record number that is stored with `tag` and for which `is_wanted` is true. Different keys may have equal tags, so
+    /// `is_wanted` must compare the whole key.
     pub(in crate::state) fn find(&self, tag: u32, is_wanted: impl Fn(u32) -> bool) -> Option<u32> {
         let same = self.slots[self.place(Tagged { tag, number: 0 })..].iter().take_while(|&&slot| slot != FREE && tag_of(slot) == tag);
         same.map(|&slot| Tagged::read(slot).number).find(|&number| is_wanted(number))
@@ -103,7 +106,8 @@ impl Shard {
     /// Removes an entry. It must exist.
     pub(in crate::state) fn remove(&mut self, entry: Tagged) {
         let at = self.place(entry);
-        // Shift the following entries back by one slot, up to the first that is free or already in its home slot.
+        // Close the gap: shift the following entries back by one slot. Stop at a free slot, or at an entry that is already in its home slot
+        // (the slot that its tag maps to).
         let strays = |(home, &slot): (usize, &u64)| slot != FREE && self.home(Tagged::read(slot).tag) <= home;
         let run = (at..).zip(&self.slots[at + 1..]).take_while(|&place| strays(place)).count();
         let slots = self.slots_mut();
@@ -159,7 +163,7 @@ impl Shard {
         self.len * 3 + 2 * SPILL_SLOTS < self.homes
     }
 
-    /// The slot of the entry, or the one where it belongs.
+    /// The index of the slot that holds `entry`, or else of the slot where it would be inserted.
     #[inline]
     fn place(&self, entry: Tagged) -> usize {
         let (mut at, wanted) = (self.home(entry.tag), entry.slot());
@@ -192,7 +196,7 @@ fn tag_of(slot: u64) -> u32 {
     (slot >> 32) as u32
 }
 
-/// Maps a tag to its home slot. The mapping is monotonic, which keeps the table sorted.
+/// Maps a tag to its *home slot*, where the search for it begins. The mapping is monotonic, which keeps the table sorted.
 #[allow(clippy::cast_possible_truncation)] // Below `homes`.
 fn home_among(tag: u32, homes: usize) -> usize {
     ((u64::from(tag) * homes as u64) >> 32) as usize

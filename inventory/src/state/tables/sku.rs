@@ -34,9 +34,9 @@ pub struct Sku {
     pub settings: Arc<Settings>,
     /// The version of the settings. It starts at 1 and increases with each change.
     pub version: Version,
-    /// Whether orders draw from slices or from the pool.
+    /// Whether orders take their units from the nodes' slices or from the pool.
     pub mode: Mode,
-    /// When an operator stopped the sale. None if the sale is not stopped.
+    /// When an operator stopped the selling of this SKU. None if it is not stopped.
     pub stopped: Option<Stamp>,
     /// Whether the SKU was stopped because its orders have more units than a warehouse has reported. Its free units may then not exist.
     pub is_short: bool,
@@ -63,8 +63,8 @@ pub struct Sku {
     pub(in crate::state) sliced: u64,
 }
 
-/// The serialized form of [`Sku`]. From [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) on, snapshots store `removed` after it. Separate
-/// snapshot parts list the SKUs that are `retired` or `is_short`.
+/// The serialized form of [`Sku`]. From [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) on, snapshots store the flag `removed` after it.
+/// Separate snapshot parts list the SKUs that are retired or have a shortfall (`is_short`).
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {

@@ -1,4 +1,4 @@
-//! All SKUs, by number and by name. Clones share chunks of them.
+//! All SKUs, by id and by name. They are stored in copy-on-write chunks, which clones of the state share.
 
 use std::sync::Arc;
 
@@ -62,7 +62,7 @@ impl SkuTable {
         self.record_mut(id).filter(|sku| !sku.removed)
     }
 
-    /// A SKU that may have units: one that is not removed, or is retired.
+    /// Looks up a SKU that may still have units: a live or a retired one. None for any other removed SKU.
     pub(in crate::state) fn kept(&self, id: SkuId) -> Option<&Sku> {
         self.record(id).filter(|sku| !sku.removed || sku.retired)
     }
@@ -80,7 +80,8 @@ impl SkuTable {
         true
     }
 
-    /// Sets `is_short` while a snapshot is loaded. Returns false if the SKU is unknown, not stopped, or already marked.
+    /// Marks a SKU as having a shortfall (`is_short`) while a snapshot is loaded. Returns false if the SKU is unknown, not stopped, or
+    /// already marked.
     pub(in crate::state) fn mark_short(&mut self, id: SkuId) -> bool {
         self.record_mut(id).is_some_and(|sku| sku.stopped.is_some() && !std::mem::replace(&mut sku.is_short, true))
     }
@@ -105,7 +106,7 @@ impl SkuTable {
         self.chunks.last().and_then(|chunk| chunk.last()).map_or(0, |last| last.id.0.saturating_add(1))
     }
 
-    /// Appends a SKU; false if its number is not the next, or its name is taken.
+    /// Appends a SKU. Returns false if its id is not the next unused one, or if its name is taken.
     pub(in crate::state) fn push(&mut self, sku: Sku) -> bool {
         let name = self.name_hash(sku.name.as_str());
         if sku.id.0 != self.numbers() || !sku.removed && self.names.get(name).is_some() {

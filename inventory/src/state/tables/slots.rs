@@ -16,8 +16,8 @@ use crate::{LogIndex, OrderRef, Secret};
 /// The table of cancel slots. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::state) struct Slots {
-    /// The last entry before the slots began to record cancels, and the value of every unused slot. Zero below
-    /// [`Level::L9_YEARS`](crate::Level::L9_YEARS).
+    /// The log index of the last entry before the slots began to record cancels. A slot that has recorded no cancel reports this index.
+    /// Zero below [`Level::L9_YEARS`](crate::Level::L9_YEARS).
     before: LogIndex,
     last: Arc<BTreeMap<u64, LogIndex>>,
 }

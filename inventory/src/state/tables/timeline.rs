@@ -6,15 +6,17 @@ use std::collections::VecDeque;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::{LogIndex, Millis, Stamp};
 
-/// Marks per span. This affects when buyers are forgotten, so change it only with a new level.
+/// How many marks (pairs of a time and a log index) the timeline keeps within the longest age that callers ask about. This affects when
+/// buyers are forgotten, so change it only with a new level.
 const MARKS: u64 = 16;
 
-/// Marks in ascending order. Each says that all entries up to its `LogIndex` were applied at or before its `Stamp`.
+/// A list of *marks* in ascending order. Each mark says that all entries up to its `LogIndex` were applied at or before its `Stamp`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::state) struct Timeline(VecDeque<(Stamp, LogIndex)>);
 
 impl Timeline {
-    /// Adds a mark if the last one is at least `span / MARKS` old. Drops old marks that are no longer needed for ages up to `span`.
+    /// Appends the mark `(now, index)` if the last mark is at least `span / MARKS` old. `span` is the longest age that callers ask about.
+    /// Drops old marks that are no longer needed for such ages.
     pub(in crate::state) fn note(&mut self, now: Stamp, index: LogIndex, span: Millis) {
         if self.0.back().is_none_or(|&(last, _)| last + Millis(span.0 / MARKS) <= now) {
             self.0.push_back((now, index));
@@ -29,7 +31,8 @@ impl Timeline {
         self.0.iter().rev().find(|&&(at, _)| at + age <= now).map_or(LogIndex(0), |&(_, index)| index)
     }
 
-    /// Moves all marks earlier by `by`. Marks that would reach time zero are dropped, because stamps must be strictly ascending.
+    /// Moves the times of all marks (pairs of a time and a log index) earlier by `by`. Marks that would reach time zero are dropped,
+    /// because stamps must be strictly ascending.
     pub(in crate::state) fn set_back(&mut self, by: Millis) {
         self.0 = self.marks().map(|(at, index)| (at.before(by), index)).filter(|(at, _)| *at > Stamp(0)).collect();
     }
@@ -38,7 +41,7 @@ impl Timeline {
         self.0.iter().copied()
     }
 
-    /// Builds a timeline from the marks in a snapshot. None if they are not strictly ascending.
+    /// Builds a timeline from the pairs of a time and a log index that a snapshot stores. None if they are not strictly ascending.
     pub(in crate::state) fn from_marks(marks: Vec<(Stamp, LogIndex)>) -> Option<Self> {
         marks.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1).then(|| Self(marks.into()))
     }

@@ -28,7 +28,7 @@ pub(in crate::state) trait HashedKey: Copy + Eq + Ord {
     /// All bits of the hash.
     fn bits(self) -> u128;
 
-    /// The 32 bits that select the shard and the slot. Different keys may have equal tags.
+    /// The key's *tag*: the 32 bits that select the shard and the slot in it. Different keys may have equal tags.
     #[allow(clippy::cast_possible_truncation)] // The highest 32.
     fn tag(self) -> u32 {
         (self.bits() >> 96) as u32
@@ -145,8 +145,8 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         self.records.page(at)
     }
 
-    /// Drops the shards of a snapshot's clone and returns how many there were. The live map then no longer shares them, and need not copy
-    /// one before a write. Afterwards this map can only be read page by page.
+    /// Drops the index shards from a snapshot's clone of the map, and returns how many there were. The live map then no longer shares them,
+    /// and need not copy one before a write. Afterwards this clone can only be read page by page.
     pub(in crate::state) fn give_up_places(&mut self) -> usize {
         std::mem::take(&mut self.shards).len()
     }
@@ -184,7 +184,7 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
         if self.len() <= count * SHARD_RECORDS {
             return;
         }
-        // This is the lowest bit in which the tags of the shard to be split can differ.
+        // The shard to be split is divided by this bit of the tags (32 bits of each key). It is the lowest bit in which they can differ.
         let bit = floor_power(count);
         let split = count - bit;
         let (stay, go) = self.shards[split].split(|tag| tag as usize & bit == 0);
@@ -201,7 +201,7 @@ fn floor_power(count: usize) -> usize {
     1 << count.ilog2()
 }
 
-/// The shard of a tag, among `count` shards. The low bits of a tag select the shard, and the high bits the slot in it.
+/// The shard of a key's 32-bit `tag`, among `count` shards. The low bits of a tag select the shard, and the high bits the slot in it.
 fn shard_among(tag: u32, count: usize) -> usize {
     let half = floor_power(count);
     let wide = tag as usize & (2 * half - 1);
@@ -252,7 +252,7 @@ mod tests {
         }
     }
 
-    /// A key generator in which half of all keys share their tag with others, so that lookups must compare whole keys.
+    /// Generates keys of which half share their tag (their highest 32 bits) with others, to test that lookups compare whole keys.
     fn crowded(n: u16) -> u128 {
         let tag = if n.is_multiple_of(2) { u128::from(n % 8) } else { key(u64::from(n)) >> 96 };
         tag << 96 | u128::from(n)

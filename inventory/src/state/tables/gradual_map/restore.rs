@@ -1,4 +1,4 @@
-//! Builds a map from the records of a snapshot: first all pages, in order; then the shards.
+//! Builds a `GradualMap` from a snapshot: first appends all pages of records in order, and then builds the shards that index them.
 
 use super::{GradualMap, HashedKey, shard_among};
 use crate::Secret;
@@ -8,7 +8,8 @@ use crate::state::tables::dense::Dense;
 use crate::state::tables::shard::{Shard, Tagged};
 
 impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
-    /// An empty map, to be filled by [`GradualMap::push_page`]. Look-ups and the sum work only after [`GradualMap::place_all`].
+    /// An empty map, to be filled from a snapshot by [`GradualMap::push_page`]. Look-ups and the sum of the record hashes work only after
+    /// [`GradualMap::place_all`] has built the index.
     pub(in crate::state) fn unfilled(secret: Secret) -> Self {
         Self { shards: Vec::new(), records: Dense::new(), sum: 0, secret }
     }

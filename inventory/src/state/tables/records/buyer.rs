@@ -22,9 +22,9 @@ pub(in crate::state) struct Buyer {
     pub(in crate::state) keys: u32,
     /// The buyer's latest order.
     pub(in crate::state) latest: Packed,
-    /// The first SKU bought. Most buyers have no other.
+    /// The buyer's units of the first SKU bought. They are stored inline, because most buyers buy no other SKU.
     pub(in crate::state) first: Option<Bought>,
-    /// Further SKUs, ascending. Boxed to keep the usual record small. Never empty.
+    /// The buyer's units of further SKUs, in ascending order of SKU id. Boxed to keep the usual record small. Never an empty list.
     #[allow(clippy::box_collection)]
     pub(in crate::state) more: Option<Box<Vec<Bought>>>,
 }
@@ -94,7 +94,7 @@ impl Buyer {
         self.more.as_ref().is_none_or(|more| !more.is_empty())
     }
 
-    /// Whether the record can be dropped, because it has no keys and no counts, only the id of the latest order.
+    /// Whether the record can be dropped: it counts no remembered idempotency keys and no units, and has only the id of the latest order.
     pub(in crate::state) fn is_forgettable(&self) -> bool {
         self.keys == 0 && self.first.is_none() && self.more.is_none()
     }

@@ -13,7 +13,7 @@ use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp, Status};
 /// kept small.
 pub(in crate::state) type Hold = Shared<HeldOrder>;
 
-/// A hold, with the order's content.
+/// A held order: its buyer, lines and other data, and the deadline of its hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::state) struct HeldOrder {
     pub(in crate::state) order: Arc<Order>,
@@ -60,7 +60,7 @@ impl HeldOrder {
 }
 
 impl StateHash for Hold {
-    /// Leaves the content out: the order's own record has its fingerprint.
+    /// Leaves out the order's buyer, lines and other data, because its `OrderRecord` already has a hash of them.
     #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
         let HeldOrder { order: _, until, extended, notes: _ } = &**self;

@@ -4,8 +4,8 @@
 //! part of it that replicas compare ([`StateHash`](crate::state::hashing::StateHash)). Both implementations destructure every field, so the
 //! compiler forces a decision about a new one. A field that is neither serialized nor hashed leaves snapshots and digests unchanged.
 //!
-//! In memory a key takes 48 bytes and the status of its order 24. Shards and deadlines add the rest of the 117 bytes that a confirmed order
-//! takes while its key is remembered; afterwards it takes 40.
+//! In memory, the record of an idempotency key takes 48 bytes, and the record of its order 24. With its entries in the hash index and in
+//! the lists of deadlines, a confirmed order takes 117 bytes while its key is remembered. Afterwards it takes 40.
 
 mod adjustment;
 mod buyer;

@@ -1,4 +1,4 @@
-//! The status of a remembered order, and the fingerprint of its content.
+//! The record of a remembered order: its status, and a hash (fingerprint) of its buyer, lines and seats.
 
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
@@ -15,11 +15,12 @@ pub(in crate::state) enum Phase {
     Cancelled,
 }
 
-/// A remembered order, without its content.
+/// The record of a remembered order. It has the order's status, but only a hash of its buyer and lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::state) struct OrderRecord {
     pub(in crate::state) since: Stamp,
-    /// Fingerprint of the order's content. Content that a later command carries is checked against it.
+    /// A hash of the order's content: its buyer, lines, creation time, node and seats. The content that a later command carries is checked
+    /// against this hash.
     pub(in crate::state) content: u64,
     /// The minute since 1970 at which the order's idempotency key may be forgotten. Meaningless while the order is held.
     pub(in crate::state) key_until_minute: u32,
@@ -31,11 +32,11 @@ pub(in crate::state) struct OrderRecord {
 }
 
 const MINUTE_MS: u64 = 60_000;
-/// The bit of `replaced` among the flags.
+/// The bit that stores `OrderRecord::replaced` in the byte that `flags` builds.
 const REPLACED: u8 = 1 << 4;
 
 impl OrderRecord {
-    /// Keeps the key until `stamp`, rounded up to a whole minute.
+    /// Keeps the order's idempotency key until `stamp`, rounded up to a whole minute.
     pub(in crate::state) fn keep_key_until(&mut self, stamp: Stamp) {
         self.key_until_minute = u32::try_from(stamp.0.div_ceil(MINUTE_MS)).unwrap_or(u32::MAX);
     }
@@ -76,7 +77,7 @@ pub(in crate::state) fn key_kept_until(params: &Params, phase: Phase, created: S
     }
 }
 
-/// Phase, `keyed` and `replaced` in a byte, for snapshot and hash.
+/// Packs these three fields of an `OrderRecord` into one byte, for snapshots and for the record's hash.
 fn flags(phase: Phase, keyed: bool, replaced: bool) -> u8 {
     (u8::from(replaced) * REPLACED) | (phase as u8) << 1 | u8::from(keyed)
 }
