@@ -1,8 +1,10 @@
-//! Measures a long line: memory a place, and the longest `apply` while buyers join, the order is drawn, a snapshot is held and offers expire.
-//! Single-threaded; needs Linux. Exits with 1 above 60 bytes a place or 20 ms of processor time for an entry.
+//! Measures a long waiting line: the memory per place, and the longest `apply` while buyers join, the draw is made, a snapshot is held and
+//! offers expire. Single-threaded; needs Linux. Exits with 1 if a place takes more than 60 bytes, or an entry more than 20 ms of processor
+//! time.
 //!
-//! Run it with `--release`. The arguments are the number of places, the length of a name, and the number of goods if the line
-//! is that of a sale (default: 10000000 21 0). There each place names four goods and up to 16 units, and only the last wants the last goods.
+//! Run it with `--release`. The arguments are the number of places, the length of a buyer's name, and the number of goods if the line
+//! belongs to a sale (default: 10000000 21 0). In a sale, each place asks for up to 16 units and lists four goods as its choices, and only
+//! the last place wants the last goods.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)] // An example may look at a clock and read a file; the core may not.
 
 mod measure;
@@ -67,7 +69,7 @@ fn main() -> ExitCode {
     assert_eq!(reader.finish().expect("its own snapshot").gauges().places, written_places);
     let copied = processor_time().saturating_sub(began);
     sale.apply(Command::Line(LineCommand::End { sku: SKU }));
-    // The following commands free its memory.
+    // The entries after the end of a line free its memory, so time those too.
     (0..200).for_each(|_| sale.apply(Command::Tick));
     sale.times.report("the line ends");
 

@@ -22,16 +22,16 @@ use measure::{LONGEST, Times};
 
 const MOST_SINGLES: u64 = 10;
 
-/// How often each batch of changes is timed.
+/// How many times each worst-case batch of replacements, or of parties that sit apart, is timed.
 const ROUNDS: usize = 9;
 
 const NODE: NodeId = NodeId(1);
 const TRAINS: u32 = 100;
 const TRAIN_SEATS: u32 = 1_200;
 const LEGS: u8 = 19;
-/// Half of all journeys' ends are one of these.
+/// The popular stops. A random journey's start or end is picked from these half of the time.
 const BUSY_STOPS: [u8; 4] = [0, 6, 13, LEGS];
-/// The sizes of parties, each as often as it is listed.
+/// The sizes from which a random party's size is picked. A size that is listed several times is that much more likely.
 const PARTIES: [u32; 10] = [1, 2, 2, 2, 2, 3, 4, 4, 5, 6];
 
 #[derive(Default)]
@@ -41,7 +41,7 @@ struct Venue {
     times: Times,
     buyers: u64,
     draws: u64,
-    /// Those of the last entry.
+    /// The events of the last applied entry.
     events: Vec<Event>,
 }
 
@@ -72,7 +72,7 @@ impl Venue {
         venue
     }
 
-    /// Returns the seats that were left when the first pair was refused.
+    /// Sells out a stadium to random parties. Returns how many seats were still free when a party of two was first refused.
     fn sell_out_a_stadium(&mut self) -> u64 {
         let plan = self.add_plan(2_000, 30);
         self.times.report("a plan of 60,000 seats");
@@ -91,7 +91,8 @@ impl Venue {
         singles.unwrap_or(0)
     }
 
-    /// Returns the percentage of the legs of seats that were sold, of three times the demand.
+    /// Sends random orders for three times the capacity of the trains. Returns the percentage of the capacity that was sold, where the
+    /// capacity is seats times legs.
     fn sell_out_trains(&mut self) -> f64 {
         let plan = self.add_plan(TRAIN_SEATS / 5, 5);
         let trains: Vec<SkuId> = (0..TRAINS).map(|_| self.create(&plan, LEGS)).collect();
@@ -111,7 +112,8 @@ impl Venue {
         100.0 * sold as f64 / all as f64
     }
 
-    /// Every word of the largest maps has only runs of three. A pair ranks them all, and a larger party is refused after a whole scan.
+    /// Times the slowest seat searches. Every fourth seat of the largest maps is blocked, so at most three free seats are side by side. The
+    /// search for a pair then compares all those groups, and a larger party is refused only after a scan of the whole map.
     fn send_the_worst_batches(&mut self) {
         let plan = self.add_plan((MAX_PLAN_SEATS / 33).try_into().expect("few"), 33);
         for (legs, place) in [(0, "a hall"), (2, "a train")] {
@@ -137,7 +139,8 @@ impl Venue {
         }
     }
 
-    /// A small hall lets the most parties into an entry. Each of them still compares all the seats that it may.
+    /// Times the worst batch of parties that accept seats apart. A small hall lets the most such parties into one entry, and each of them
+    /// still compares the maximum number of free seats.
     fn seat_the_most_parties_apart(&mut self) {
         let plan = self.add_plan((2 * APART_SEATS).try_into().expect("few"), 1);
         let halls: Vec<SkuId> = (0..ROUNDS).map(|_| self.create(&plan, 0)).collect();
@@ -149,8 +152,8 @@ impl Venue {
         self.times.report("orders apart, small hall");
     }
 
-    /// The changes with the most events: each takes house seats in as many halls as an order has lines, and blocks its old seats. The halls
-    /// are as large as the scan of one entry allows.
+    /// Times the replacements that write the most events: each takes house seats in as many halls as an order may have lines, and blocks
+    /// its old seats. The halls are as large as the limit on one entry's seat searches allows.
     fn move_to_house_seats(&mut self) {
         let lines = usize::from(self.state.params().max_lines);
         let plan = self.add_plan((MAX_SCAN_WORDS / MAX_CHANGES / lines).try_into().expect("few"), 64);
@@ -177,7 +180,8 @@ impl Venue {
         self.times.report("changes in 16 halls");
     }
 
-    /// Sells all these orders in one entry, with a line of `units` for each wish. Returns the options that replace each of them.
+    /// Sells all these orders in one entry. Each has one order line of `units` for each of its seat preferences. Returns, for each order,
+    /// the options that a later order needs to replace it.
     fn sell(&mut self, orders: Vec<(Vec<SeatPreference>, OrderOptions)>, units: u32) -> Vec<OrderOptions> {
         let request = |(preferences, mut options): (Vec<SeatPreference>, OrderOptions)| {
             self.buyers += 1;
@@ -215,7 +219,7 @@ impl Venue {
         plan
     }
 
-    /// `legs` is zero for a hall.
+    /// Creates a SKU with this seat plan: a train with `legs` legs, or a hall if `legs` is zero.
     fn create(&mut self, plan: &Plan, legs: u8) -> SkuId {
         let name = SkuName::new(&format!("seated-{}", self.state.sku_numbers())).expect("a name");
         let stops = (legs > 0).then(|| SkuOption::Stops((0..=legs).map(|stop| stop.to_string().into()).collect()));
@@ -251,7 +255,7 @@ impl Venue {
             .with(options)
     }
 
-    /// Whether each order was accepted.
+    /// Applies the requests as one batch, and returns for each whether it was accepted.
     fn batch(&mut self, requests: Vec<Request<'static>>) -> Vec<bool> {
         let session = self.state.session_of(NODE).expect("opened");
         match self.apply(Command::Batch(Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests })) {

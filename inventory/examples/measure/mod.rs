@@ -37,7 +37,7 @@ impl Times {
 }
 
 pub(crate) fn processor_time() -> Duration {
-    // The kernel updates the figure when the thread sleeps, and otherwise only every few milliseconds.
+    // Sleep first: the kernel updates a thread's processor time when the thread sleeps, and otherwise only every few milliseconds.
     std::thread::sleep(Duration::from_nanos(1));
     Duration::from_nanos(number_after("/proc/thread-self/schedstat", ""))
 }

@@ -8,7 +8,7 @@ use thiserror::Error;
 use super::PolicyRefusal;
 use crate::{CommandOutcome, MemberRefusal, SkuRefusal, UpkeepRefusal};
 
-/// Longest name of an author, in bytes.
+/// Maximum length of a `Who`, the name of the caller who issued a command, in bytes.
 pub const MAX_WHO_BYTES: usize = 64;
 
 /// Maximum length of each text in an [`AuditAction`], in bytes, so that an audit entry fits into one page of the order log.

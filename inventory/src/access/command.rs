@@ -58,21 +58,21 @@ pub enum OperatorCommand {
     },
     /// See [`Command::Member`].
     Member(MemberCommand),
-    /// Replace the policy.
+    /// Replace the access policy, which says which caller may make which request.
     SetPolicy(SetPolicy),
     /// See [`Command::Line`].
     Line(LineCommand),
     /// Accept that these ranges of history are lost. The list contains everything that no member has, so it replaces the gaps that were
     /// accepted before.
     AcceptGaps(Vec<Gap>),
-    /// Put a SKU on sale, with any options.
+    /// Create a SKU. Unlike `CreateSku`, this variant can carry every `SkuOption`.
     CreateSkuWith {
         /// The new SKU's name, stock and basic settings.
         create: CreateSku,
         /// The settings that [`CreateSku`] has no field for.
         options: SkuOptions,
     },
-    /// Change a SKU's settings, with any options.
+    /// Change a SKU's settings. Unlike `PatchSku`, this variant can carry every `SkuOption`.
     PatchSkuWith {
         /// The SKU, its expected version and the changes of its basic settings.
         patch: PatchSku,
@@ -100,7 +100,8 @@ pub enum OperatorCommand {
     AddPlan(Arc<[Row]>),
     /// Block or unblock seats.
     Block(Block),
-    /// Erase the buyer from the listed orders and places in lines. The orders otherwise follow the same rules as before.
+    /// Erase the buyer from the listed orders and places in lines. Unlike `Erase`, this does not make the state forget the orders, so they
+    /// follow the same rules as before the erasure.
     EraseBuyer(BuyerErasure),
     /// Change replicated parameters, including those that [`ParamsPatch`] has no field for.
     SetParamsWith {
@@ -239,8 +240,8 @@ impl Command<'_> {
         }
     }
 
-    /// Converts an operator's command without an author to an [`OperatorCommand`], and returns the level that introduced the original
-    /// form. `None` for all other commands.
+    /// Converts an operator's command that has no author to an [`OperatorCommand`]. Also returns the level that the command needs in its
+    /// unconverted form. `None` for all other commands.
     pub(crate) fn to_operator_command(&self) -> Option<(OperatorCommand, Level)> {
         let none = MoreSettings::default();
         Some(match self {

@@ -73,8 +73,8 @@ impl<W> Desk<W> {
         if pending.in_sale.is_some() { certain_refusal(pending, records) } else { Some(refusal) }
     }
 
-    /// Returns the reason why the local state would refuse an order even if it had the units. This uses the state's own clock, which
-    /// lags: that clock can show that a sale is over, but not that a sale has yet to open.
+    /// Returns the reason why the local state would refuse an order even if this node had the units. The check uses the stamp of the last
+    /// applied entry, which lags the real time. So it can show that a sale is over, but not that a sale has yet to open.
     pub(super) fn foreseen(&mut self, pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         if !pending.is_order() {
             return None;
@@ -83,7 +83,8 @@ impl<W> Desk<W> {
         records.has_room(pending.ask.buyer).err().or_else(|| self.line_refusal(between, pending, records))
     }
 
-    /// Returns the refusal that `apply` would give for an order's lines, ignoring a shortage of units.
+    /// Returns the refusal that `apply` would give for an order's lines, ignoring a shortage of units. `between` is the earliest and the
+    /// latest time that the leader's clock may show.
     fn line_refusal(&mut self, between: (Stamp, Stamp), pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
         let written = pending.order()?.lines.len();
         let refusals = pending.lines().enumerate().filter_map(|(at, line)| match self.sku_cache.load(line.sku, self.generation, records) {
@@ -91,12 +92,12 @@ impl<W> Desk<W> {
             Some(cached) if cached.view.is_sale && at < written => Some(Refusal::NotGoods { sku: line.sku }),
             Some(cached) => sale_refusal(&cached.view, between).or_else(|| limit_refusal(&cached.view, *line, pending.ask.buyer, records)),
         });
-        // Among refusals of equal precedence, that of the first order line wins.
+        // If several refusals have equal precedence, the refusal of the first order line wins.
         refusals.min_by_key(Refusal::precedence)
     }
 }
 
-/// Refuses only if the SKU is not yet open, or is closed, at both ends of the interval that contains the leader's clock.
+/// Returns "not open" or "closed" only if that refusal holds both at the earliest and at the latest time that the leader's clock may show.
 fn sale_refusal(view: &SkuView, (earliest, latest): (Stamp, Stamp)) -> Option<Refusal> {
     match (view.sale_state(earliest), view.sale_state(latest)) {
         (SaleState::NotOpen { .. }, SaleState::NotOpen { opens_at }) => Some(Refusal::NotOpen { sku: view.sku, opens_at }),

@@ -4,7 +4,7 @@
 //! batches get smaller and syncs more frequent. One batch also keeps deduplication simple: `apply` answers a repeated `seq` from the
 //! outcomes that the session stores, also in snapshots. So a node may propose the same bytes any number of times.
 //!
-//! `gather` decides how long the next batch waits for more requests.
+//! The module `gather` decides how long the next batch waits for more requests.
 
 use crate::desk::flight::{self, Flight};
 use crate::desk::gather::LaunchRule;
@@ -129,8 +129,8 @@ impl<W> Desk<W> {
         self.effects.push(Effect::Propose(flight.bytes.clone()));
     }
 
-    /// Lowers the configured batch limits to the replicated ones, because `apply` refuses what exceeds those. Lower configured limits
-    /// stay.
+    /// Lowers this node's limits on a batch's requests and bytes to the cluster's replicated limits, because `apply` refuses whatever
+    /// exceeds the replicated limits. A local limit that is already lower stays as it is.
     pub fn bound_batches(&mut self, requests: usize, entry_bytes: usize) {
         self.config.max_batch_requests = self.config.max_batch_requests.min(requests);
         self.config.max_entry_bytes = self.config.max_entry_bytes.min(entry_bytes);

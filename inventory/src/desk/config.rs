@@ -12,18 +12,23 @@ pub struct DeskConfig {
     pub incarnation: Incarnation,
     /// Maximum number of requests that wait for units, a session, a read index or the next batch. Further requests are shed.
     pub max_waiting: usize,
-    /// Most requests in one batch. [`bound_batches`](crate::desk::Desk::bound_batches) applies the replicated bound.
+    /// Maximum number of requests in one batch. [`bound_batches`](crate::desk::Desk::bound_batches) lowers it to the cluster's replicated
+    /// limit.
     pub max_batch_requests: usize,
-    /// Longest encoded entry, in bytes. [`bound_batches`](crate::desk::Desk::bound_batches) applies the replicated bound.
+    /// Maximum size of an encoded entry, in bytes. [`bound_batches`](crate::desk::Desk::bound_batches) lowers it to the cluster's
+    /// replicated limit.
     pub max_entry_bytes: usize,
-    /// Maximum number of responses to an applied batch that one call of the Desk produces.
+    /// Maximum number of responses to an applied batch that one call of the Desk produces. Later calls produce the rest, so that new
+    /// requests can be admitted in between.
     pub settle_at_once: usize,
-    /// The next batch waits until it has this percentage of the requests that the last batch answered plus those already queued.
+    /// Sets how many requests the next batch waits for before it is sent. It is a percentage of this sum: the requests that the last batch
+    /// answered, plus the requests that were already queued then.
     pub gather_per_cent: usize,
     /// Longest time that a batch waits for more requests while none is in flight. A batch may wait longer for a *closed loop*: a fixed
     /// set of clients that each send a new request as soon as they get a response.
     pub gather: Millis,
-    /// A batch waits for all clients of a closed loop (see `gather`) only if there are at most this many.
+    /// Maximum number of clients for which a batch waits until every one of them has sent its next request. This applies only to a closed
+    /// loop, in which each client sends again as soon as it gets a response.
     pub gather_all_up_to: usize,
     /// Initial backoff before an unanswered batch is proposed again. It doubles each time, and is at least the longest election
     /// timeout.
@@ -61,7 +66,7 @@ impl DeskConfig {
         }
     }
 
-    /// The defaults of `cluster.toml`.
+    /// Returns the configuration with the default values, which are also the defaults in `cluster.toml`.
     pub fn new(node: NodeId, incarnation: Incarnation) -> Self {
         Self {
             node,

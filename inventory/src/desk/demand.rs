@@ -11,7 +11,7 @@ pub struct SkuDemand {
     pub sku: SkuId,
     /// Units admitted in the last second, smoothed.
     pub per_second: u64,
-    /// Units admitted and not yet applied.
+    /// Units that the node has admitted in requests that are not applied yet.
     pub provisional: u64,
     /// Units that waiting buyers ask for.
     pub wanted: u64,

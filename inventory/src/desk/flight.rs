@@ -35,7 +35,8 @@ pub(super) fn encode<W>(session: SessionId, seq: Seq, items: &[Pending<W>]) -> B
 
 /// An upper bound of the bytes that `request` takes in an encoded batch.
 pub(super) fn most_bytes(request: &Request<'_>) -> usize {
-    // A number takes at most its own width and a tag byte; the kind of request is a number of 4 bytes.
+    // Upper bounds of encoded sizes, in bytes. A number takes at most its own width plus a tag byte. The request's enum variant (`KIND`) is
+    // encoded as a 4-byte number.
     const KIND: usize = 5;
     const STAMP: usize = 9;
     const ORDER_REF: usize = 12;

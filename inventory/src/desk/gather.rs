@@ -25,7 +25,7 @@ pub(super) struct LaunchRule {
     pub(super) gather_until: MonotonicTime,
     /// When the last batch was sent, and whether it had the expected number of requests.
     launched: (MonotonicTime, bool),
-    /// Number of requests that the last batch answered, plus those that were queued at that time.
+    /// Number of requests that the last batch answered, plus the requests that were queued when it completed.
     buyers: usize,
     /// For how many consecutive batches `buyers` has stayed the same.
     streak: u32,
@@ -57,7 +57,8 @@ impl LaunchRule {
         self.launched = (now, requests >= self.expected);
     }
 
-    /// Computes how many requests the next batch waits for, and until when.
+    /// Computes how many requests the next batch waits for, and until when. `buyers` is the number of requests that the completed batch
+    /// answered, plus the requests that are queued now.
     pub(super) fn batch_completed(&mut self, now: MonotonicTime, buyers: usize, config: &DeskConfig) {
         let (launched_at, had_all) = self.launched;
         let repeats = buyers == self.buyers;
@@ -71,8 +72,8 @@ impl LaunchRule {
         }
         self.waits_for_all = self.streak >= self.streak_needed && (2..=config.gather_all_up_to).contains(&buyers);
         let (expected, wait) = if self.waits_for_all {
-            // A buyer who misses the batch needs two commits and two default waits. Waiting longer than this would therefore gain
-            // nothing.
+            // Wait at most for the duration of the last commit plus two default waits. That is the extra delay of a buyer who misses this
+            // batch, so a longer wait would gain nothing.
             (buyers, Millis(now.since(launched_at).0 + 2 * config.gather.0).min(GATHER_ALL_AT_MOST))
         } else {
             (buyers * config.gather_per_cent / 100, config.gather)
@@ -99,8 +100,8 @@ mod tests {
             Self { rule: LaunchRule::default(), now: MonotonicTime(0), commit: Millis(commit) }
         }
 
-        /// Commits a batch of `sent` requests while `late` more arrive. Returns how many requests the next batch waits for, and how
-        /// many ms.
+        /// Commits a batch of `sent` requests while `late` more arrive. Returns how many requests the next batch waits for, and its longest
+        /// wait in milliseconds.
         fn cycle(&mut self, sent: usize, late: usize) -> (usize, u64) {
             self.rule.batch_left(self.now, sent);
             self.now = self.now.after(self.commit);

@@ -14,7 +14,7 @@ pub struct BuyerRequest {
     pub request: Request<'static>,
     /// Hash of the idempotency key of an order or a partial return. Other requests have no such key.
     pub key: Option<KeyHash>,
-    /// Fingerprint of the request; present when `key` is.
+    /// A hash of what the request asks for, which tells a retry from another request with the same key. Present when `key` is.
     pub fingerprint: Option<Fingerprint>,
     /// Hash of the buyer's name; needed to refuse early for the per-buyer limit.
     pub buyer: Option<BuyerHash>,
@@ -60,7 +60,7 @@ pub enum Answer {
         /// The order that the first attempt created. Its log index is also the index of this response.
         order: OrderRef,
     },
-    /// The order has the requested status.
+    /// A step on an existing order, such as a confirm or a cancel, succeeded: the order has the requested status.
     Transitioned {
         /// The order and its current status.
         step: Transitioned,

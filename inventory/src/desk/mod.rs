@@ -93,7 +93,7 @@ pub struct Desk<W> {
     generation: u64,
     /// SKUs with waiting requests.
     hungry: BTreeSet<SkuId>,
-    /// SKUs with sales since they were last found idle.
+    /// SKUs that `demand` includes in the next report to the leader: those with activity since a report last found them idle.
     active: BTreeSet<SkuId>,
     /// Requests that wait for a session.
     lobby: VecDeque<Pending<W>>,
@@ -165,7 +165,7 @@ impl<W> Desk<W> {
         self.standing.session()
     }
 
-    /// The sequence number, within this process, of the open session or else of the next one.
+    /// The number of the open session among the sessions of this process. If no session is open, the number that the next one will have.
     pub fn attempt(&self) -> Attempt {
         self.standing.attempt()
     }
@@ -180,7 +180,7 @@ impl<W> Desk<W> {
         self.flight.as_ref().map_or(0, |flight| flight.items.len()) + self.settling.as_ref().map_or(0, |batch| batch.items.len())
     }
 
-    /// Units of a SKU that are admitted or being returned, still without an outcome.
+    /// Units of a SKU that this node has admitted in orders, or is returning to the pool, in requests that have no outcome yet.
     pub fn provisional(&self, sku: SkuId) -> u64 {
         self.sku_cache.get(sku).map_or(0, |cached| cached.provisional)
     }

@@ -10,7 +10,8 @@ pub(super) struct Pending<W> {
     pub(super) ask: BuyerRequest,
     /// The caller that waits for the response. `None` for the Desk's own returns, and after the response "outcome unknown" was sent.
     pub(super) waiter: Option<W>,
-    /// The time by which the caller must get a response, unless the request was proposed by then.
+    /// The time at which the request expires and its caller gets a response. A request that was already proposed waits `outcome_grace`
+    /// longer.
     pub(super) deadline: MonotonicTime,
     /// When the request first began to wait for units.
     pub(super) waits_since: Option<MonotonicTime>,
@@ -86,7 +87,8 @@ impl<W> Pending<W> {
         self.order().is_some()
     }
 
-    /// Whether the request can wait for units: true for an order, and for a confirm that carries its order's content.
+    /// Whether the request can wait for units: true for an order, and for a confirm that carries its order's buyer and lines (`content`),
+    /// which a late confirm needs to take the units again.
     pub(super) fn may_draw(&self) -> bool {
         order_of(&self.ask.request).is_some() || matches!(self.ask.request.bare(), Request::Confirm(step) if step.content.is_some())
     }

@@ -47,7 +47,8 @@ impl<W> Desk<W> {
                 if is_fresh {
                     return Placement::Refuse(Refusal::UnknownSku { sku: line.sku });
                 }
-                // A lagging state may not know a new SKU yet. If the other order lines fit, `apply` decides.
+                // The local state may lag and not know a new SKU yet. If this node has the units for the other order lines, the order is
+                // proposed, and `apply` decides.
                 continue;
             };
             if cached.sellable(patient) >= units && cached.view.waiting == 0 {
@@ -75,7 +76,8 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Carries out a [`Placement`]. Without a session, every request that is not refused waits in `lobby` until a session opens.
+    /// Carries out a [`Placement`]: adds the request to the next batch, or to the queue of the SKU that it waits for. While this node has
+    /// no session, the request waits in the queue `lobby` instead.
     pub(super) fn put(&mut self, now: MonotonicTime, mut pending: Pending<W>, placement: Placement) {
         self.next_expiry = self.next_expiry.min(pending.deadline);
         pending.waits_for_read_index = matches!(placement, Placement::WaitForReadIndex(_));
@@ -153,8 +155,8 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Re-evaluates the requests that wait for `sku`, in order. If `changed` is set, this is skipped unless the SKU's new numbers allow
-    /// a request to be served or refused.
+    /// Re-evaluates the requests that wait for `sku`, in order. `changed` means that the call was triggered by an entry that changed the
+    /// SKU. In that case nothing is done unless the SKU's new numbers allow a request to be served or refused.
     pub(super) fn pump(&mut self, now: MonotonicTime, sku: SkuId, changed: bool, records: &impl Records) {
         let is_fresh = self.is_fresh(now);
         // A removed SKU has no view any more, but its waiting requests still need a response.
@@ -179,7 +181,8 @@ impl<W> Desk<W> {
                 continue;
             }
             if !can_refill {
-                // Without a leader or session no refill can arrive: requests wait until their deadline, and `refill_wait` starts anew.
+                // Without a leader or a session no refill can arrive. So the request may wait until its deadline, and its limit on waiting
+                // for units (`refill_wait`) starts anew.
                 pending.waits_since = None;
             }
             pending.follow_moves(records);
@@ -216,8 +219,8 @@ impl<W> Desk<W> {
         pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait))
     }
 
-    /// Responds with a refusal that the Desk decided without a log entry, and with an index at which that refusal holds. The cached
-    /// view may be newer than the last entry passed to this Desk.
+    /// Responds with a refusal that the Desk decided without a log entry. The response names a log index at which the refusal holds. That
+    /// index may be beyond the last entry passed to this Desk, because the cached SKU view may be newer.
     pub(super) fn refuse_by_mirror(&mut self, pending: Pending<W>, refusal: Refusal, records: &impl Records) {
         let read_at = match refusal {
             _ if pending.in_sale.is_some() => Some(records.applied()),
@@ -287,7 +290,7 @@ pub(super) fn recorded<W>(pending: &Pending<W>, records: &impl Records) -> Optio
     Some(Answer::Refused { refusal: Refusal::KeyReused, index, stamp })
 }
 
-/// A refusal if buyers wait in line, or if pool and slices together hold too few units.
+/// Returns a refusal if buyers wait in the SKU's waiting line, or if the pool and all slices together hold fewer than `units`.
 fn shortage(view: &SkuView, units: u64) -> Option<Refusal> {
     match view.available() {
         _ if view.waiting > 0 => Some(Refusal::InLine { sku: view.sku, waiting: view.waiting }),

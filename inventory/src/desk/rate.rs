@@ -3,7 +3,8 @@
 use crate::MonotonicTime;
 use crate::desk::limits::RATE_WINDOW;
 
-/// Units a second over windows of [`RATE_WINDOW`]. The last closed window weighs one half, the one before a quarter, and so on.
+/// A sale rate in units per second, measured in time windows of [`RATE_WINDOW`] and smoothed exponentially: the last completed window has a
+/// weight of one half, the window before it a quarter, and so on.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Rate {
     since: MonotonicTime,

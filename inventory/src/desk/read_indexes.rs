@@ -12,7 +12,7 @@ use crate::{LogIndex, Millis, MonotonicTime};
 /// The newest read index that this node has applied, and the read index requests in progress.
 #[derive(Debug, Default)]
 pub(super) struct ReadIndexes {
-    /// When the request was sent for the newest read index that this node has applied.
+    /// The time at which this node requested the newest read index that it has applied. The state's freshness counts from then.
     best: Option<MonotonicTime>,
     /// Read indexes that this node has not applied yet, each with the time of its request, oldest first.
     unreached: VecDeque<(MonotonicTime, LogIndex)>,
@@ -38,7 +38,8 @@ impl ReadIndexes {
         !self.is_fresh(now, Millis(fresh_for.0 / 2))
     }
 
-    /// Records the response to the request sent at `sent`. Returns true if the state is now known to be fresher than before.
+    /// Records the leader's response to the read index request that was sent at `sent`. Returns true if the state is now known to be
+    /// fresher than before.
     pub(super) fn answered(&mut self, sent: MonotonicTime, read_index: LogIndex, applied: LogIndex) -> bool {
         if self.asked.is_some_and(|asked| asked <= sent) {
             self.asked = None;

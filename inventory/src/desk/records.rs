@@ -14,15 +14,15 @@ use crate::{
 pub trait Records {
     /// Looks up the order that was created, or partly returned, with this idempotency key.
     fn find(&self, key: KeyHash) -> Option<KeyRecord>;
-    /// The numbers of a SKU. `slice` is that of this node's open session, or zero.
+    /// Returns the stock numbers of a SKU. The view's `slice` is the slice of this node's open session, or zero if there is none.
     fn view(&self, sku: SkuId) -> Option<SkuView>;
     /// Units held and confirmed by a buyer.
     fn buyer_units(&self, buyer: BuyerHash, sku: SkuId) -> u32;
     /// Checks that the state has capacity for one more order of a buyer. Fails with [`Refusal::Capacity`].
     fn has_room(&self, buyer: Option<BuyerHash>) -> Result<(), Refusal>;
-    /// The last applied index and the cluster clock there.
+    /// The index of the last applied entry, and the cluster time at that entry.
     fn applied(&self) -> (LogIndex, Stamp);
-    /// The number of SKUs. Their ids are `0..sku_count`; removed ones are missing.
+    /// The number of SKU ids that were ever assigned. The ids are `0..sku_count`, and some of them may belong to removed SKUs.
     fn sku_count(&self) -> u32;
     /// The latest session of this node, open or closed.
     fn session(&self) -> Option<SessionNow>;
@@ -37,7 +37,7 @@ pub trait Records {
 pub struct SessionNow {
     /// The session's id: the index of the entry that opened it.
     pub session: SessionId,
-    /// Incarnation of the process that asked for it.
+    /// The incarnation (the start count of the node's disk) of the process that requested the session.
     pub incarnation: Incarnation,
     /// Number of the session within that process.
     pub attempt: Attempt,

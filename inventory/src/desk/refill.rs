@@ -59,9 +59,9 @@ impl<W> Desk<W> {
         let Some(cached) = self.sku_cache.load(sku, self.generation, records) else { return };
         cached.rate.per_second(now);
         let unpromised = cached.unpromised();
-        // The leader asks for everything when a buyer waits elsewhere, or an adjustment removes stock. Keeping half each time would
-        // then deliver the last units too late. If the leader only wanted to rebalance, this node merely needs one more refill. For a
-        // smaller request, keep at most half, so that repeated requests eventually get everything.
+        // If the leader asks for all free units, keep none. It does so when a buyer waits at another node or an adjustment removes stock,
+        // and keeping half each time would deliver the last units too late. If it only wanted to rebalance, this node merely needs one more
+        // refill. If the leader asks for fewer, keep at most half, so that repeated requests eventually get everything.
         let kept = if units >= unpromised { 0 } else { (cached.appetite() / 4).min(unpromised / 2) };
         let units = units.min(unpromised - kept);
         self.push_return(sku, units);
@@ -72,7 +72,8 @@ impl<W> Desk<W> {
         let Some(cached) = self.sku_cache.get_mut(sku) else { return };
         if units > 0 {
             cached.provisional = cached.provisional.saturating_add(units);
-            // Include the units in the next report, so that the leader does not ask for them again.
+            // Mark the SKU as active, so that the next report to the leader includes these units and the leader does not ask for them
+            // again.
             cached.active = true;
             self.active.insert(sku);
             self.forming.push_back(Pending::give_back(sku, units));

@@ -17,7 +17,7 @@ pub(super) struct InSale {
     pub(super) implied: Lines,
     /// The cost of the order's seat search, in 64-bit words of the seat maps of its goods and their sales.
     pub(super) scan_words: usize,
-    /// The interval that contained the leader's clock when the order arrived.
+    /// The earliest and the latest time that the leader's clock may have shown when the order arrived.
     between: (Stamp, Stamp),
 }
 
@@ -42,7 +42,8 @@ impl<W> Desk<W> {
         })
     }
 
-    /// Checks the decision from the cached views against the state, for an order in a sale or a presale.
+    /// Checks `by_mirror`, the decision that was made from the cached SKU views, against the state itself. Used for an order in a sale or a
+    /// presale.
     pub(super) fn placement_in_sale(
         &self,
         now: MonotonicTime,
@@ -79,7 +80,8 @@ impl<W> Desk<W> {
         Some(if self.is_fresh(now) { Placement::Refuse(refusal) } else { Placement::WaitForReadIndex(sku) })
     }
 
-    /// Keeps an order out of the log if the provisional units fill its presale.
+    /// Keeps an order out of the log if it would exceed its presale's unit limit (`up_to`), counting this node's provisional units too. The
+    /// order is then refused, or waits. Returns `None` if the order may be proposed.
     fn placement_by_ceilings(&self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Option<Placement> {
         let name = pending.ask.request.options().presale()?;
         let (earliest, _) = between(pending, records)?;
@@ -115,15 +117,16 @@ pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -
     records.state().certain_refusal(&pending.order()?.lines, presale, pending.ask.buyer, between(pending, records)?)
 }
 
-/// An upper bound of the seat map words that `apply` counts for the request's seat search. `all` includes the lines for the sales
-/// above.
+/// An upper bound of the cost that `apply` charges for the request's seat search, in 64-bit words of seat maps. `all` is the order's own
+/// lines plus the implied lines for the sales above its goods.
 pub(super) fn scan_words(all: &[Line], request: &Request<'_>, records: &impl Records) -> usize {
     let words: usize = all.iter().map(|line| records.state().words_of_map(line.sku)).sum();
     let apart = request.options().seat_preferences().iter().filter(|preference| preference.apart && words > 0).count();
     words + apart * APART_SEATS
 }
 
-/// The interval that contains the leader's clock, raised to the state's clock, which may have advanced while the order waited.
+/// The earliest and the latest time of the leader's clock when the order arrived. Both are raised to at least the state's clock, which may
+/// have advanced while the order waited.
 fn between<W>(pending: &Pending<W>, records: &impl Records) -> Option<(Stamp, Stamp)> {
     let ((earliest, latest), clock) = (pending.in_sale.as_ref()?.between, records.applied().1);
     Some((earliest.max(clock), latest.max(clock)))

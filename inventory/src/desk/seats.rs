@@ -38,7 +38,8 @@ impl KnownRooms {
 }
 
 impl<W> Desk<W> {
-    /// Checks the decision `by_lines` against the order's seat maps. A refusal holds at [`Records::applied`].
+    /// Checks whether the order's seat maps have suitable seats, and corrects `by_lines`, the decision that was made from unit counts
+    /// alone. A refusal holds at [`Records::applied`].
     pub(super) fn placement_by_seats(
         &mut self,
         now: MonotonicTime,

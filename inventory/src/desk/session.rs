@@ -9,7 +9,7 @@ use crate::desk::{Answer, Desk, Effect, Records, SessionNow};
 use crate::planted::{self, Planted};
 use crate::{Attempt, MonotonicTime, OpenSession, Seq, SessionId, SessionOpened};
 
-/// The session, or the attempt to get one.
+/// This node's open session, or the progress of its request for one.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Standing {
     /// The open session and the sequence number of its next batch.
@@ -50,7 +50,7 @@ impl Standing {
         self.asked = None;
     }
 
-    /// Moves on to the next attempt, after the session of the current attempt was closed.
+    /// Prepares to request the next session, after the previous one was closed. `attempt` numbers the sessions of this process.
     fn next_attempt(&mut self, now: MonotonicTime) {
         self.open = None;
         self.attempt.0 += 1;
@@ -149,7 +149,7 @@ impl<W> Desk<W> {
         }
     }
 
-    /// Starts to use the session, and places the requests that waited for it, in order.
+    /// Starts to use the session, and re-evaluates the requests that waited for it, in order.
     fn adopt(&mut self, now: MonotonicTime, session: SessionId, next: Seq, records: &impl Records) {
         self.standing.open = Some((session, next));
         self.generation += 1;
@@ -174,7 +174,7 @@ impl<W> Desk<W> {
         }
         for mut pending in flying.into_iter().chain(forming) {
             if pending.waiter.is_none() {
-                // A return, or a request that was answered with "outcome unknown".
+                // Nobody waits for a response: this is the Desk's own return of units, or its caller has already got "outcome unknown".
                 self.finish(pending, Answer::OutcomeUnknown);
                 continue;
             }

@@ -23,7 +23,7 @@ use crate::{BatchOutcomes, Line, LogIndex, MonotonicTime, Outcome, Refusal, SkuI
 /// An applied batch with requests that still need their responses. Their units are no longer provisional.
 pub(super) struct Settling<W> {
     pub(super) items: vec::IntoIter<Pending<W>>,
-    /// When [`Desk::wake`] processes the next chunk.
+    /// When [`Desk::wake`] produces the next chunk of responses.
     pub(super) due: MonotonicTime,
     outcomes: Arc<BatchOutcomes>,
     is_cut: bool,

@@ -13,7 +13,7 @@ use crate::desk::rate::Rate;
 use crate::planted::{self, Planted};
 use crate::{LogIndex, Mode, MonotonicTime, SkuId, SkuView, Stamp};
 
-/// A generation that no Desk ever reaches. It marks a cached view as invalid.
+/// The value of `CachedSku::generation` that marks a cached view as invalid. No Desk's own counter ever reaches it.
 const OUTDATED: u64 = u64::MAX;
 
 /// The Desk's cached view, provisional units and waiting requests for one SKU.
@@ -22,9 +22,10 @@ pub(super) struct CachedSku<W> {
     pub(super) view: SkuView,
     /// An applied index, and its stamp, at which `view` is true.
     pub(super) read_at: (LogIndex, Stamp),
-    /// The Desk's generation when `view` was read. If the Desk has another by now, `view` is outdated.
+    /// The value of the Desk's counter `generation` when `view` was read. That counter rises at each change of session and each installed
+    /// snapshot, which makes `view` outdated.
     pub(super) generation: u64,
-    /// Units admitted or being returned, still without an outcome.
+    /// Units that this node has admitted in orders, or is returning to the pool, in requests that have no outcome yet.
     pub(super) provisional: u64,
     pub(super) rate: Rate,
     /// When the last refill was requested, until its units arrive.
@@ -33,7 +34,7 @@ pub(super) struct CachedSku<W> {
     pub(super) reported_need: u64,
     /// Requests that wait for units of this SKU, or for a read index to confirm that there are none, in order of arrival.
     pub(super) waiting: VecDeque<Pending<W>>,
-    /// Whether the SKU is in the Desk's set of active SKUs.
+    /// Whether the SKU is in the Desk's set `active`, which lists the SKUs for the next report to the leader.
     pub(super) active: bool,
 }
 

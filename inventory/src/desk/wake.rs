@@ -71,7 +71,7 @@ impl<W> Desk<W> {
             let deadlines = self.sku_cache.get(*sku).into_iter().flat_map(|cached| cached.waiting.iter().map(|pending| pending.deadline));
             next = deadlines.fold(next, MonotonicTime::min);
         }
-        // Deadlines are microseconds apart: handle them in groups.
+        // Deadlines can be microseconds apart. Wait at least `EXPIRY_GRAIN`, so that one wake-up handles many of them.
         self.next_expiry = if next == MonotonicTime(u64::MAX) { next } else { next.max(now.after(EXPIRY_GRAIN)) };
     }
 

@@ -4,16 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::{LineTerms, LogIndex, Millis, Rank, SkuId, Stamp};
 
-/// A line at one applied index. It names no buyer.
+/// The public state of a waiting line at one applied log index. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Board {
     /// The rules by which the line serves its buyers.
     pub terms: LineTerms,
     /// Number of tickets issued so far, one for each join.
     pub joined: u32,
-    /// Places that wait, also those set aside.
+    /// Number of places that still wait, including those counted in `aside`.
     pub waiting: u32,
-    /// Number of places whose turn has come but that still wait for units. They are served before `front`.
+    /// Number of places whose turn has come but that still wait for units. They are served before the places whose turn has not come.
     pub aside: u32,
     /// Places that got an order.
     pub served: u32,
@@ -21,9 +21,10 @@ pub struct Board {
     pub removed: u32,
     /// The next position in the serving order: the first one whose turn has not come.
     pub front: Rank,
-    /// The [`draw_commitment`](crate::draw_commitment); `None` in a first-come, first-served line.
+    /// The hash of the draw's secret, which is published in advance: see [`draw_commitment`](crate::draw_commitment). `None` in a
+    /// first-come, first-served line.
     pub commitment: Option<[u8; 32]>,
-    /// The hash chain over all receipts so far. Once `frozen` is set, it covers only the receipts in the draw.
+    /// The hash chain over all receipts so far. Once the draw has closed (`frozen` is set), it covers only the receipts in the draw.
     pub roll: [u8; 32],
     /// Number of tickets in the draw, once it has closed.
     pub frozen: Option<u32>,
@@ -57,7 +58,7 @@ pub struct ChoiceBoard {
     /// Whether this SKU can serve none of the places that wait for it, even if all holds come back. If no place waits for it: whether
     /// no unit can become available.
     pub is_final: bool,
-    /// The latest position in the serving order that has got this SKU.
+    /// The highest rank (position in the serving order) among the places that were served with this SKU.
     pub served_to: Option<Rank>,
 }
 
@@ -68,7 +69,7 @@ pub struct Drawn {
     pub secret: [u8; 32],
     /// The beacon's number; `None` if the draw used no beacon.
     pub number: Option<Box<str>>,
-    /// The [`draw_seed`](crate::draw_seed).
+    /// The seed that determines the serving order: see [`draw_seed`](crate::draw_seed).
     pub seed: [u8; 32],
     /// Index of the entry that made the draw.
     pub index: LogIndex,

@@ -37,7 +37,7 @@ pub enum LineCommand {
     },
 }
 
-/// The terms of a line.
+/// The rules by which a waiting line admits and serves its buyers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LineTerms {
     /// The order in which places are served. It cannot change after the first join.
@@ -52,12 +52,12 @@ pub struct LineTerms {
     pub max_places: u32,
 }
 
-/// Who comes first in a line.
+/// The order in which a waiting line serves its places.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LineOrder {
     /// First come, first served.
     Arrival,
-    /// Those who joined before `at` are shuffled. Later ones follow in order of arrival.
+    /// The places that joined before `at` are served in a random order. Later places follow in order of arrival.
     Draw {
         /// First stamp at which a join is too late for the draw.
         at: Stamp,
@@ -75,7 +75,8 @@ pub enum LineOrder {
     },
 }
 
-/// The cluster's part of the seed, secret until the draw. Prints as `DrawSecret(…)`.
+/// The random bytes that the cluster contributes to the seed of a draw. They are secret until the draw, so `Debug` prints only
+/// `DrawSecret(…)`.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrawSecret(pub [u8; 32]);
 
@@ -87,7 +88,7 @@ pub struct Join<'a> {
     /// The buyer's name.
     #[serde(borrow)]
     pub buyer: Cow<'a, str>,
-    /// Units, served all together or not at all.
+    /// Number of units that the buyer asks for. The buyer gets all of them together, or none.
     pub quantity: u32,
     /// Confirm the order at once instead of holding it.
     pub confirm: bool,
@@ -106,7 +107,7 @@ pub struct ChangePlace {
     pub apply_before: Stamp,
 }
 
-/// The changes of a place.
+/// How a `ChangePlace` request changes a place in a waiting line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PlaceChange {
     /// Remove the place permanently. Unlike after [`Request::Leave`](crate::Request::Leave), the buyer cannot return to it.
@@ -133,12 +134,12 @@ impl LineCommand {
 }
 
 impl LineTerms {
-    /// Most tickets that one buyer gets, from [`Level::L6_SAFEGUARDS`] on.
+    /// Maximum number of this line's tickets that one buyer may get. The limit applies from [`Level::L6_SAFEGUARDS`] on.
     pub fn ticket_share(&self) -> u32 {
         (self.max_places / TICKETS_PER_SHARE).clamp(LEAST_TICKET_SHARE, MOST_TICKET_SHARE).min(self.max_places / 2).max(1)
     }
 
-    /// How long an offer is held under these settings of the SKU. None: it is confirmed at once.
+    /// How long the order of a served place is held, given the SKU's `settings`. `None` means that the order is confirmed at once.
     pub fn offer_time(&self, settings: &Settings) -> Option<Millis> {
         self.offer_ttl.or(Some(settings.hold_ttl).filter(|ttl| *ttl > Millis(0)))
     }

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Choices, Mark, NodeId, OrderRef, Party, SkuId, Ticket};
 
-/// The [`Order::node`](crate::Order::node) of a served place's order. No node admitted it, and no member has this number.
+/// The node id that is stored as [`Order::node`](crate::Order::node) in an order that a waiting line has created. No node admitted such an
+/// order, and no member has this id.
 pub const BY_THE_LINE: NodeId = NodeId(0);
 
 /// Identity of a place. The serialized layout is frozen: never add a field.
@@ -20,7 +21,7 @@ pub struct PlaceRef {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Receipt(pub [u8; 16]);
 
-/// A place at one applied index.
+/// A buyer's place in a waiting line, as of one applied log index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     /// The line and the ticket that identify the place.
@@ -31,7 +32,7 @@ pub struct Place {
     pub quantity: u32,
     /// In the line of a sale: the goods that the buyer asks for, most preferred first.
     pub choices: Choices,
-    /// The choice that the buyer got, or the goods for which it was later exchanged.
+    /// In the line of a sale: which of `choices` the buyer got, or the goods for which the order was later exchanged.
     pub goods: Option<SkuId>,
     /// Whether the place's order is confirmed at once instead of held.
     pub confirm: bool,
@@ -45,7 +46,7 @@ pub struct Place {
     pub exchanged_by: Option<Party>,
     /// The hash by which the buyer finds this place in the public roll.
     pub receipt: Receipt,
-    /// The order that the place got, or the order for which that was exchanged. Known only while the state remembers the order's
+    /// The order that the place got or, after an exchange, the order that replaced it. Known only while the state remembers the order's
     /// idempotency key.
     pub order: Option<OrderRef>,
 }

@@ -17,7 +17,8 @@ const ROUNDS: u8 = 90;
 pub struct Shuffle {
     seed: [u8; 32],
     count: u32,
-    /// One pivot for each round. Precomputing them halves the cost of a lookup.
+    /// For each round of the shuffle, the position around which that round pairs all positions. Precomputing these pivots halves the cost
+    /// of a lookup.
     pivots: Arc<[u32]>,
 }
 

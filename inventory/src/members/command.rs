@@ -18,7 +18,7 @@ pub struct FirstMember {
     pub votes: bool,
 }
 
-/// A command on one record.
+/// A command that creates or changes one member record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MemberCommand {
     /// Give a new member its record.
@@ -52,7 +52,7 @@ impl MemberCommand {
     }
 }
 
-/// A new member.
+/// The request to admit a new member, with the contents of its member record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Admission {
     /// The new member's id, which must never have been used.
@@ -82,7 +82,7 @@ pub enum RecordChange {
     Addresses(Addresses),
 }
 
-/// Outcome of a command on a record that was not refused.
+/// The outcome of a `MemberCommand` that was not refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemberDone {
     /// The member that the command was about.

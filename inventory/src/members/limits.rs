@@ -3,10 +3,10 @@
 /// Highest weight of a member.
 pub const MAX_MEMBER_WEIGHT: u32 = 1_000;
 
-/// Longest address, in bytes: a host name of 253, a port, and room for brackets.
+/// Maximum length of an address, in bytes: a host name of 253 bytes, a port, and room for the brackets of an IPv6 address.
 pub const MAX_ADDRESS_BYTES: usize = 264;
 
-/// Most members that shall vote. With more, a commit waits for too many disks.
+/// Maximum number of members whose records ask for a vote. With more voters, a commit waits for too many disks.
 pub(super) const MAX_VOTERS: u32 = 7;
 
 /// Most members at a time, learners included.

@@ -110,7 +110,7 @@ impl<'de> Deserialize<'de> for MemberRecords {
 }
 
 impl MemberRecords {
-    /// The records of a cluster whose members never changed before.
+    /// Creates the initial member records, for a cluster whose members have never changed.
     pub fn first(members: &[NodeId], first: &[FirstMember]) -> Self {
         let mut first = first.to_vec();
         first.sort_unstable_by_key(|record| record.node);
@@ -150,12 +150,12 @@ impl MemberRecords {
         })
     }
 
-    /// Whether a member shall vote.
+    /// Whether the member's record asks for it to be a voter. Raft's membership may not reflect that yet.
     pub fn wants_vote(&self, node: NodeId) -> bool {
         self.get(node).is_some_and(|record| record.vote && record.stay == Stay::Here)
     }
 
-    /// The member whose vote is changing; none if all voters are those that shall vote.
+    /// Finds a member whose vote is changing, which means that Raft's membership differs from its record. `None` if there is none.
     pub fn vote_change(&self) -> Option<NodeId> {
         self.records.iter().map(|record| record.node).find(|node| !self.has_its_vote(*node))
     }
@@ -177,7 +177,7 @@ impl MemberRecords {
         voters
     }
 
-    /// The member that shall take the place of `node`.
+    /// The member that is to replace `node`, if any.
     pub fn successor(&self, node: NodeId) -> Option<NodeId> {
         self.records.iter().find(|record| record.replaces == Some(node) && record.stay == Stay::Here).map(|record| record.node)
     }

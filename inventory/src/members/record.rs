@@ -11,11 +11,11 @@ use crate::{DiskId, NodeId};
 /// Addresses of a member, each `host:port`. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Addresses {
-    /// For the other nodes.
+    /// The address at which the other nodes reach the member.
     pub peer: Box<str>,
-    /// For buyers and shops.
+    /// The address at which buyers and shops reach the member.
     pub api: Box<str>,
-    /// For operators.
+    /// The address at which operators reach the member.
     pub admin: Box<str>,
 }
 

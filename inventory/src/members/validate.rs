@@ -6,12 +6,12 @@ use crate::planted::{self, Planted};
 use crate::{Level, NodeId};
 
 impl MemberRecords {
-    /// The records after a command, by the newest rules.
+    /// Returns the member records as they would be after `command`, by the rules of the newest level.
     pub fn after(&self, command: &MemberCommand) -> Result<MemberRecords, MemberRefusal> {
         self.after_at(Level::NEWEST, command)
     }
 
-    /// The records after a command, by the rules of a level.
+    /// Returns the member records as they would be after `command`, by the rules of `level`.
     pub fn after_at(&self, level: Level, command: &MemberCommand) -> Result<MemberRecords, MemberRefusal> {
         let mut next = self.clone();
         match command {
@@ -178,7 +178,7 @@ impl MemberRecords {
                     self.refuse_more_voters()?;
                 } else {
                     self.refuse_to_lose(node)?;
-                    // Otherwise the old member would leave although nobody takes its vote.
+                    // Refuse to demote a member that is replacing another: the old member would leave although nobody takes over its vote.
                     if let Some(old) = record.replaces {
                         return Err(MemberRefusal::Replaced { node: old, by: node });
                     }
@@ -211,7 +211,7 @@ impl MemberRecords {
     }
 
     fn arrive(&mut self, node: NodeId) -> Result<(), MemberRefusal> {
-        // Only a learner leaves here. The replacement of a voter is completed by the change of voters.
+        // The replaced member leaves here only if it is a learner. A replaced voter leaves when Raft's set of voters changes.
         let is_learner = |old: &NodeId| !self.wants_vote(*old);
         if let Some(old) = self.present(node)?.replaces.filter(is_learner) {
             self.leave(old);

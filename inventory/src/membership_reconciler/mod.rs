@@ -53,9 +53,9 @@ use crate::{MemberRecord, MonotonicTime, NodeId, SessionId, Standing, Stay};
 pub enum Step {
     /// Send the log to this node. It does not vote.
     AddLearner(NodeId),
-    /// Change the voters to these. Until [`Step::EndJoint`] the old ones decide too.
+    /// Change the set of voters to these nodes. This starts joint consensus: until [`Step::EndJoint`], the old voters decide too.
     SetVoters(Vec<NodeId>),
-    /// Let only the newer set of voters decide.
+    /// End joint consensus, so that only the newer set of voters decides.
     EndJoint,
     /// The learner `by` has caught up with the log and replaces the learner `old`, which leaves.
     Replace {
@@ -111,7 +111,7 @@ impl MembershipPlan {
     }
 }
 
-/// Drives membership changes. Every node has a membership reconciler, but only that of the leader does anything.
+/// Drives membership changes. Every node has a membership reconciler, but only the leader's does anything.
 #[derive(Debug)]
 pub struct MembershipReconciler {
     config: MembershipReconcilerConfig,
@@ -159,7 +159,8 @@ impl MembershipReconciler {
     fn arrive(&self, view: &View<'_>, record: &MemberRecord, plan: &mut MembershipPlan) {
         match view.records.standing(record.node) {
             Some(Standing::Joining) => plan.take(record.node, Change::Join, Step::AddLearner(record.node)),
-            // If the member's vote is changing, that change is reported instead, because it is more informative.
+            // Report catching up only if the member's vote is not changing. Otherwise `change_votes` reports that change, which is more
+            // informative.
             Some(Standing::Member) if view.records.wants_vote(record.node) == view.records.membership().votes(record.node) => {
                 // Only learners are replaced here: a new voter replaces the old member when it gets the vote. An old member that is
                 // being demoted completes that first.
@@ -191,7 +192,8 @@ impl MembershipReconciler {
             Some(_) => plan.wait(node, change, Wait::Orders),
             // While the member still votes, the change of its vote reports what it waits for.
             None if !is_leaving || membership.votes(node) => {}
-            // The leader was elected while it was losing its vote. If it dropped itself, nobody would lead until the voters noticed.
+            // The member to drop is the leader itself, which was elected while it was losing its vote. It transfers the leadership first:
+            // if it dropped itself, nobody would lead until the voters noticed.
             None if node == view.leader => self.hand_over(view, (node, change), membership.voters(), plan),
             None => plan.take(node, change, Step::Drop(node)),
         }

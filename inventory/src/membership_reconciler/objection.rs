@@ -18,7 +18,7 @@ const SPARE_VOTERS: usize = 3;
 pub enum Objection {
     /// The command breaks a rule of the member records.
     Refused(MemberRefusal),
-    /// This other change of votes is not complete.
+    /// Another change of votes, given here, is not complete yet. Only one may run at a time.
     Busy(Pending),
     /// The change would have to wait for the given reason, perhaps for ever.
     Blocked(Pending),
@@ -27,7 +27,7 @@ pub enum Objection {
         /// The member that would lose its vote.
         node: NodeId,
     },
-    /// No other member sells.
+    /// The command would stop the last member that sells.
     LastSeller {
         /// The member that would stop selling.
         node: NodeId,
@@ -69,8 +69,9 @@ impl MembershipReconciler {
         }
     }
 
-    /// Validates a command for a cluster at `level`, and returns the level that the command needs. That is [`Level::L5_REPAIRS`] only if
-    /// the older rules refuse to revert a change, and waiting would not help.
+    /// Validates a member command for a cluster at `level`, and returns the level that the command needs. That is [`Level::L5_REPAIRS`]
+    /// only if the older rules refuse to revert a change, and waiting would not help. `no_spare` allows the command to leave fewer than
+    /// three voters.
     pub fn vet(&self, view: &View<'_>, level: Level, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let (records, node) = (view.records, command.node());
         let (next, needed) = match records.after_at(level, command) {
@@ -88,10 +89,11 @@ impl MembershipReconciler {
                 return Err(Objection::NoSpare { node });
             }
             if let Some(wait) = self.blocks_loss(&View { records: &next, ..*view }, node) {
-                // A joint membership ends by itself, and a different set of voters counts afterwards. So report "busy" rather than
-                // "blocked".
+                // During joint consensus, report `Busy` rather than `Blocked`: joint consensus ends by itself, and a different set of
+                // voters counts afterwards.
                 let joint = self.pending(view).next().filter(|_| records.membership().is_joint());
-                // A demotion is also reported as a removal: it has not begun, so the advice must not be to revert it.
+                // Report `Change::Leave` even for a demotion. For `Change::Demote` the operator would be advised to revert the demotion,
+                // which has not begun.
                 return Err(joint.map_or(Objection::Blocked(Pending { node, change: Change::Leave, wait }), Objection::Busy));
             }
         }
@@ -104,7 +106,7 @@ impl MembershipReconciler {
         self.pending(view).find(|pending| pending.node == node).map_or(Objection::Refused(refusal), Objection::Busy)
     }
 
-    /// What taking the vote from `node` would wait for, if that is a wait that only an operator can end.
+    /// Checks whether taking the vote from `node` would be blocked. Returns the reason if it is one that only an operator can resolve.
     fn blocks_loss(&self, view: &View<'_>, node: NodeId) -> Option<Wait> {
         if !self.has_answered(view, node) {
             return self.has_majority(view, view.records.membership().voters()).err();

@@ -16,7 +16,8 @@ pub struct MembershipReconcilerConfig {
     pub level: u64,
     /// How long a member may finish its orders before its session is closed.
     pub drain: Millis,
-    /// Like `drain`, for a member that has already returned its units. Only requests that need no units can still be waiting there.
+    /// How long a member that has already returned its units may finish its requests before its session is closed. It applies instead of
+    /// `drain`, because only requests that need no units can still be waiting there.
     pub rest: Millis,
 }
 
@@ -36,7 +37,7 @@ pub struct Peer {
 }
 
 impl Peer {
-    /// A member that has never answered.
+    /// The values that are assumed for a member that has never responded to the leader.
     pub const UNKNOWN: Self = Self { behind: u64::MAX, silent: None, history: None, session: None, has_units: false };
 }
 

@@ -32,8 +32,8 @@ impl MembershipReconciler {
         }
     }
 
-    /// Finds the root cause of a wait for a majority. The majority may need a silent member only until that member has lost its vote or
-    /// is replaced. In that case the cause is whatever that other change waits for.
+    /// Finds the root cause if a change waits for a majority because of a silent member. That member may itself be about to lose its vote
+    /// or be replaced, after which the majority no longer needs it. The root cause is then whatever that demotion or replacement waits for.
     ///
     /// A member that is being replaced is never reported as the cause: to remove it, the operator would have to revert the replacement.
     fn cause_of(&self, view: &View<'_>, wait: Wait) -> Wait {
@@ -48,8 +48,8 @@ impl MembershipReconciler {
         }
     }
 
-    /// Ends joint consensus. A leader that is not among the new voters, which both sets may have elected, transfers the leadership
-    /// first.
+    /// Ends joint consensus. During it, an old voter may have been elected that is not among the new voters. Such a leader transfers the
+    /// leadership first.
     pub(super) fn end_joint(&self, view: &View<'_>, plan: &mut MembershipPlan) {
         let membership = view.records.membership();
         let is_changing = |node: &NodeId| !membership.voters.iter().all(|voters| voters.contains(node));
@@ -105,14 +105,15 @@ impl MembershipReconciler {
     }
 
     fn has_history(&self, view: &View<'_>, voters: &[NodeId]) -> Result<(), Wait> {
-        // Ignore the history of a member that lags far. It may get a snapshot, and learns only then which history it lacks.
+        // Ignore how much history a member reports if it lags far behind the log. It may be sent a snapshot, and learns only then which
+        // history it lacks.
         let percent = |node: NodeId| view.peer(node).history.filter(|_| self.is_near(view, node).is_ok());
         let lacking: Vec<NodeId> = voters.iter().copied().filter(|voter| percent(*voter) != Some(WHOLE)).collect();
         if is_majority(voters.len() - lacking.len(), voters) {
             return Ok(());
         }
-        // History that no responding member has counts as lost only when all silent members are being removed. So name a silent member
-        // that stays.
+        // Choose the member to name to the operator. If no responding member has all history, name a silent member that is not being
+        // removed: the cluster waits for the missing history until all silent members are being removed, and only then counts it as lost.
         let members = &view.records.membership().members;
         let has_source = members.iter().any(|member| percent(*member) == Some(WHOLE));
         let awaited = members.iter().find(|member| !has_source && !self.has_answered(view, **member) && !view.records.shall_go(**member));

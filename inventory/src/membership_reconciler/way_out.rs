@@ -48,7 +48,7 @@ impl fmt::Display for WayOut {
 }
 
 impl Pending {
-    /// What the operator can do to end the wait, if the members that it names are lost.
+    /// What the operator can do to end this change's wait, assuming that the members it waits for are lost for good.
     pub fn way_out(&self) -> WayOut {
         match (self.wait, self.change) {
             (Wait::Turn | Wait::Behind { .. } | Wait::Orders | Wait::History { percent: Some(_), .. }, _) => WayOut::Wait,
@@ -56,7 +56,7 @@ impl Pending {
             (Wait::History { node, percent: None }, _) | (Wait::Majority { node, .. }, Change::Leave | Change::Drain) => {
                 WayOut::Remove(node)
             }
-            // Revert this change first, because it would block the removal of the lost member.
+            // Advise the operator to revert this change first, because it would block the removal of the lost member.
             (Wait::Majority { .. }, Change::Join | Change::Promote | Change::Demote) => self.taken_back().unwrap_or(WayOut::Wait),
             (Wait::NextLeader, _) => WayOut::AddVoter,
         }

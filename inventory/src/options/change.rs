@@ -24,7 +24,8 @@ pub struct Former {
     pub created: Stamp,
     /// The node that admitted the order.
     pub node: NodeId,
-    /// The fields of [`OrderOption::Forgotten`], for replacing an order that the state may have forgotten.
+    /// Set if the state may have forgotten the order: the index that the node had applied before it read the order, and the status that it
+    /// read. These are the fields of [`OrderOption::Forgotten`].
     pub forgotten: Option<(LogIndex, Status)>,
 }
 

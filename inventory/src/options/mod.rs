@@ -32,7 +32,7 @@ pub trait Optional: Clone {
     fn is_in_bounds(&self) -> bool;
 }
 
-/// At most one option of each variant, in the order of the variants. The serialized layout is frozen.
+/// A list of optional fields. It has at most one option of each variant, in the order of the variants. The serialized layout is frozen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Options<T>(Vec<T>);
 

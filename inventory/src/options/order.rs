@@ -51,10 +51,10 @@ pub enum OrderOption {
     SeatPreferences(Vec<SeatPreference>),
     /// The seats of an order. A request that carries the order's content must carry its seats too.
     ///
-    /// Each event of an order with seats is followed by an annotation with this option, which replaces the earlier one. The list is
-    /// empty if a partial return has left only order lines without seats.
+    /// Each event of an order with seats is followed by an `Annotated` event with this option, which replaces the order's earlier list of
+    /// seats. The list is empty if a partial return has left only order lines without seats.
     Seats(Seats),
-    /// The seats that a partial return gave back. Appears only in the annotation of that return's event.
+    /// The seats that a partial return gave back. Appears only in the `Annotated` event that follows the event of that return.
     SeatsBack(Seats),
     /// Replaces [`Payment`](Self::Payment) in the confirm of an erased order, so that the payment id is not logged again.
     PaymentHash(Fingerprint),
@@ -64,11 +64,11 @@ pub enum OrderOption {
     /// The content of the [replaced](Self::Replaces) order, as a node has read it. It may differ in a retry, so the request's
     /// fingerprint excludes it.
     Former(Arc<Former>),
-    /// The order that has replaced this one. Appears only in the annotation of the replaced order's last event.
+    /// The order that has replaced this one. Appears only in the `Annotated` event that follows the replaced order's last event.
     ReplacedBy(OrderRef),
     /// The order takes the blocked (house) seats that it names. Allowed only in an order that is confirmed at once.
     House,
-    /// The units that a cancel, or the replacement of a confirmed order, gives up do not go back on sale.
+    /// The units that the buyer gives up by a cancel, or by the replacement of a confirmed order, do not go back on sale.
     WriteOff,
     /// In the confirm of a replaced order: the newest order in its chain of replacements, as a node has read it. If the newest order is
     /// confirmed, and the replaced order has no payment yet, the replaced order records the payment of this confirm.
@@ -95,7 +95,7 @@ pub enum Author {
     Operator(Who),
 }
 
-/// What all values of one variant of [`OrderOption`] have in common.
+/// The fixed properties of one variant of [`OrderOption`], whatever value it carries.
 struct Traits {
     /// See [`Optional::rank`].
     rank: u8,
@@ -108,7 +108,7 @@ struct Traits {
 }
 
 impl OrderOption {
-    /// The table of all options. It has no catch-all, so a new option does not compile without its row.
+    /// Returns the fixed properties of this option's variant. The match has no catch-all, so a new option does not compile without its row.
     #[inline]
     fn traits(&self) -> Traits {
         match self {
@@ -185,7 +185,8 @@ impl OrderOption {
         self.traits().is_personal
     }
 
-    /// Whether history copies this option from the request. Seats are the exception among the stored options: `apply` supplies them.
+    /// Whether history copies this option from the request. That is so for all options that history stores, except for `Seats`, which
+    /// `apply` supplies.
     pub(crate) fn is_noted(&self) -> bool {
         self.is_kept() && !matches!(self, Self::Seats(_))
     }
@@ -308,7 +309,7 @@ impl OrderOptions {
         }
     }
 
-    /// What history keeps of a request's options.
+    /// The options of a request that history copies and stores with the order.
     pub(crate) fn kept_of_request(&self) -> impl Iterator<Item = &OrderOption> + Clone {
         self.iter().filter(|option| option.is_noted())
     }

@@ -9,7 +9,7 @@ use crate::{OrderOption, OrderOptions, codec};
 const USUAL_OPTIONS: u64 = 4;
 
 impl OrderOption {
-    /// The text of a reference, of metadata or of a payment.
+    /// The option's text if it is a `Reference`, `Metadata` or `Payment`. `None` for all other options.
     #[inline]
     pub(crate) fn text(&self) -> Option<&str> {
         match self {

@@ -127,7 +127,7 @@ impl SkuOptions {
         self.iter().chain(changes.iter()).cloned().collect::<Self>().only(|option| !option.is_removal())
     }
 
-    /// Extracts the options that existed at [`Level::L1_SHOPS`], in the form that those commands use.
+    /// Extracts the options that existed at [`Level::L1_SHOPS`], in the form that the SKU commands of that level use.
     pub(crate) fn older_form(&self) -> MoreSettings {
         MoreSettings {
             max_hold_ttl: self.iter().find_map(|option| if let SkuOption::MaxHoldTtl(ttl) = option { Some(*ttl) } else { None }),

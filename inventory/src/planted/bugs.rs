@@ -1,6 +1,6 @@
 //! The list of the bugs that can be planted in this crate.
 
-/// The bugs of this crate.
+/// The deliberate bugs that a test can switch on in this crate. Each variant's comment describes the wrong behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Planted {
     /// A Desk acknowledges an order when it proposes it.
@@ -9,7 +9,7 @@ pub enum Planted {
     SkipSessionCheck,
     /// Holds end by the node's wall clock.
     ExpireByWallClock,
-    /// A snapshot leaves the keys out.
+    /// A snapshot omits the idempotency keys.
     ForgetKeysInSnapshot,
     /// A returned unit also increases the stock.
     ReturnStockTwice,
@@ -23,7 +23,7 @@ pub enum Planted {
     SoldOutWhileCutOff,
     /// Two batches are in flight, and the second is applied before the first.
     AcceptGap,
-    /// A key is forgotten at its first deadline, although a later step extended it.
+    /// An idempotency key is forgotten at its original deadline, although a later status change of its order has extended that deadline.
     EvictKeysEarly,
     /// A repeated batch is applied again if it accepted no order.
     JudgeRepeatedAgain,
@@ -31,9 +31,9 @@ pub enum Planted {
     ProofFromItsAnswer,
     /// Units stay provisional when apply refuses their request.
     KeepProvisional,
-    /// A session that is closed by its node's next one keeps its slices.
+    /// When a node's new session closes its old one, the old session's slices do not return to the pool.
     StrandSlices,
-    /// An expired hold can be confirmed until it is swept.
+    /// A hold that is past its deadline can still be confirmed, until an entry marks it as expired.
     ConfirmPastDeadline,
     /// A late confirm does not count towards its buyer's limit.
     LateConfirmUncounted,
@@ -41,19 +41,19 @@ pub enum Planted {
     SellWhatIsNotThere,
     /// A Desk admits one unit more than it has.
     AdmitBeyondSlice,
-    /// An order is judged after its `apply_before`.
+    /// An order is still processed after its deadline `apply_before`, instead of being refused as too late.
     ApplyTooLate,
     /// An order's id has the index of the entry before its own.
     IdOfTheEntryBefore,
     /// A cancelled order can be cancelled again, and returns its units again.
     CancelTwice,
-    /// A Desk responds with the index of its session instead of that of the entry that decided the request.
+    /// A Desk's response names the log index that opened its session, instead of the index of the entry that decided the request.
     AnswerIndexOfSession,
-    /// The snapshot reader puts the deadlines of keys one bucket too late.
+    /// The snapshot reader schedules the expiry of idempotency keys one time bucket too late.
     ReadDeadlinesLate,
     /// A Desk lets any number of requests wait.
     QueueWithoutBound,
-    /// Requests in the forming batch are forgotten when the session closes.
+    /// A Desk loses the requests that are queued for its next batch when its session closes, so they get no response.
     ForgetWaitersOfSession,
     /// A return adds one unit too many to the pool.
     ReturnUnitTooMany,
@@ -67,19 +67,19 @@ pub enum Planted {
     StayJoint,
     /// A direct order is accepted while buyers wait in line.
     SellPastTheLine,
-    /// A drawn line is served in the order of joining.
+    /// After a draw, a waiting line is still served in the order of joining.
     ServeByTicket,
     /// A unit that returns to a sold-out SKU is not offered to its line.
     KeepReturnedUnit,
-    /// A served place goes on waiting.
+    /// A place that was served stays in the waiting line, so it can be served again.
     ServeTwice,
     /// A place is served although its buyer left.
     ServeLeftPlace,
     /// The draw includes those who joined after it had closed.
     CountLateJoiners,
-    /// A snapshot leaves out the ranks that were set aside.
+    /// A snapshot omits which places were set aside, that is, still wait for units although their turn has come.
     ForgetAside,
-    /// A direct order takes units of a draw that nobody has joined yet.
+    /// An ordinary order, outside the waiting line, takes units that are meant for a draw that nobody has joined yet.
     SellBeforeTheDraw,
     /// The hold time of offers can be shortened after the draw has closed.
     ShortenOffers,
@@ -87,7 +87,7 @@ pub enum Planted {
     BlameTheBuyer,
     /// A place that was set aside and lowers its quantity stays in the queue of its old quantity.
     LowerInPlace,
-    /// A buyer gets any number of tickets.
+    /// A buyer gets any number of tickets in one waiting line, instead of a limited share.
     TicketsWithoutShare,
     /// The audit log omits every third command of an operator.
     ForgetActs,
@@ -103,9 +103,9 @@ pub enum Planted {
     MoveSoldGoods,
     /// Order lines in the same sale are checked one by one instead of being added up.
     JudgeLinesApart,
-    /// A partial return may name the sale.
+    /// A partial return may name the implied line of a sale, instead of only the order's own lines.
     ReturnImpliedLine,
-    /// A late confirm before the opening need not fit a presale.
+    /// A late confirm before the SKU's opening is accepted even if it exceeds the limits of the presales.
     LateConfirmPastPresale,
     /// A presale sells while the sale is stopped.
     PresaleIgnoresStop,
@@ -113,9 +113,9 @@ pub enum Planted {
     DeskForgetsSale,
     /// A place that was set aside is served once for each of its choices.
     ServeEachChoice,
-    /// A place gets the last of its choices that has room.
+    /// A place gets the last of its choices that has enough units, instead of the first.
     ServeLastChoice,
-    /// A change of goods does not wake the line of their sale.
+    /// When goods change, for example by a restock, the waiting line of their sale does not check whether it can now serve somebody.
     RestockWakesNobody,
     /// A place is called final although a held unit could serve it.
     FinalDespiteHolds,
@@ -125,23 +125,23 @@ pub enum Planted {
     SlotOnlyIfForgotten,
     /// The cancel of a forgotten order leaves no event.
     CancelWithoutEvent,
-    /// `max_hold_ttl` can fall.
+    /// The parameter `max_hold_ttl` can be lowered, although it must only rise.
     LowerLongestHold,
     /// Returned units do not reach the record of a retired SKU.
     ReturnSkipsRetired,
-    /// Only the acceptance of an erased order is masked.
+    /// Erasing an order removes personal data only from its `Accepted` event, and not from its later events.
     MaskOnlyAccepted,
-    /// An erasure begins with the newest orders.
+    /// An erasure begins with the newest orders instead of the oldest, so a retry misses what an interrupted erasure has left.
     EraseNewestFirst,
-    /// An erased place gets another receipt.
+    /// Erasing a place's buyer changes the place's receipt, which must stay as published.
     LoseReceipt,
-    /// A map leaves out the last leg of a journey.
+    /// A seat map ignores the last leg of a journey.
     SkipLastLeg,
     /// A late confirm takes its seats although another order has them.
     LateConfirmTakesSold,
     /// The snapshot reader frees the blocked seats.
     SnapshotForgetsBlocks,
-    /// A partial return frees the first seats of a line, whichever it gives back.
+    /// A partial return frees the first seats of an order line, instead of the seats that it gives back.
     ReturnOtherSeat,
     /// A partial return frees no seats.
     ReturnUnitsOnly,
@@ -151,27 +151,27 @@ pub enum Planted {
     LateConfirmWithoutSeats,
     /// The last seat of a row counts as adjacent to the first seat of the next row.
     JoinOverAisle,
-    /// The search does not care whether it leaves single seats.
+    /// The search for the best seats does not avoid leaving single free seats.
     StrandSingle,
-    /// A Desk remembers a failed search after the map has changed.
+    /// A Desk keeps using the cached result of a failed seat search after the seat map has changed.
     KeepFailedSearch,
-    /// A Desk admits orders without asking the map.
+    /// A Desk admits orders for seats without checking the seat map.
     DeskSkipsMap,
     /// A late confirm may use the presale of other buyers.
     LateConfirmInAnyPresale,
     /// An erasure drops the payment of a remembered order.
     EraseForgetsPayment,
-    /// The cancel of an erased order leaves its buyer's counts as they are.
+    /// The cancel of an erased order does not lower the count of units that its buyer has bought.
     ErasedStaysCounted,
-    /// A stock is set although it is not the one that the caller has seen.
+    /// `SetStock` is carried out although the current stock differs from `if_stock`, the stock that the caller has seen.
     IgnoreIfStock,
-    /// A SKU goes on selling although its orders have more units than the warehouse.
+    /// A SKU goes on selling although its held and confirmed units exceed the stock that the warehouse has reported.
     ShortfallStaysOpen,
     /// A refused replacement leaves the seats of the old order free.
     SeatsStayFree,
-    /// The fingerprint of a replacement covers what the node has read of the old order.
+    /// The fingerprint of a replacement includes what the node has read of the old order, which may differ in a retry.
     HashReadAt,
-    /// A replacement starts the time of its hold anew.
+    /// A replacement of a held order restarts the hold time.
     RenewHold,
     /// An exchange takes units that the line could have given to a waiting buyer.
     SwapPastLine,
@@ -179,21 +179,21 @@ pub enum Planted {
     RefundReplaced,
     /// An entry processes any number of replacements, house seat orders and write-offs.
     EventsUnbounded,
-    /// A seat that stays off sale lowers the stock of its goods, and not that of the sale with the plan.
+    /// Writing off a seat lowers the stock of the order line's goods, instead of blocking the seat in the sale that has the seat plan.
     BlockOnGoods,
     /// A repeated cancel writes its units off again.
     WriteOffTwice,
-    /// A party that sits apart gets the first free seats.
+    /// A party that accepts seats apart gets the first free seats, instead of those closest together.
     ApartFirstFree,
-    /// The state keeps nothing of a removed plan.
+    /// The state does not remember the id of a removed seat plan that a SKU has used.
     ForgetPlanId,
-    /// A cancel at any age is applied although its order was dropped.
+    /// The cancel of a forgotten order is applied although the history that contains the order was dropped.
     RecallDropped,
 }
 
 #[cfg(feature = "planted-bugs")]
 impl Planted {
-    /// All bugs of this crate. The protocol simulation must detect each one.
+    /// The bugs that the protocol simulation must detect: all of this crate, except for `RecallDropped`.
     pub const ALL: [Planted; 92] = [
         Planted::AcknowledgeBeforeCommit,
         Planted::SkipSessionCheck,

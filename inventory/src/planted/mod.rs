@@ -49,13 +49,13 @@ pub struct Plot<T>(std::sync::Mutex<Option<T>>);
 
 #[cfg(feature = "planted-bugs")]
 impl<T: Copy> Plot<T> {
-    /// No bug is planted.
+    /// Creates a holder in which no bug is planted.
     #[must_use]
     pub const fn empty() -> Self {
         Self(std::sync::Mutex::new(None))
     }
 
-    /// Plants a bug, or none.
+    /// Plants a bug. `None` removes the planted one.
     pub fn set(&self, bug: Option<T>) {
         *self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = bug;
     }
@@ -117,7 +117,8 @@ mod switch {
         bug.is_some_and(|bug| EVERYWHERE.set(bug).is_ok())
     }
 
-    /// Sets the wall clock of the node whose state this thread works on next.
+    /// Sets the wall clock that the bug `ExpireByWallClock` reads on this thread. Pass the time of the node whose state the thread works on
+    /// next.
     pub fn set_wall(wall: Stamp) {
         WALL.set(wall);
     }

@@ -12,7 +12,8 @@
 use crate::reconcile::{Reconciler, SkuStock};
 use crate::{Grant, Mode, MonotonicTime, NodeId, SessionId, SkuId};
 
-/// Pre-allocation skips amounts smaller than the available units divided by this number.
+/// The leader grants units in advance, without a refill request, only if the pool can spare at least the SKU's available units divided by
+/// this number.
 const LEAST_PART: u64 = 64;
 
 /// A node that may be granted slices.
@@ -35,7 +36,7 @@ pub(super) struct RefillRequest {
     pub(super) until: MonotonicTime,
 }
 
-/// The mode changes, grants and collections that the leader has decided on in one round.
+/// The mode changes, grants and requests to return units that the leader has decided on in one call of `Reconciler::wake`.
 #[derive(Debug, Default)]
 pub(super) struct Allocation {
     pub(super) modes: Vec<(SkuId, Mode)>,
@@ -44,7 +45,7 @@ pub(super) struct Allocation {
 }
 
 impl Reconciler {
-    /// Plans grants and collections of one SKU. A pooled SKU has none.
+    /// Decides which nodes are granted units of one SKU, and which are asked to return some. Does neither for a pooled SKU.
     pub(super) fn allocate(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) {
         if stock.mode == Mode::Pooled {
             self.asks.retain(|(sku, _), _| *sku != stock.sku);
@@ -72,7 +73,8 @@ impl Reconciler {
         let asked = |ready: &Ready| self.asks.get(&(stock.sku, ready.node)).map(|ask| (*ready, *ask));
         let mut asks: Vec<_> = self.ready.iter().filter_map(asked).collect();
         asks.sort_by_key(|(ready, ask)| (ask.needed == 0, ask.since, ready.node));
-        // Nodes that asked earlier, and so keep their units. If two nodes took units from each other, neither would ever have enough.
+        // `keeping` lists the nodes that asked earlier for waiting buyers. No units are collected from them for later nodes: if two nodes
+        // took units from each other, neither would ever have enough.
         let mut keeping = Vec::new();
         for (ready, ask) in asks {
             // This cap shrinks with the pool, so that the last units do not all go to one node.
@@ -106,7 +108,8 @@ impl Reconciler {
         left
     }
 
-    /// Grants what the pool has above its buffer to nodes with less than their share, by weight.
+    /// Grants units in advance, by weight, to nodes that have less than their share. A part of the available units (`buffer_per_mille`)
+    /// stays in the pool. `left` is what the pool has after the refills.
     fn pre_allocate(&self, stock: &SkuStock, left: u64, allocation: &mut Allocation) {
         let available = stock.available();
         let buffer = per_mille(available, self.config.buffer_per_mille);
@@ -131,8 +134,8 @@ impl Reconciler {
     /// late. If two empty nodes appear at once, or one appears during a return, they may get less than their share until they ask for
     /// more.
     ///
-    /// After a change of weights, this also serves every node whose shortfall is large enough for pre-allocation. Otherwise unequal
-    /// slices are left alone: slices differ in every sale, and buyers would have to wait for the units in transit.
+    /// After a change of weights, this also collects for every node that lacks enough of its share to qualify for `pre_allocate`. Otherwise
+    /// unequal slices are left alone: slices differ in every sale, and buyers would have to wait for the units in transit.
     fn even_out(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) {
         let weights: u64 = self.ready.iter().map(|ready| ready.weight).sum();
         let buffer = per_mille(stock.available(), self.config.buffer_per_mille);
@@ -154,7 +157,8 @@ impl Reconciler {
         }
     }
 
-    /// Asks nodes other than `but` for `missing` units, starting with those that can spare most. Each node keeps `keep` units.
+    /// Asks nodes other than `but` to return `missing` units in all, starting with those that can spare most. `keep` gives the number of
+    /// units that each node may keep.
     fn collect(
         &mut self,
         now: MonotonicTime,
@@ -179,8 +183,9 @@ impl Reconciler {
         }
     }
 
-    /// The units that nodes other than `but` can still return. Nodes in `keeping`, and nodes without a recent report, count as zero. A
-    /// node that was already asked counts with its whole slice, because those units are in transit.
+    /// The units that the leader can still collect from nodes other than `but`. Nodes in `keeping`, which keep their units for their own
+    /// waiting buyers, count as zero. So do nodes without a recent report. A node that was already asked counts with its whole slice,
+    /// because those units are in transit.
     fn within_reach(&self, now: MonotonicTime, stock: &SkuStock, but: NodeId, keeping: &[NodeId]) -> u64 {
         let is_heard = |node| self.reports.get(&node).is_some_and(|last| now < last.at.after(self.config.silent_after));
         let is_asked = |node| self.collected.contains_key(&(stock.sku, node));

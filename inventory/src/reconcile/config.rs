@@ -10,7 +10,7 @@ pub struct ReconcileConfig {
     /// Each node's share of the stock, like its weight in the load balancer. The default is 1. From
     /// [`Level::L2_MEMBERS`](crate::Level::L2_MEMBERS) on, the weight is in the member record.
     pub weights: BTreeMap<NodeId, u32>,
-    /// Per mille of a SKU's available units that pre-allocation keeps in the pool.
+    /// The part of a SKU's available units, in thousandths, that stays in the pool when the leader grants units in advance.
     pub buffer_per_mille: u32,
     /// The leader closes a node's session if the node has not reported applying the entries that were committed this long ago.
     pub reclaim_after: Millis,

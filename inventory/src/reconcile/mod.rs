@@ -74,29 +74,29 @@ pub enum Action {
     },
 }
 
-/// Identifies a negative adjustment that waits for returned units.
+/// Identifies an adjustment that removes stock, while it waits for nodes to return enough units to the pool.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AdjustmentWait(u64);
 
-/// Decides how stock is distributed among the nodes. Every node has a reconciler, but only that of the leader does anything.
+/// Decides how stock is distributed among the nodes. Every node has a reconciler, but only the leader's does anything.
 #[derive(Debug)]
 pub struct Reconciler {
     config: ReconcileConfig,
     leading: bool,
     reports: BTreeMap<NodeId, Reported>,
-    /// Nodes that could receive slices at the last call.
+    /// The nodes that could receive slices at the last call of `wake`.
     ready: Vec<Ready>,
     /// SKUs whose distribution must be recomputed.
     dirty: BTreeSet<SkuId>,
     /// SKUs whose slices have not yet been rebalanced after a change of weights.
     reweighted: BTreeSet<SkuId>,
-    /// The SKU at which the next call starts, so that busy SKUs with low ids do not starve those with high ids.
+    /// The SKU at which the next call of `wake` starts, so that busy SKUs with low ids do not starve those with high ids.
     cursor: SkuId,
     asks: BTreeMap<(SkuId, NodeId), RefillRequest>,
     /// For each waiting negative adjustment, the units that the pool needs for it.
     adjustments: BTreeMap<(SkuId, AdjustmentWait), u64>,
-    /// The last id given to a waiting adjustment. It is not reset at elections, so that ending a wait of an earlier term cannot end a
-    /// later one.
+    /// The last id given to a waiting adjustment. It is not reset at elections. Otherwise an id from an earlier term could be reused, and
+    /// its holder could end the wait of another adjustment.
     last_wait: AdjustmentWait,
     /// When units of a SKU were last collected from a node.
     collected: BTreeMap<(SkuId, NodeId), MonotonicTime>,
@@ -176,7 +176,7 @@ impl Reconciler {
         self.last_wait
     }
 
-    /// Ends one adjustment's wait.
+    /// Ends a wait that `adjustment_waits` has registered, so that the reconciler no longer collects units for that adjustment.
     pub fn adjustment_done(&mut self, sku: SkuId, wait: AdjustmentWait) {
         self.adjustments.remove(&(sku, wait));
         self.dirty.insert(sku);
@@ -261,11 +261,13 @@ impl Reconciler {
     fn forget_old(&mut self, now: MonotonicTime) {
         let again_after = self.config.again_after;
         self.collected.retain(|_, at| now < at.after(again_after));
-        // Include the SKUs of expired refill requests: other nodes may have been waiting for those requests to end.
+        // Mark the SKUs for recomputation before expired refill requests are removed: other nodes may have been waiting for those requests
+        // to end.
         self.dirty.extend(self.asks.keys().map(|(sku, _)| *sku));
         self.asks.retain(|_, ask| now < ask.until);
         self.dirty.extend(self.adjustments.keys().map(|(sku, _)| *sku));
-        // A request to return units may have been lost, or a node may have returned fewer. In a quiet sale nothing else would ask again.
+        // Recompute the SKUs that are not yet rebalanced after a change of weights. A request to return units may have been lost, or a node
+        // may have returned fewer, and in a quiet sale nothing else would ask again.
         self.dirty.extend(&self.reweighted);
     }
 }

@@ -11,7 +11,7 @@ use crate::{Command, LogIndex, Millis, MonotonicTime, SessionId};
 /// Number of samples of the committed index within `reclaim_after`.
 const SAMPLES: u64 = 20;
 
-/// Samples of the committed index, back to `reclaim_after` ago.
+/// The data for finding nodes that do not keep up. It has samples of the committed index, which reach `reclaim_after` into the past.
 #[derive(Debug, Default)]
 pub(super) struct Horizon {
     samples: VecDeque<(MonotonicTime, LogIndex)>,

@@ -11,17 +11,17 @@ pub trait Stock {
     fn weight(&self, node: NodeId) -> Option<u32>;
     /// The open sessions, at most one per node.
     fn open_sessions(&self) -> Vec<(NodeId, SessionId)>;
-    /// The number of SKUs. Their ids are `0..sku_count`; removed ones are missing.
+    /// The number of SKU ids that were ever assigned. The ids are `0..sku_count`, and some of them may belong to removed SKUs.
     fn sku_count(&self) -> u32;
     /// The pool and slices of one SKU; `None` if there is no such SKU.
     fn sku_stock(&self, sku: SkuId) -> Option<SkuStock>;
     /// The earliest stamp at which an entry would expire a hold, or draw or serve a waiting line.
     fn next_deadline(&self) -> Option<Stamp>;
-    /// First stamp at which an entry would forget a key, an order or an adjustment.
+    /// The earliest stamp at which an entry would remove an idempotency key, an order or an adjustment from the state.
     fn next_forgetting(&self) -> Option<Stamp>;
-    /// A SKU becomes pooled below this many units per seller.
+    /// A SKU becomes pooled when it has fewer than this many available units for each member that may sell.
     fn pooled_below_per_node(&self) -> u64;
-    /// A SKU becomes sliced at this many units per seller.
+    /// A SKU becomes sliced when it has at least this many available units for each member that may sell.
     fn sliced_above_per_node(&self) -> u64;
 }
 

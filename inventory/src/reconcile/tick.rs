@@ -14,7 +14,8 @@ impl Reconciler {
         let config = &self.config;
         let pause = match stock.next_deadline() {
             Some(deadline) if deadline <= stamp => config.tick_at_least,
-            // One entry forgets only a bounded number of records, and all keys of a sale expire together, so tick often.
+            // Records are due to be forgotten, so tick often: one entry forgets only a bounded number of them, and all idempotency keys of
+            // a sale expire together.
             _ if stock.next_forgetting().is_some_and(|due| due <= stamp) => config.tick_at_least,
             Some(_) => config.tick_while_held,
             None => config.tick_idle,

@@ -15,5 +15,5 @@ pub const MAX_PRESALES: usize = 8;
 /// Longest name of a presale, in bytes.
 pub const MAX_PRESALE_NAME_BYTES: usize = 64;
 
-/// Most goods that one place names.
+/// Maximum number of goods that a buyer may list as choices when joining the waiting line of a sale.
 pub const MAX_CHOICES: usize = 4;

@@ -29,7 +29,7 @@ pub enum SaleRefusal {
         /// The maximum number of SKUs, which is lower while the sale has a waiting line.
         most: u16,
     },
-    /// A sale would get a hold time or `late_confirm`.
+    /// The command would set a hold time or `late_confirm` on a sale. Only goods have these settings.
     #[error("hold times and late_confirm belong to the goods of a sale")]
     HoldOfSale,
     /// Goods would become a sale.
@@ -41,13 +41,13 @@ pub enum SaleRefusal {
         /// Number of SKUs under the sale, at any depth.
         skus: u16,
     },
-    /// Goods would enter a sale while their own line runs.
+    /// The command would move goods into a sale while they have a running waiting line of their own.
     #[error("goods with a line of their own cannot enter a sale")]
     HasLine,
     /// A SKU would leave a sale, or be removed, while that sale's line runs.
     #[error("no SKU leaves a sale while its line runs")]
     LineRuns,
-    /// A SKU in a sale would get a line.
+    /// The command would give a waiting line to a SKU that is in a sale. Only the top sale can have one.
     #[error("only the top sale can have a line")]
     LineInSale,
     /// A SKU in a sale would have a presale.

@@ -8,7 +8,7 @@ use crate::{NameError, check_sku_text};
 /// A text that pages show with a seat plan. The serialized layout is frozen: append variants, but never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Label {
-    /// The stage. Without a text, pages use their own word.
+    /// The stage of a venue. If `text` is `None`, pages show their own word for "stage".
     Stage {
         /// The text to show on the stage.
         text: Option<Box<str>>,

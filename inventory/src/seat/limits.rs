@@ -19,8 +19,8 @@ pub const MAX_LEGS: usize = 64;
 /// one page of the order log.
 pub const MAX_PLAN_SEATS: usize = 65_536;
 
-/// Maximum number of 64-bit words for the seats of a plan. No row crosses a word boundary, but any two consecutive words hold more than
-/// 64 seats.
+/// Maximum number of 64-bit words that the seats of a plan take, at one bit for each seat. Words can be partly empty, because no row
+/// crosses a word boundary. But any two consecutive words hold more than 64 seats, so `MAX_PLAN_SEATS` seats fit.
 pub const MAX_PLAN_WORDS: usize = 2_048;
 
 /// Maximum number of 64-bit words in a seat map, which has its plan's words once for each leg.
@@ -41,9 +41,9 @@ pub const DEFAULT_MAPS_BYTES: u64 = 256 << 20;
 /// Most seats that one command blocks or unblocks.
 pub const MAX_BLOCK_SEATS: usize = 1_000;
 
-/// If an order accepts seats that are not side by side, it gets the closest ones among this many free seats. That search is charged as
-/// this many additional words.
+/// If an order accepts seats that are not side by side, it gets the seats closest together among the first this many free seats. That
+/// search counts as this many additional words towards the entry's limit `MAX_SCAN_WORDS`.
 pub const APART_SEATS: usize = 1_024;
 
-/// Maximum number of seat map words that one entry scans. Each search for an order's seats is charged as its whole map.
+/// Maximum number of 64-bit words of seat maps that one entry scans. Each search for an order's seats counts with all words of its map.
 pub const MAX_SCAN_WORDS: usize = 1 << 19;

@@ -57,7 +57,7 @@ pub struct Journey {
 }
 
 impl Journey {
-    /// The only journey of a hall.
+    /// The journey that is used for every seat in a hall. A hall is treated as a train with a single leg.
     pub const HALL: Self = Self { from: 0, to: 1 };
 
     /// The numbers of the legs that the journey covers.

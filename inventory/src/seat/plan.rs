@@ -15,7 +15,7 @@ use super::{Label, MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_B
 use crate::planted::{self, Planted};
 use crate::{Command, NameError, OperatorCommand, codec};
 
-/// A run of seats that count as side by side. The serialized layout is frozen: never add a field.
+/// A row of a seat plan: consecutive seats that count as side by side. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
     /// The row's name. Several rows may share a name, such as the two sides of an aisle.
@@ -42,7 +42,7 @@ pub struct Plan {
 /// Describes which seats the bits of one 64-bit word of a seat map represent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Word {
-    /// The seat of the lowest bit.
+    /// The number of the seat that the word's lowest bit represents.
     pub(crate) first: u32,
     /// A mask of the bits that represent seats. They are always the lowest bits.
     pub(crate) seats: u64,
@@ -106,7 +106,8 @@ impl Plan {
         Self::labelled(rows.into(), Arc::new([]))
     }
 
-    /// Like [`new`](Self::new). Labels need [`Level::L11_CHANGES`](crate::Level::L11_CHANGES).
+    /// Like [`new`](Self::new), for a plan with labels: texts that pages show with it. Labels need
+    /// [`Level::L11_CHANGES`](crate::Level::L11_CHANGES).
     pub fn labelled(rows: Arc<[Row]>, labels: Arc<[Label]>) -> Result<Self, PlanError> {
         let of_all = |fault| PlanError { row: None, seat: None, label: None, fault };
         if rows.is_empty() {
@@ -176,7 +177,7 @@ impl Plan {
         alike.map(|(_, seat)| *seat).find(|seat| self.name(*seat).as_deref() == Some(name))
     }
 
-    /// The row of a seat and its place in that row, both from 0.
+    /// The index of a seat's row, and the seat's position in that row, both from 0.
     pub fn row_of(&self, seat: Seat) -> Option<(usize, usize)> {
         let row = self.firsts.partition_point(|first| *first <= seat.0) - 1;
         (row < self.rows.len()).then(|| (row, (seat.0 - self.firsts[row]) as usize))
@@ -203,7 +204,7 @@ impl Plan {
         &self.words
     }
 
-    /// The word of a seat, and a mask with its bit.
+    /// Locates a seat in a seat map: returns the index of its 64-bit word, and a mask with its bit in that word.
     pub(crate) fn bit(&self, seat: Seat) -> Option<(usize, u64)> {
         let word = self.words.partition_point(|word| word.first <= seat.0) - 1;
         (seat.0 < self.seat_count()).then(|| (word, 1 << (seat.0 - self.words[word].first)))

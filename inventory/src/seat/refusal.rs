@@ -14,7 +14,7 @@ pub enum SeatRefusal {
     /// Enough seats are free, but not side by side.
     #[error("at most {most} free seats are side by side")]
     NotTogether {
-        /// The longest run of free seats.
+        /// The largest number of free seats that are side by side.
         most: u32,
     },
     /// The request asks for seats, but neither the SKU nor a sale above it has a seat plan.
@@ -35,7 +35,8 @@ pub enum SeatRefusal {
     /// The order asks for more than [`MAX_PARTY`] seats of one seat map.
     #[error("an order gets at most {MAX_PARTY} seats of one plan")]
     PartyTooLarge,
-    /// Order lines that share a seat map ask for different things, or one line both names seats and says `apart`.
+    /// Order lines that share a seat map differ in their journey or in how they choose seats. Or one order line both names its seats and
+    /// sets `apart`, which accepts seats that are not side by side.
     #[error("lines that share seats need the same journey, and must all name their seats, all say apart, or all do neither")]
     PartyDiffers,
     /// A return names a seat that this line of the order does not have.
@@ -77,7 +78,7 @@ pub enum MapRefusal {
     /// The plan has not been added.
     #[error("there is no such plan")]
     UnknownPlan,
-    /// A change names another plan or other stops.
+    /// The command would change the SKU's seat plan or stops, which are fixed when the SKU is created.
     #[error("plan and stops are fixed when a SKU is created")]
     Fixed,
     /// A SKU with a plan is given a stock, or its stock is adjusted.
@@ -86,10 +87,10 @@ pub enum MapRefusal {
     /// Stops are given without a plan.
     #[error("stops need a plan")]
     StopsWithoutPlan,
-    /// A SKU with a plan would lie under a sale with one.
+    /// A SKU with a seat plan would be in a sale that also has a seat plan.
     #[error("a sale above it has a plan already")]
     TwoMaps,
-    /// The map would exceed [`MAX_MAP_WORDS`], or sell more tickets than `max_stock`.
+    /// The seat map would exceed [`MAX_MAP_WORDS`], or its seats times its legs would exceed the parameter `max_stock`.
     #[error("seats times legs are too many: a map has {MAX_MAP_WORDS} words of up to 64 seats, and must not exceed max_stock")]
     TooLarge,
     /// All maps together would exceed [`MoreParams::max_maps_bytes`](crate::MoreParams::max_maps_bytes).

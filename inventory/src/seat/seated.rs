@@ -44,7 +44,7 @@ pub struct Seated {
     pub seats: SeatList,
 }
 
-/// The seats of the order that `events[at]` accepts or changes. They are read from the annotation that follows that event.
+/// The seats of the order that `events[at]` accepts or changes. They are read from the `Annotated` event that follows it.
 pub fn seats_behind(events: &[Event], at: usize) -> Option<&Seats> {
     let EventKind::Annotated { options, .. } = &events.get(at.checked_add(1)?)?.kind else { return None };
     options.iter().find_map(|option| if let OrderOption::Seats(seats) = option { Some(seats) } else { None })

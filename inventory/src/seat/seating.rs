@@ -36,7 +36,7 @@ pub enum SeatPreferenceError {
     /// The journey does not end after it begins.
     #[error("a journey must end at a later stop than it begins")]
     Backwards,
-    /// An order line both names its seats and says `apart`, which would have no effect.
+    /// An order line both names its seats and sets `apart` (accept seats that are not side by side), which would have no effect.
     #[error("a line that names its seats cannot also say apart")]
     ApartWithSeats,
 }

@@ -15,15 +15,15 @@ pub struct Erasure {
     pub places: Vec<PlaceRef>,
 }
 
-/// An erasure after which the orders still follow the same rules as before. [`Inventory::erasing`](crate::Inventory::erasing) creates
-/// it. The serialized layout is frozen: never add a field.
+/// The command that erases a buyer without making the state forget the orders, so that they follow the same rules as before.
+/// [`Inventory::erasing`](crate::Inventory::erasing) creates it. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BuyerErasure {
     /// The orders and places from which the buyer is erased.
     pub erasure: Erasure,
     /// Hash of the buyer's name, so that a later cancel of these orders can lower the buyer's unit counts.
     pub buyer: BuyerHash,
-    /// A replacement fingerprint for each order that the state remembers.
+    /// For each order that the state remembers, the new fingerprint of its content, which no longer covers the buyer's name.
     pub contents: Vec<MaskedContent>,
 }
 

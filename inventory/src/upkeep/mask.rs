@@ -39,8 +39,8 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
     }
 }
 
-/// Removes the buyer and the idempotency key from an erased order, and from any order its link to an erased one. Returns true if the
-/// order changed.
+/// Removes the buyer and the idempotency key from an erased order. Also clears `previous` in any order, erased or not, if it points to an
+/// erased order. Returns true if the order changed.
 pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
     if !needs_mask(order, erased) {
         return false;

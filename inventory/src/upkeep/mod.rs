@@ -67,7 +67,7 @@ pub enum UpkeepRefusal {
     /// More than [`MoreParams::max_erased_orders`] would be erased.
     #[error("the cluster has no room for more erased orders")]
     TooManyErased,
-    /// The command is too long, or names an entry that is still to come.
+    /// The command is too long, or names a log index that does not exist yet.
     #[error("the command is too long, or names an entry that does not exist yet")]
     OutOfBounds,
     /// The rows are not a valid seat plan. [`Plan::new`](crate::Plan::new) gives the reason.
@@ -76,7 +76,7 @@ pub enum UpkeepRefusal {
     /// All plans together would exceed [`MoreParams::max_plans_bytes`].
     #[error("the cluster has no room for another plan")]
     PlansFull,
-    /// Units of an order were returned after the node had read it.
+    /// An erasure is outdated: units of one of the buyer's orders were returned after the node had read that order.
     #[error("an order of the buyer has changed meanwhile")]
     OrderChanged,
     /// The seat plan to remove does not exist.

@@ -12,7 +12,7 @@ use crate::{DEFAULT_MAPS_BYTES, DEFAULT_PLANS_BYTES};
 /// is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoreParams {
-    /// Most bytes of all plans together: their written bytes, and [`SEAT_BYTES`](crate::SEAT_BYTES) for each seat.
+    /// Maximum size of all seat plans together, counting their encoded bytes plus [`SEAT_BYTES`](crate::SEAT_BYTES) for each seat.
     pub max_plans_bytes: u64,
     /// Maximum size of all seat maps together, counting eight bytes for each word of free or blocked bits.
     pub max_maps_bytes: u64,

@@ -8,7 +8,7 @@ use holdfast_inventory::*;
 
 const BEGIN: u64 = 1_000_000;
 const NODE: NodeId = NodeId(1);
-/// Another member.
+/// The cluster's second member, which has no Desk in these tests.
 const OTHER: NodeId = NodeId(2);
 
 pub struct Bench {
@@ -19,13 +19,13 @@ pub struct Bench {
     lines: Vec<String>,
 }
 
-/// A SKU is sliced from 8 units on.
+/// Parameters with low thresholds: with the two members of these tests, a SKU is sliced from 8 units on.
 pub fn params() -> Params {
     Params { pooled_below_per_node: 2, sliced_above_per_node: 4, ..Params::default() }
 }
 
 impl Bench {
-    /// A SKU with this stock, sliced from 8 units on; no leader known yet.
+    /// Creates a Desk that knows no leader yet, and a state with one SKU of this stock. The SKU is sliced if it has 8 units or more.
     pub fn new(stock: u64) -> Self {
         Self::with(stock, DeskConfig::new(NODE, Incarnation(1)))
     }
@@ -50,7 +50,7 @@ impl Bench {
         bench
     }
 
-    /// With a leader, a session, a proof, and a slice of `slice` units.
+    /// Creates a Desk that is ready to sell: it has a leader, a session, a fresh read index, and a slice of `slice` units.
     pub fn ready(stock: u64, slice: u64) -> Self {
         let mut bench = Self::new(stock);
         bench.become_ready(slice);
@@ -103,7 +103,7 @@ impl Bench {
         self.inventory.apply(index, &Entry::Command(stamp, command))
     }
 
-    /// Commits the `at`-th proposal; may be repeated.
+    /// Commits the Desk's proposal number `at`, counted from 0. A test may commit the same proposal again, to simulate a resend.
     pub fn commit_proposal(&mut self, at: usize) {
         let bytes = self.proposed[at].clone();
         self.commit(&codec::decode_borrowed(&bytes).unwrap());
@@ -131,7 +131,7 @@ impl Bench {
         }
     }
 
-    /// Admits an order. Waiter and key have the same name.
+    /// Admits an order. `key` serves both as its idempotency key and as the name of its caller in the transcript.
     pub fn ask(&mut self, key: &'static str, units: u32) {
         self.ask_as(key, key, units);
     }
@@ -159,7 +159,7 @@ impl Bench {
         self.write_down();
     }
 
-    /// Answers a probe that was sent at this moment.
+    /// Gives the Desk a fresh read index, as the response to a read index request that was sent just now.
     pub fn prove(&mut self) {
         let index = self.inventory.last_index();
         self.desk.fresh(self.now, self.now, index, &NodeRecords::new(&self.inventory, NODE));

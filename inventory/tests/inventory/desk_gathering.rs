@@ -1,4 +1,4 @@
-//! One Desk whose buyers ask again when they have their answers.
+//! Tests how a Desk forms batches when each buyer sends a new request as soon as it gets a response.
 
 use crate::bench::Bench;
 

@@ -1,4 +1,4 @@
-//! What a Desk does with joins, and with orders while others wait.
+//! Tests how a Desk handles requests to join a waiting line, and ordinary orders while buyers wait in that line.
 
 use holdfast_inventory::*;
 
@@ -6,7 +6,7 @@ use crate::bench::Bench;
 
 const SKU: SkuId = SkuId(0);
 
-/// A line whose draw is far away.
+/// Creates a ready Desk whose SKU has a waiting line with a draw in the far future, so that no place is served.
 fn lined() -> Bench {
     let mut bench = Bench::ready(100, 50);
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();

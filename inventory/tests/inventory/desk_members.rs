@@ -1,4 +1,4 @@
-//! The Desk of a node whose operators do not want it to sell.
+//! Tests that a Desk stops selling when an operator drains its node, and sells again when the node is resumed.
 
 // A test fails by panicking; helpers outside of test functions are no exception.
 

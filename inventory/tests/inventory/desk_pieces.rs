@@ -1,10 +1,10 @@
-//! A batch that is answered in pieces.
+//! Tests that a Desk responds to the requests of an applied batch in chunks, over several calls.
 
 use holdfast_inventory::{Command, DeskConfig, Incarnation, NodeId};
 
 use crate::bench::Bench;
 
-/// Has answered `b` and `c` of a batch that also holds `d`, `e` and `f`.
+/// Creates a Desk in the middle of responding to a batch: it has answered the orders `b` and `c`, but not yet `d`, `e` and `f`.
 fn half_answered() -> Bench {
     let mut bench = Bench::with(100, DeskConfig { settle_at_once: 2, ..DeskConfig::new(NodeId(1), Incarnation(1)) });
     bench.become_ready(50);
@@ -49,7 +49,7 @@ fn a_drain_returns_the_slice_after_the_last_piece() {
     bench.settle_more();
     assert_eq!((bench.proposed.len(), bench.desk.is_drained()), (2, false));
     bench.settle_more();
-    // The return gathers like any batch.
+    // The batch that returns the slice waits up to 2 ms for more requests, like any other batch.
     bench.pass(2);
     bench.commit_proposal(2);
     assert!(bench.desk.is_drained());

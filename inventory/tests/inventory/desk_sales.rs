@@ -8,7 +8,8 @@ use crate::world::order;
 const SIZES: [SkuId; 2] = [SkuId(0), SkuId(2)];
 const SALE: SkuId = SkuId(1);
 
-/// Two sizes of 100 units in a sale. With `up_to` it opens in an hour, and a presale runs.
+/// Creates a ready Desk and a sale of `capacity` units, with two sizes of 100 units each. If `up_to` is given, the sale opens in an hour,
+/// and a presale with that unit limit is running.
 fn sale(capacity: u64, up_to: Option<u64>) -> Bench {
     let mut bench = Bench::ready(100, 50);
     let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
@@ -31,7 +32,7 @@ fn put(version: u64, sale: Option<SkuId>) -> Command<'static> {
     )
 }
 
-/// The buyer is the first word of the key.
+/// Admits an order for one unit. The first word of the idempotency key `key` is used as the buyer's name.
 fn buy(bench: &mut Bench, key: &'static str, sku: SkuId, presale: Option<&str>) {
     let request = Request::Order(order(key.split(' ').next().unwrap(), key, &[(sku, 1)]));
     let request = request.with(presale.map(|name| OrderOption::Presale(name.into())).into_iter().collect());

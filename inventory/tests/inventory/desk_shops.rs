@@ -14,7 +14,7 @@ fn raised(slice: u64) -> Bench {
     bench
 }
 
-/// Cancels a part of the order that this bench accepted at `order`, of which `had` units are left.
+/// Builds a request that cancels `returned` units of `order`, which still has `had` units.
 fn cancel(bench: &Bench, order: OrderRef, had: u32, returned: u32) -> BuyerRequest {
     let lines = |units| [Line { sku: SKU, units }].into_iter().collect::<Lines>();
     let content = Content { buyer: "ann".into(), lines: lines(had), created: bench.stamp(), node: NodeId(1) };

@@ -1,4 +1,4 @@
-//! What a raised level changes, and what it leaves as it was.
+//! Tests what raising the cluster level changes, and what it leaves as it was.
 
 use holdfast_inventory::*;
 
@@ -25,7 +25,7 @@ fn confirmed(buyer: &str, lines: &[(SkuId, u32)]) -> Request<'static> {
     Request::Order(OrderRequest { confirm: true, ..order(buyer, &format!("key of {buyer}"), lines) })
 }
 
-/// Ticks through all shards of buyers, once a minute.
+/// Lets `minutes` pass. Each minute has 16 ticks, so that the state's cleanup visits every shard of its table of buyers.
 fn wait(world: &mut World, minutes: u64) {
     for _ in 0..minutes {
         world.clock += MINUTE;
@@ -70,7 +70,8 @@ fn a_snapshot_says_its_level_and_older_builds_refuse_it_by_its_version() {
     let back = read(&written).expect("own bytes");
     assert_eq!((back.level(), back.digest()), (Level::L1_SHOPS, world.state.digest()));
     assert_eq!(bytes(&back), written);
-    // Both go on alike: the next digest of the whole state covers what was read.
+    // The original and the restored state must stay equal. Apply enough ticks for the digest to include the whole state once more, so that
+    // it covers everything that was read from the snapshot.
     let (mut one, mut two) = (world.state.clone(), back);
     for index in (one.last_index().0 + 1..).take(2_000) {
         let tick = Entry::Command(Stamp(world.clock + index * 100), Command::Tick);
@@ -92,7 +93,7 @@ fn a_level_never_falls_and_one_that_this_build_does_not_know_is_not_read() {
     assert_eq!(refused.to_string(), "the cluster uses level 13, and this build knows levels up to 12: start a newer build");
 }
 
-/// A cluster with records of every kind that lasts for a time, whose clock began at `began`.
+/// Creates a cluster whose clock starts at `began`, and that has a record of every kind that expires or is forgotten after some time.
 fn busy(level: Level, began: u64) -> World {
     let mut world = World::new(Params { cancel_window: Millis(15 * MINUTE), default_hold_ttl: Millis(14 * MINUTE), ..params() });
     world.clock = began;

@@ -1,4 +1,4 @@
-//! The members of a raised level: admission, refusals, and the session of a dropped member.
+//! Tests the member records: admission, refusals, and what happens to the session of a member that is dropped.
 
 use holdfast_inventory::*;
 
@@ -19,7 +19,7 @@ fn admission(node: NodeId) -> Admission {
     Admission { node, disk: DiskId(u128::from(node.0) * 10), addresses: addresses("new"), weight: 2, vote: false, replaces: None }
 }
 
-/// Nodes 1 and 2 with sessions, and node 3, all of them voters.
+/// Creates a cluster at the level that has member records. Nodes 1, 2 and 3 are voters, and nodes 1 and 2 have sessions.
 fn raised() -> World {
     let mut world = World::new(Params { pooled_below_per_node: 10, sliced_above_per_node: 20, ..Params::default() });
     world.entry(&Entry::Members(vec![NodeId(1), NodeId(2), NodeId(3)].into()));

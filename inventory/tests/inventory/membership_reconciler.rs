@@ -8,18 +8,18 @@ use proptest::prelude::*;
 
 const CONFIG: MembershipReconcilerConfig =
     MembershipReconcilerConfig { lease: Millis(500), near: 1_000, level: 100, drain: Millis(5_000), rest: Millis(2_000) };
-/// More than any sequence of changes needs.
+/// After more steps than this, the membership reconciler is assumed to loop. No sequence of changes needs so many.
 const MOST_STEPS: usize = 200;
 
 const HEALTHY: Peer = Peer { behind: 0, silent: Some(Millis(0)), history: Some(100), session: None, has_units: false };
 
-/// A cluster whose leader dies at any step.
+/// A simulated cluster with a membership reconciler. A test can change its leader at any step.
 struct Cluster {
     state: Inventory,
     membership_reconciler: MembershipReconciler,
     leader: NodeId,
     now: MonotonicTime,
-    /// Members that are not as they should be.
+    /// What the leader sees of the members that are not healthy, such as silent or lagging ones.
     troubled: BTreeMap<NodeId, Peer>,
 }
 
@@ -117,7 +117,7 @@ impl Cluster {
         self.entry(&Entry::Membership(next));
     }
 
-    /// A new leader has seen nothing yet.
+    /// Makes `node` the leader, with a new membership reconciler that remembers nothing.
     fn lead(&mut self, node: NodeId) {
         self.leader = node;
         self.membership_reconciler = MembershipReconciler::new(CONFIG);
@@ -194,7 +194,7 @@ fn run(cluster: &mut Cluster, act: MemberAction) {
         }
         MemberAction::Trouble { node, peer } => drop(cluster.troubled.insert(NodeId(node), peer)),
         MemberAction::Elect { at } => {
-            // Of a joint membership any voter may lead, also one that loses its vote.
+            // During joint consensus, a voter of either set may be elected, even one that is losing its vote.
             let voters: Vec<NodeId> = cluster.state.member_records().membership().voters.concat();
             cluster.lead(voters[at % voters.len()]);
         }
@@ -234,7 +234,8 @@ fn no_vote_changes_without_a_majority_before_and_after() {
     assert_eq!(cluster.look().step, Some(Step::SetVoters(vec![NodeId(1), NodeId(3)])), "the silent one can go");
 }
 
-/// Without node 2, nodes 1 and 3 would both be needed, and node 3 dies for good.
+/// The removal of node 2 waits, because a majority of the remaining voters needs node 3, which is dead. That pending removal must not block
+/// the removal of node 3.
 #[test]
 fn a_dead_voter_can_be_removed_although_another_removal_waits_for_it() {
     let mut cluster = Cluster::new(3);
@@ -272,7 +273,8 @@ fn history_outlives_the_voters_that_have_it() {
     assert!(matches!(cluster.look().step, Some(Step::SetVoters(_))));
 }
 
-/// Node 2 is being sent a snapshot: only when it is installed does node 2 know that it lacks finished orders.
+/// Node 2 reports all history, but lags so far that it is being sent a snapshot. It learns only from that snapshot that it lacks finished
+/// orders, so the membership reconciler must not trust its report.
 #[test]
 fn a_voter_that_is_far_behind_does_not_count_as_one_with_all_history() {
     let mut cluster = Cluster::new(3);

@@ -1,10 +1,10 @@
-//! The policy and the acts of operators: what an author adds to a command, and what stays as it was.
+//! Tests the access policy and the audit log: what naming an author adds to an operator's command, and what stays as it was.
 
 use holdfast_inventory::*;
 
 use crate::world::{World, bytes, through_bytes};
 
-/// Two nodes and a SKU, with the level of members.
+/// Creates a cluster with two nodes and one SKU, at the level that introduced member records.
 fn with_members() -> (World, SkuId) {
     let mut world = World::new(Params { state_hash_every: 3, ..Params::default() });
     let sku = world.create("tee", 100, SettingsPatch::default());
@@ -31,7 +31,7 @@ fn act(applied: &Applied) -> Option<&AuditEntry> {
     acts.first().copied()
 }
 
-/// Applies a command of anna's, and gives what history says of it.
+/// Applies a command with Anna as its author, and returns its audit entry as text.
 fn told(world: &mut World, command: Command<'static>) -> String {
     let applied = world.apply(command.by(Some(anna())));
     let AuditEntry { who, action, result } = act(&applied).expect("it is recorded");
@@ -47,7 +47,7 @@ fn set(if_version: u64, bytes: &[u8]) -> SetPolicy {
     SetPolicy { if_version, bytes: bytes.to_vec(), action: AuditAction::new("key create", "shop.1", "role=shop") }
 }
 
-/// The outcome, and whether history has it as a change.
+/// Sets the policy with Anna as the author. Returns the outcome, and whether the audit log records the command as carried out.
 fn set_by_anna(world: &mut World, set: SetPolicy) -> (Result<PolicySet, PolicyRefusal>, bool) {
     let applied = world.apply(set.by(anna()));
     let result = act(&applied).expect("it is recorded").result;
@@ -106,7 +106,8 @@ fn history_tells_who_did_what_and_what_came_of_it() {
     }
 }
 
-/// Both must end in the same state: an author changes nothing but history.
+/// Applies the same commands to two clusters, with and without an author. Both must end in the same state, because an author affects only
+/// history.
 #[test]
 fn a_command_has_the_same_outcome_with_and_without_an_author() {
     let ((mut plain, sku), (mut authored, _)) = (raised(), raised());
@@ -194,7 +195,7 @@ fn a_snapshot_has_the_policy_once_there_is_one() {
     assert_eq!(one.digest(), two.digest());
 }
 
-/// Otherwise a replica with another policy would go unnoticed: no outcome depends on it.
+/// No outcome depends on the policy, so without the digest a replica with a different policy would go unnoticed.
 #[test]
 fn the_digest_covers_the_policy() {
     let digest = |policy: &[u8]| {
@@ -233,14 +234,15 @@ fn only_commands_of_operators_get_an_author_and_none_gets_two() {
     assert!(less.adjustment().is_some() && drain(1).adjustment().is_none());
 }
 
-/// An old build must not go on behind such an entry.
+/// A build must fail to decode an audited command that raises the level beyond what the build knows. Otherwise it would go on applying the
+/// entries after that command.
 #[test]
 fn an_act_that_raises_the_level_beyond_this_build_is_not_read() {
     let newer = Command::RaiseLevel { to: Level(Level::NEWEST.0 + 1) }.by(Some(anna()));
     assert!(matches!(codec::read_command(&codec::encode(&newer)), Err(codec::CodecError::Level(_))));
 }
 
-/// One command of each kind, in the order in which they are written.
+/// One command of each variant of `Command`, in the order of the variants' serialized numbers.
 fn all_commands() -> Vec<Command<'static>> {
     let (sku, session, more) = (SkuId(0), SessionId(1), MoreSettings { max_hold_ttl: Some(None) });
     let settings = || SettingsPatch { title: Some(Some("t".repeat(MAX_TITLE_CHARS).into())), ..SettingsPatch::default() };
@@ -270,7 +272,8 @@ fn all_commands() -> Vec<Command<'static>> {
     ]
 }
 
-/// Otherwise a node would propose the command to members that cannot read it.
+/// Adding an author must never lower the level that a command needs. Otherwise a node would propose the command to members that cannot
+/// decode it.
 #[test]
 fn every_command_has_at_least_its_own_level_with_an_author() {
     let commands = all_commands();
@@ -285,7 +288,8 @@ fn every_command_has_at_least_its_own_level_with_an_author() {
     }
 }
 
-/// The digest has the outcomes, so they stay: with an author, a command on a SKU is out of bounds.
+/// Before the bootstrap, a command on a SKU is refused as `NotBootstrapped`, but as `OutOfBounds` if it has an author. This difference must
+/// stay, because the digest covers outcomes.
 #[test]
 fn every_command_has_an_outcome_before_the_bootstrap_and_after_it() {
     let first = |command| Inventory::default().apply(LogIndex(1), &Entry::Command(Stamp(1), command)).outcome;

@@ -6,7 +6,7 @@ use holdfast_inventory::*;
 
 use crate::world::{World, order, through_bytes};
 
-/// A world with one SKU of `stock`, held for ten seconds.
+/// Creates a test cluster with one SKU that has `stock` units and a hold time of ten seconds.
 fn selling(stock: u64, settings: SettingsPatch) -> World {
     let mut world = World::new(Params::default());
     world.create("tee", stock, SettingsPatch { hold_ttl: Some(Millis(10_000)), ..settings });
@@ -26,7 +26,7 @@ fn bought(world: &mut World, node: u64, key: &str, units: u32) -> OrderRef {
     }
 }
 
-/// Available, held, confirmed.
+/// Returns the SKU's available, held and confirmed units, after checking that all its units are accounted for.
 fn counts(world: &World) -> (u64, u64, u64) {
     let sku = world.state.sku(TEE).expect("created");
     assert!(sku.is_conserved());

@@ -82,7 +82,7 @@ fn a_repeated_return_returns_nothing_more_and_its_key_takes_no_other() {
         assert_eq!(release(&mut world, order, "r", lines), Outcome::Refused(Refusal::KeyReused));
     }
     assert_eq!(units(&world, tee), (15, 5, 0));
-    // The keys of orders are apart from these.
+    // Orders and partial returns have separate idempotency keys, so an order may use the key of a partial return.
     accepted(world.request(1, Request::Order(order("bob", "r", &[(tee, 1)]))));
 
     world.clock += Params::default().idempotency_ttl.0 + 2 * MINUTE;
@@ -166,7 +166,7 @@ fn a_snapshot_keeps_reduced_orders_and_the_keys_of_returns() {
     assert_eq!(release(&mut world, held, "s", &[(tee, 2)]), changed(held, Status::Released));
 }
 
-/// The leader ticks by this stamp, so a kind of record that it leaves out would be forgotten late in a quiet cluster.
+/// The leader schedules its ticks by `next_forgetting`. If that left out a kind of record, a quiet cluster would forget such records late.
 #[test]
 fn the_next_forgetting_names_each_kind_of_record_in_its_turn() {
     let (mut world, tee, _) = world();

@@ -110,7 +110,7 @@ fn the_returns_of_operators_are_acts_and_those_of_others_are_not() {
     let requests = [
         (Request::Release(world.step(held, true)), operator()),
         (Request::Cancel(world.step(bought, true)), operator()),
-        // It changes nothing.
+        // This repeated cancel changes nothing, so it must leave no audit entry.
         (Request::Cancel(world.step(bought, true)), operator()),
         (Request::Release(world.step(own, true)), Author::Buyer),
     ];

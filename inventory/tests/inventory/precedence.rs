@@ -17,7 +17,8 @@ const PLENTY: SkuId = SkuId(6);
 const LINED: SkuId = SkuId(7);
 const CLOCK: Stamp = Stamp(5_000);
 
-/// In order of precedence. Each line is added as the first, so that the order of lines never decides.
+/// The reasons to refuse an order, in order of precedence. Each adds its order line at the front, so that a refusal never wins merely by
+/// the position of its line.
 const CAUSES: [Cause; 11] = [
     ("key reused", |ask| ask.key = "used".into(), |no| matches!(no, Refusal::KeyReused)),
     ("too late", |ask| ask.apply_before = CLOCK, |no| matches!(no, Refusal::TooLate)),
@@ -36,7 +37,8 @@ fn line(ask: &mut OrderRequest<'static>, sku: SkuId, units: u32) {
     ask.lines.insert(0, Line { sku, units });
 }
 
-/// A world in which every cause can occur. `full` has as many keys as a buyer may have, `some` one fewer.
+/// Creates a test cluster in which every reason in `CAUSES` can occur. The buyer `full` has as many idempotency keys as a buyer may have,
+/// and the buyer `some` has one fewer.
 fn world() -> World {
     let mut world = World::new(Params { max_orders_per_buyer: 3, pooled_below_per_node: 1, ..Params::default() });
     let bought_at_once = || SettingsPatch { hold_ttl: Some(Millis(0)), ..SettingsPatch::default() };
@@ -92,7 +94,7 @@ fn of_two_reasons_the_one_with_the_lower_precedence_is_given() {
     accepted(world.request(1, Request::Order(order("some", "new", &[(PLENTY, 1)]))));
 }
 
-/// The early refusal of an order at node 1 by a Desk with a fresh proof.
+/// Returns the refusal, if any, that a Desk at node 1 gives for the order without a log entry. The Desk has a fresh read index.
 fn early_refusal(world: &World, ask: OrderRequest<'static>) -> Option<Refusal> {
     let (now, state) = (MonotonicTime(0), &world.state);
     let records = NodeRecords::new(state, NodeId(1));
@@ -115,7 +117,7 @@ fn early_refusal(world: &World, ask: OrderRequest<'static>) -> Option<Refusal> {
 
 #[test]
 fn a_desk_refuses_a_basket_early_with_the_refusal_of_apply() {
-    // A Desk refuses early only for reasons in the lines, and waits for units that other nodes have.
+    // Leave out the reasons that a Desk does not refuse early. It checks only the order's lines, and waits for units that other nodes have.
     let is_early = |name: &str| !["key reused", "too late", "capacity", "refilling"].contains(&name);
     let causes: Vec<&Cause> = CAUSES.iter().filter(|(name, ..)| is_early(name)).collect();
     let world = world();

@@ -1,7 +1,7 @@
 //! Short histories as text: commands and their events.
 //!
-//! A line that begins with a number moves the clock there and runs a command. The indented lines after it are its events. The test writes
-//! the whole text again and compares it.
+//! A line that begins with a number sets the clock to that number and runs a command. The indented lines after it are the expected events.
+//! The test runs the commands, writes a new text with the actual events, and compares the two texts.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,7 +10,7 @@ use holdfast_inventory::*;
 
 use crate::world::{World, order};
 
-/// Runs the commands of a transcript and writes it again.
+/// Runs the commands of a scenario text, and writes a new text with the events that they actually caused.
 struct Transcript {
     world: World,
     text: String,

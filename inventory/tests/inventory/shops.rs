@@ -1,4 +1,4 @@
-//! Orders on terms of their own, and SKUs that are removed.
+//! Tests orders with options of their own, such as a hold time, and the removal of SKUs.
 
 use holdfast_inventory::*;
 
@@ -106,7 +106,7 @@ fn a_sku_is_removed_with_its_slices_and_its_name_is_free_again() {
     assert_eq!((world.state.sku(tee), world.state.skus().count(), world.state.sku_numbers()), (None, 0, 1));
     assert_eq!(world.state.sku_or_removed(tee).expect("for history").name.as_str(), "Tee, größer");
 
-    // What was under way for it has no effect.
+    // Commands and requests for the SKU that were still in flight when it was removed have no effect.
     world.apply(Command::Grant(vec![Grant { sku: tee, session, units: 1 }]));
     world.apply(Command::SetMode { skus: vec![tee], mode: Mode::Pooled });
     assert_eq!(world.request(1, Request::Return { sku: tee, units: 7 }), Outcome::Returned { sku: tee, units: 0 });

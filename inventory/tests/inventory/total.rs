@@ -73,7 +73,8 @@ fn order_ref() -> impl Strategy<Value = OrderRef> {
     (prop_oneof![number(), 7_u64..40], 0_u16..3).prop_map(|(index, position)| OrderRef { index: LogIndex(index), position })
 }
 
-/// What a node says of a replaced order. It is false, but often well-formed, and then believed at any age.
+/// A random `Former` option, which describes the order to replace. It is false, but often well-formed, and the state then trusts it as the
+/// description of a forgotten order.
 fn former() -> impl Strategy<Value = OrderOption> {
     let seated =
         (number(), number(), any::<(u8, u8)>(), prop::collection::vec(number(), 0..3)).prop_map(|(sku, map, (from, to), seats)| {
@@ -102,7 +103,7 @@ fn replacement() -> impl Strategy<Value = Request<'static>> {
     })
 }
 
-/// A third has options, which need not fit it.
+/// A random request. A third of them have options, which may be invalid for that kind of request.
 fn request() -> impl Strategy<Value = Request<'static>> {
     let option = prop_oneof![
         number().prop_map(|ttl| OrderOption::HoldTtl(Millis(ttl))),
@@ -187,7 +188,7 @@ fn terms() -> impl Strategy<Value = LineTerms> {
     )
 }
 
-/// Some have an author, and a few set the policy.
+/// A random command. Some have an author, and a few set the access policy.
 fn command() -> impl Strategy<Value = Command<'static>> {
     let set = (number(), 0_usize..9, ".{0,9}").prop_map(|(if_version, length, text)| {
         SetPolicy { if_version, bytes: vec![7; length], action: AuditAction::new(&text, "", "") }.by(Who::new(&text))
@@ -294,7 +295,8 @@ proptest! {
         crate::world::through_bytes(&one);
     }
 
-    /// Above, few batches have the right number, and most come below the newest level.
+    /// Sends random requests in valid batches at the newest level. The previous test seldom does: few of its batches have the right
+    /// sequence number, and most are applied at a lower level.
     #[test]
     fn any_request_is_judged_at_the_newest_level(
         entries in prop::collection::vec((prop::collection::vec(prop_oneof![replacement(), request()], 1..4), upkeep(), number()), 1..20),

@@ -10,12 +10,13 @@ pub(crate) struct World {
     pub(crate) clock: u64,
     index: u64,
     pub(crate) contents: BTreeMap<OrderRef, Order>,
-    /// A false content may reduce an order that never was.
+    /// Set by tests that send made-up order contents. A partial return may then report on an order that was never accepted, which otherwise
+    /// fails the test.
     pub(crate) gets_false_contents: bool,
 }
 
 impl World {
-    /// Nodes 1 and 2, each with an open session.
+    /// Creates a bootstrapped cluster of nodes 1 and 2, each with an open session.
     pub(crate) fn new(params: Params) -> Self {
         let mut world = Self { state: Inventory::new(), clock: 1_000, index: 0, contents: BTreeMap::new(), gets_false_contents: false };
         world.entry(&Entry::Members(Cow::Owned(vec![NodeId(1), NodeId(2)])));
@@ -104,7 +105,7 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Inventory, SnapshotError> {
     reader.finish()
 }
 
-/// The state that the snapshot of `state` holds. Its own snapshot must be the same.
+/// Writes a snapshot of `state`, and returns the state that is read back from it. Checks that this state gives an identical snapshot.
 pub(crate) fn through_bytes(state: &Inventory) -> Inventory {
     let back = read(&bytes(state)).expect("own bytes");
     assert!(bytes(&back) == bytes(state), "it gives other bytes");

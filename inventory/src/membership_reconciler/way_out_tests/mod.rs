@@ -12,7 +12,8 @@ use self::states::{Reach, founded, join, taken};
 use super::{Objection, Step, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, NodeId, RecordChange};
 
-/// Tries every loss of members in every state. Returns the number of cases, and in how many of them the level had to rise.
+/// Checks that the operator recovers from every loss of members in every state within `reach`. Returns the number of cases, and in how many
+/// of them the cluster level had to rise.
 fn all_get_out(reach: Reach, level: Level) -> (usize, usize) {
     let (mut tried, mut raised, mut stuck) = (0, 0, Vec::new());
     for (records, way) in reach.states(level) {
@@ -74,7 +75,8 @@ fn a_replacement_that_is_lost_before_it_votes_is_removed_at_once_at_any_level() 
     assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(Level::L2_MEMBERS));
 }
 
-/// The membership reconciler's step for node 4 is logged after the operator has taken that replacement back and begun the next one.
+/// Checks that the leader asks for a higher level where the older rules leave the operator stuck. The reconciler's step that makes node 4 a
+/// voter is logged only after the operator has reverted that replacement and begun another, with node 5.
 #[test]
 fn the_older_rules_stay_and_the_level_rises_where_they_leave_no_way_out() {
     let records = replacing().after(&MemberCommand::Remove { node: NEW }).unwrap();

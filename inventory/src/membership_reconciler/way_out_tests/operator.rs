@@ -8,7 +8,7 @@ use crate::{Level, MemberCommand, MemberRecords, MonotonicTime, NodeId, RecordCh
 
 /// After more refusals than this, the advice is assumed to go in circles.
 const MOST_REFUSALS: usize = 24;
-/// More membership reconciler steps than any combination of changes needs.
+/// After more steps than this, the membership reconciler is assumed to loop. No combination of changes needs so many.
 const MOST_STEPS: usize = 100;
 
 /// The failure that the operator must recover from.
@@ -48,7 +48,7 @@ fn has_majority(records: &MemberRecords, lost: &[NodeId]) -> bool {
 pub(super) enum Style {
     /// Reads the member list, and follows the advice for every wait.
     Reads,
-    /// Removes the lost members, the oldest first. Adds voters rather than do without a spare one.
+    /// Removes the lost members, the oldest first. If fewer than three voters would be left, first adds a voter.
     Removes,
     /// Replaces the lost members, the newest first.
     Replaces,
@@ -80,7 +80,7 @@ impl Operator {
         Self { records, level, trouble, wants_spare: false, refusals: 0, diary: Vec::new() }
     }
 
-    /// What happened, without repetitions.
+    /// A log of the commands, refusals and waits so far, without repeated lines, for the message of a failed test.
     pub(super) fn diary(&self) -> Vec<String> {
         let line = |entry: &Entry| match entry {
             Entry::Did(command) => short(command),

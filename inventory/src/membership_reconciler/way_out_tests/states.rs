@@ -33,7 +33,7 @@ fn admit(node: NodeId, vote: bool, replaces: Option<NodeId>) -> MemberCommand {
     MemberCommand::Admit(Admission { node, disk: DiskId(node.0.into()), addresses, weight: 1, vote, replaces })
 }
 
-/// The records after a step is logged.
+/// Returns the member records as they are after a step of the membership reconciler is logged and applied.
 pub(super) fn taken(records: &MemberRecords, step: &Step) -> MemberRecords {
     let Membership { mut members, mut voters } = records.membership().clone();
     match step {
@@ -49,7 +49,7 @@ pub(super) fn taken(records: &MemberRecords, step: &Step) -> MemberRecords {
     next
 }
 
-/// How far to search.
+/// The bounds of the search for states: the number of founders, the most commands in a row, and whether drains are among them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reach {
     pub(super) founders: u64,
@@ -61,7 +61,7 @@ pub(super) struct Reach {
 #[derive(Clone)]
 struct Point {
     records: MemberRecords,
-    /// A step that is decided and not logged yet.
+    /// A step that the membership reconciler has chosen, but that is not logged yet.
     decided: Option<Step>,
     commands: usize,
     way: Vec<String>,

@@ -52,7 +52,7 @@ struct Run {
     history: BTreeMap<OrderRef, Status>,
     contents: BTreeMap<OrderRef, Order>,
     revisions: BTreeMap<OrderRef, Vec<years::Revision>>,
-    /// Who gives the operators' commands.
+    /// The author that is attached to operators' commands, if any.
     author: Option<Who>,
 }
 
@@ -86,7 +86,7 @@ impl Run {
         run
     }
 
-    /// Adds a SKU that the state has just created.
+    /// Copies a SKU that the state has just created into the model.
     fn model_sku(&mut self, id: SkuId) {
         let sku = self.state.sku(id).expect("created");
         self.model.skus.push(ModelSku {
@@ -105,7 +105,7 @@ impl Run {
         });
     }
 
-    /// A SKU may have the name of a removed one, and gets a number of its own.
+    /// Creates a SKU and checks the outcome. A new SKU may reuse the name of a removed one, but always gets a new id.
     fn create(&mut self, name: u8, most: Option<u16>) {
         let (id, at) = (SkuId(self.state.sku_numbers()), u32::from(name));
         let create = CreateSku { name: SkuName::new(&format!("sku-{name}")).expect("a name"), stock: 9, settings: settings(at) };
@@ -127,7 +127,7 @@ impl Run {
 
     fn members(&mut self, members: &[NodeId]) {
         self.index += 1;
-        // A plain list of members: `replay` recognises it.
+        // Log the entry as a plain list of members, without a stamp. `replay` tells it from commands by that form.
         self.log.push(codec::encode(members).into());
         let outcome = self.state.apply(LogIndex(self.index), &Entry::Members(Cow::Borrowed(members))).outcome;
         assert_eq!(outcome, self.model.apply(LogIndex(self.index), &Entry::Members(Cow::Borrowed(members))));
@@ -317,7 +317,7 @@ fn node_of(n: u8) -> NodeId {
 }
 
 fn replay(state: &mut Inventory, index: u64, bytes: &[u8]) {
-    // No list of members is also a valid stamped entry.
+    // The test's log has two kinds of entries: lists of members, and stamped commands. No list also decodes as a stamped command.
     match codec::decode::<Vec<NodeId>>(bytes) {
         Ok(members) if codec::read_entry(bytes).is_err() => drop(state.apply(LogIndex(index), &Entry::Members(members.into()))),
         _ => {

@@ -1,4 +1,4 @@
-//! The sales of a random run.
+//! Sets up the sales for a random test of the state against the model.
 
 use holdfast_inventory::*;
 
@@ -13,7 +13,8 @@ fn club() -> Presale {
 }
 
 impl Run {
-    /// Puts SKUs 1 and 2 into a sale, and that and SKU 3 into a sale with presales.
+    /// If `has_sales` is set, puts SKUs 1 and 2 into the sale `floor`. Then puts `floor` and SKU 3 into the sale `tour`, which has
+    /// presales.
     pub(super) fn with_sales(mut self, has_sales: bool) -> Self {
         if !has_sales {
             return self;

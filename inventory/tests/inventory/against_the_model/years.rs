@@ -1,15 +1,16 @@
-//! The cancels at any age, settings, retirements and erasures of a random run.
+//! The cancels at any age, settings, retirements and erasures in a random test of the state against the model.
 
 use holdfast_inventory::*;
 
 use super::Run;
 use super::model::ops::{BUYERS, Upkeep};
 
-/// An order as history had it from an entry on.
+/// One version of an order in history: the index from which the version holds, the order's status and its content.
 pub(super) type Revision = (LogIndex, Status, Order);
 
 impl Run {
-    /// Masks what an entry has erased, and keeps each order that it has changed.
+    /// Updates the test's copy of history after an entry: removes the personal data of erased orders, and adds a `Revision` for each order
+    /// that has changed.
     pub(super) fn keep_revisions(&mut self, index: LogIndex) {
         for (at, order) in &mut self.contents {
             mask_order(order, self.state.erased());
@@ -20,7 +21,8 @@ impl Run {
         }
     }
 
-    /// A cancel of one of the oldest orders, mostly of a sold one, by a node that read it `ago` entries ago.
+    /// Builds a cancel at any age for one of the oldest orders, mostly one that was confirmed. The request describes the order as a node
+    /// read it `ago` entries ago, so it may be stale.
     pub(crate) fn any_age(&self, pick: u8, ago: u8, part: Option<(u8, u8)>) -> Request<'static> {
         let was_sold = |revisions: &&Vec<Revision>| pick >= 240 || revisions.iter().any(|(_, status, _)| *status == Status::Confirmed);
         let candidates: Vec<_> = self.revisions.values().filter(was_sold).take(12).collect();
@@ -81,7 +83,8 @@ impl Run {
     }
 }
 
-/// Shows that random runs get as far as forgotten orders, stale reads and returns to retired SKUs.
+/// Checks that the random tests are thorough enough: they must catch planted bugs that need a forgotten order, a stale read or a return to
+/// a retired SKU.
 #[cfg(feature = "planted-bugs")]
 #[test]
 #[ignore = "plants bugs"]

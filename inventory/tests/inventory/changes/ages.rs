@@ -1,4 +1,5 @@
-//! Changes over the life of a cluster: below the level, of forgotten and erased orders, of retired SKUs, and after a restore.
+//! Tests changes of orders over the life of a cluster: before its level allows them, for forgotten and erased orders, for retired SKUs, and
+//! after a restore.
 
 use holdfast_inventory::*;
 

@@ -1,11 +1,11 @@
-//! The seats of a party that sits apart.
+//! Tests which seats a party gets if it accepts seats that are not side by side.
 
 use holdfast_inventory::*;
 
 use super::paid;
 use crate::seats::{Venue, best};
 
-/// The seats that a party would get while only these are free. The venue stays as it is.
+/// Returns the seats that a party of `units` would get if only the seats in `free` were free. The venue's state is restored afterwards.
 fn seats_among(venue: &mut Venue, hall: SkuId, free: &[u32], units: u32) -> Vec<u32> {
     let before = venue.state().clone();
     let others: Vec<u32> = (0..before.seating(hall).unwrap().plan.seat_count()).filter(|seat| free.binary_search(seat).is_err()).collect();
@@ -45,7 +45,8 @@ fn no_subset_of_the_free_seats_is_closer() {
 #[test]
 fn it_compares_only_the_first_free_seats() {
     let (mut venue, hall) = Venue::hall(&vec![1; 2 * APART_SEATS + 2], &[]);
-    // Every second seat, and then a neighbour of the last one.
+    // `count` free seats: every second seat, and finally a neighbour of the last of those. So only the last two are side by side, and the
+    // search finds them only if it looks that far.
     let free = |count: u32| (0..count - 1).map(|seat| 2 * seat).chain([2 * count - 3]).collect::<Vec<_>>();
     assert_eq!(seats_among(&mut venue, hall, &free(1_024), 2), [2_044, 2_045]);
     assert_eq!(seats_among(&mut venue, hall, &free(1_025), 2), [0, 2]);

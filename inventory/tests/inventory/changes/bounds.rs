@@ -1,4 +1,4 @@
-//! The bound on the changes of one entry, which keeps its events below 65,536.
+//! Tests `MAX_CHANGES`, the limit on replacements, house seat orders and write-offs in one entry. It keeps an entry's events below 65,536.
 
 use holdfast_inventory::*;
 
@@ -6,10 +6,11 @@ use super::{cart, paid, writing_off};
 use crate::seats::{HOLD, Venue, chosen};
 
 const FULL: Outcome = Outcome::Refused(Refusal::Capacity { of_buyer: false });
-/// The most requests of a batch, and the most holds that an entry sweeps.
+/// Used both as the maximum number of requests in a batch, and as the maximum number of holds that one entry expires.
 const MOST: u32 = 8_192;
 
-/// The changes with the most events: an operator moves 16 seats in each of 16 halls to house seats, and blocks the old ones.
+/// Builds `count` replacements that write the most events possible. In each, an operator moves 16 seats in each of 16 halls to house seats,
+/// and blocks the old seats.
 fn largest_changes(venue: &mut Venue, count: u32) -> Vec<Request<'static>> {
     let (plan, half) = ([venue.add_plan(&[64; 66])], count * MAX_PARTY);
     let halls: Vec<SkuId> =
@@ -30,7 +31,7 @@ fn largest_changes(venue: &mut Venue, count: u32) -> Vec<Request<'static>> {
     (0..count).map(change).collect()
 }
 
-/// So many holds of one seat each.
+/// Creates `count` held orders of one seat each.
 fn holds(venue: &mut Venue, hall: SkuId, count: u32) -> Vec<OrderRef> {
     let (buyers, mut orders) = ((0..count).collect::<Vec<_>>(), Vec::new());
     for buyers in buyers.chunks(2_000) {
@@ -41,7 +42,8 @@ fn holds(venue: &mut Venue, hall: SkuId, count: u32) -> Vec<OrderRef> {
     orders
 }
 
-/// The sweep expires all the holds that it may, and each other request expires a hold and confirms it late.
+/// Checks that even the entry with the most events can number them in 16 bits. Besides the most changes allowed, the entry expires the most
+/// holds allowed, and each of its other requests expires a hold and confirms it late.
 #[test]
 pub(super) fn the_fullest_entry_has_a_position_for_each_event() {
     let mut venue = Venue::of(Params { max_batch_requests: MOST, sweep_per_entry: MOST, ..Params::default() }).raised();
@@ -59,7 +61,7 @@ pub(super) fn the_fullest_entry_has_a_position_for_each_event() {
     assert_eq!(outcomes[MAX_CHANGES], FULL, "the change above the bound");
     assert!(outcomes[MAX_CHANGES + 1..].iter().all(|outcome| matches!(outcome, Outcome::Transitioned(_))));
     assert_eq!(venue.events.len(), (69 * changes + 2 * MOST + 4 * late) as usize);
-    // A line adds three events for each place that it serves.
+    // Leave room for waiting lines, which add three events for each place that they serve.
     assert!(venue.events.len() + 3 * MAX_LOOKS as usize <= u16::MAX.into());
     assert!(matches!(venue.batch(vec![requests.swap_remove(MAX_CHANGES)])[..], [Outcome::Accepted { .. }]));
     venue.restart();

@@ -1,11 +1,11 @@
-//! The rules that [`Level::L12_CHAINS`] adds, each beside what the level before it does.
+//! Tests the rules that [`Level::L12_CHAINS`] adds, and compares each with the behaviour at the level before.
 
 use holdfast_inventory::*;
 
 use super::{adding, cart, house, paid, writing_off};
 use crate::seats::Venue;
 
-/// Shoes at both levels, with whether the level is the newer one.
+/// Creates the shoe sale of `Venue::shoes` twice: below `L12_CHAINS`, and at that level. The flag is true for the newer level.
 fn both_levels(pairs: u64) -> [(Venue, [SkuId; 3], bool); 2] {
     [false, true].map(|is_new| {
         let (venue, skus) = Venue::shoes(pairs);
@@ -134,7 +134,7 @@ fn the_audit_log_names_who_sold_directly_or_wrote_a_unit_off() {
     }
 }
 
-/// Ann has won a small pair in a line.
+/// Creates a shoe sale with a waiting line, which has served Ann a pair of the small size. Also returns her place and her order.
 fn winner(pairs: u64) -> (Venue, [SkuId; 3], PlaceRef, OrderRef) {
     let (mut venue, skus @ [shoe, small, _]) = shoes(pairs);
     venue.open_line(shoe, LineOrder::Arrival, None);
@@ -148,7 +148,7 @@ fn a_winner_who_changes_her_size_has_still_won() {
     let (mut venue, [shoe, small, large], at, old) = winner(2);
     let new = venue.replace(old, paid("ann", &[(large, 1)])).unwrap();
     venue.restart();
-    // The other small pair was free anyway.
+    // Bob gets a small pair that was free anyway. So Ann's exchange has favoured nobody, and `changed_by` stays empty.
     venue.join(shoe, "bob", (small, 1), true);
     let place = venue.state().place(at).unwrap();
     assert_eq!((place.order, place.goods, place.exchanged_by), (Some(new), Some(large), Some(Party::Shop)));

@@ -1,4 +1,4 @@
-//! What a Desk does with changes.
+//! Tests how a Desk handles changes of orders, such as replacements.
 
 use holdfast_inventory::*;
 
@@ -20,19 +20,19 @@ fn send(bench: &mut Bench, key: &'static str, draft: Draft) {
     bench.admit(key, BuyerRequest::new(draft.keyed(key).request(), &Hashes::new(*bench.inventory.secret())));
 }
 
-/// The answers to buyers.
+/// Commits what the Desk proposes, and returns its responses to buyers, without its refill requests.
 fn heard(bench: &mut Bench) -> Vec<String> {
     answers(bench).into_iter().filter(|line| !line.starts_with("ask refill")).collect()
 }
 
-/// Makes a draft replace a confirmed order in which Ann has so many shoes.
+/// Turns `draft` into a replacement of `old`, a confirmed order in which Ann has `units` shoes.
 fn instead_of(bench: &Bench, old: OrderRef, units: u32, draft: Draft) -> Draft {
     let (lines, created) = ([Line { sku: SHOE, units }][..].into(), bench.inventory.order(old).unwrap().status.since);
     let former = Former { buyer: "ann".into(), lines, seats: Vec::new().into(), created, node: NodeId(1), forgotten: None };
     draft.with(OrderOption::Replaces(old)).with(OrderOption::Former(former.into()))
 }
 
-/// Lets Ann buy so many shoes.
+/// Sells `units` shoes to Ann, and returns the order.
 fn sell(bench: &mut Bench, units: u32) -> OrderRef {
     bench.ask("first", units);
     assert_eq!(heard(bench), ["first: accepted"]);

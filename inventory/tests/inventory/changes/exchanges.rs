@@ -1,4 +1,4 @@
-//! What the new order of a replacement may have: units, seats, hours, limits and presales.
+//! Tests the rules for the new order of a replacement: its units and seats, opening hours, buyer limits and presales.
 
 use holdfast_inventory::*;
 

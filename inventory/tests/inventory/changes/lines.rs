@@ -1,11 +1,12 @@
-//! Changes while buyers wait in line.
+//! Tests changes of orders, such as replacements, while buyers wait in a waiting line.
 
 use holdfast_inventory::*;
 
 use super::{cart, house, paid, seated};
 use crate::seats::Venue;
 
-/// Ann has the only small pair and Bob the only large one. Then the sale gets a line of arrival.
+/// Creates a sold-out shoe sale: Ann has the only small pair and Bob the only large one. The sale then gets a first-come, first-served
+/// line.
 fn sold_out() -> (Venue, [SkuId; 3], [OrderRef; 2]) {
     let (mut venue, skus @ [shoe, small, large]) = Venue::shoes(1);
     let orders = [("ann", small), ("bob", large)].map(|(buyer, size)| venue.buy(paid(buyer, &[(size, 1)])).unwrap());

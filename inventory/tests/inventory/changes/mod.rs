@@ -1,5 +1,5 @@
-//! [`Level::L11_CHANGES`]: replacements, house seats, write-offs, set stock and removed plans, case by case and against a model. Their
-//! seats are in the model of `seats`.
+//! Tests [`Level::L11_CHANGES`]: replacements, house seats, write-offs, setting a stock and removing seat plans, case by case and against a
+//! model. The model for changes that involve seats is in the module `seats`.
 
 mod ages;
 mod apart;
@@ -23,10 +23,10 @@ use holdfast_inventory::*;
 use crate::seats::{Venue, chosen};
 use crate::world::order;
 
-/// An order as a shop writes it.
+/// An order request that a test is still building, with its options.
 #[derive(Clone)]
 pub(crate) struct Draft {
-    /// With an empty key, the venue gives it a new one.
+    /// If the order's idempotency key is empty, `Venue::request` gives it a new one.
     order: OrderRequest<'static>,
     options: OrderOptions,
 }
@@ -39,7 +39,7 @@ pub(crate) fn paid(buyer: &str, lines: &[(SkuId, u32)]) -> Draft {
     Draft { order: OrderRequest { confirm: true, ..order(buyer, "", lines) }, options: OrderOptions::NONE }
 }
 
-/// A paid order of these seats.
+/// A draft of an order for these seats that is confirmed at once.
 pub(crate) fn seated(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
     paid(buyer, &[(sku, seats.len().try_into().unwrap())]).preferring(chosen(sku, seats))
 }
@@ -58,7 +58,7 @@ pub(crate) fn writing_off(request: Request<'static>) -> Request<'static> {
     adding(request, OrderOption::WriteOff)
 }
 
-/// The name of a variant.
+/// The name of an enum value's variant, taken from its `Debug` text.
 pub(crate) fn word(value: &impl Debug) -> String {
     format!("{value:?}").split([' ', '(']).next().unwrap().into()
 }
@@ -96,13 +96,13 @@ impl Venue {
         self
     }
 
-    /// With one SKU that has rows of these lengths.
+    /// Creates a venue at the level that has changes, with one SKU whose seat plan has rows of these lengths.
     pub(crate) fn hall(lengths: &[usize], more: &[SkuOption]) -> (Self, SkuId) {
         let (venue, sku) = Self::with(lengths, more);
         (venue.raised(), sku)
     }
 
-    /// With a large sale of shoes, and two sizes in it that have so many pairs each.
+    /// Creates a venue with a shoe sale of ample capacity, and two sizes in it with `pairs` units each. Returns the sale and both sizes.
     pub(crate) fn shoes(pairs: u64) -> (Self, [SkuId; 3]) {
         let mut venue = Self::new().raised();
         let shoe = venue.create("shoe", 100, &[SkuOption::IsSale]).unwrap();
@@ -110,7 +110,7 @@ impl Venue {
         (venue, [shoe, small, large])
     }
 
-    /// With one SKU outside sales.
+    /// Creates a venue with one SKU, `cap`, that is in no sale.
     fn caps(stock: u64) -> (Self, SkuId) {
         let mut venue = Self::new().raised();
         let cap = venue.create("cap", stock, &[]).unwrap();
@@ -121,13 +121,14 @@ impl Venue {
         if draft.order.key.is_empty() { draft.keyed(&self.key()).request() } else { draft.request() }
     }
 
-    /// What a node has just read of an order.
+    /// Builds the option `Former`, which describes the order `old` as a node would read it now. With `any_age`, the option also works if
+    /// the state has forgotten the order.
     fn former(&self, old: OrderRef, any_age: bool) -> OrderOption {
         let read = any_age.then(|| (self.state().last_index(), self.statuses[&old]));
         Former::option(&self.world.contents[&old], self.seats.get(&old).map_or(&[], |seats| seats), read)
     }
 
-    /// It works at any age.
+    /// Builds the request that replaces `old` with `draft`. The request works even if the state has forgotten `old`.
     pub(crate) fn replacement(&self, old: OrderRef, draft: Draft) -> Request<'static> {
         self.request(draft.with(OrderOption::Replaces(old)).with(self.former(old, true)))
     }
@@ -142,7 +143,7 @@ impl Venue {
         result
     }
 
-    /// All that a request could change.
+    /// Formats everything in the state that a request could change, so that a test can compare the state before and after.
     fn contents(&self) -> String {
         let state = self.state();
         let skus: Vec<_> = (0..state.sku_numbers()).map(|sku| state.sku_or_removed(SkuId(sku))).collect();
@@ -169,7 +170,7 @@ impl Venue {
         self.state().buyer_units(self.state().buyer_hash(buyer), sku)
     }
 
-    /// Stock, free, held and confirmed units; also of a retired SKU.
+    /// Returns a SKU's stock and its free, held and confirmed units. Works for a retired SKU too.
     fn numbers(&self, sku: SkuId) -> [u64; 4] {
         self.state().sku_or_removed(sku).map(|sku| [sku.stock, sku.available(), sku.held, sku.confirmed]).unwrap()
     }
@@ -220,7 +221,7 @@ impl Venue {
         self.operate(Command::Operate(Box::new(OperatorCommand::RetireSku { sku, if_version: None }))).unwrap();
     }
 
-    /// A command that sets a stock without conditions, under a new key.
+    /// Builds a command that sets the SKU's stock unconditionally, with a new idempotency key.
     pub(crate) fn count(&self, sku: SkuId, stock: u64) -> SetStock {
         SetStock { sku, stock, if_stock: None, close_if_short: false, reason: "count".into(), reference: None, key: self.key().into() }
     }
@@ -248,7 +249,7 @@ impl Venue {
         self.operate(Command::Line(LineCommand::Set { sku, terms, secret: DrawSecret([8; 32]) })).unwrap();
     }
 
-    /// Joins the line of `sku` for so many units of these goods.
+    /// Lets `buyer` join the waiting line of `sku`, asking for `quantity` units of `goods`.
     pub(crate) fn join(&mut self, sku: SkuId, buyer: &str, (goods, quantity): (SkuId, u32), confirm: bool) -> PlaceRef {
         let join = Request::Join(Join { sku, buyer: buyer.to_owned().into(), quantity, confirm, apply_before: Stamp(u64::MAX) });
         let choices = (goods != sku).then(|| OrderOption::Choices([goods].into_iter().collect()));

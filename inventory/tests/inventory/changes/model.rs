@@ -1,5 +1,5 @@
-//! Changes of goods without seats against a slow model. It knows no credit: it counts all orders before and after a request, and lists
-//! every rule that the difference breaks.
+//! Tests changes of orders for goods without seats against a slow model. The model does not offset a replaced order's units against the new
+//! order. It counts all orders before and after a request, and lists every rule that the difference breaks.
 
 use holdfast_inventory::*;
 use proptest::collection::vec;
@@ -10,9 +10,11 @@ use super::{cart, paid, writing_off};
 use crate::seats::Venue;
 
 const BUYERS: [&str; 3] = ["ann", "bob", "cas"];
-/// The SKUs by number: a sale, its two sizes, and goods outside sales.
+/// For each SKU, the number of its top sale, or its own number if it is in none. SKU 0 is a sale, 1 and 2 are its sizes, and 3 is in no
+/// sale.
 const TOPS: [usize; 4] = [0, 0, 0, 3];
-/// Time passes by whole seconds, so no entry falls between a deadline and its sweep.
+/// The hold time of each SKU, in milliseconds. Time passes in whole seconds, so no entry falls between a hold's deadline and the time at
+/// which the state expires it.
 const HOLDS: [u64; 4] = [0, 2_100, 1_100, 4_100];
 
 #[derive(Clone, Debug)]
@@ -21,7 +23,7 @@ enum Op {
     Pay(Index),
     Extend(Index),
     Return(Index, bool),
-    /// With how far the stock that the caller has seen is off, and `close_if_short`.
+    /// Sets a stock. The fields are the SKU, the new stock, by how much `if_stock` differs from the true stock, and `close_if_short`.
     SetStock(usize, u64, Option<u64>, bool),
     Limit(usize, u32),
     Close(usize, bool),
@@ -33,10 +35,10 @@ enum Op {
 
 #[derive(Clone, Debug)]
 struct Wanted {
-    /// None: the old order's.
+    /// The buyer of the new order. `None` keeps the buyer of the replaced order.
     buyer: Option<usize>,
     units: [u32; 3],
-    /// None: as the old order is.
+    /// Whether the new order is confirmed at once. `None` follows the replaced order: a held one is replaced by a hold.
     confirm: Option<bool>,
     writes_off: bool,
 }
@@ -45,7 +47,7 @@ struct Wanted {
 struct Known {
     at: OrderRef,
     buyer: usize,
-    /// By SKU, with the sale.
+    /// The order's units of each SKU, including its implied line for the sale.
     units: [u32; 4],
     status: Status,
     is_replaced: bool,
@@ -94,12 +96,12 @@ impl Run {
         Self { venue, skus, orders: Vec::new() }
     }
 
-    /// One of the latest orders.
+    /// Picks one of the four latest orders.
     fn pick(&self, index: Index) -> usize {
         self.orders.len() - 1 - index.index(self.orders.len().min(4))
     }
 
-    /// Every rule that the SKUs of `new` would break.
+    /// Lists every refusal that applies to the order `new`, which replaces the order at index `old` if that is given.
     fn objections(&self, new: &Known, old: Option<usize>) -> Vec<Refusal> {
         let (before, mut after, mut all) = (&self.orders, self.orders.clone(), Vec::new());
         if let Some(old) = old {
@@ -161,7 +163,7 @@ impl Run {
         self.orders.push(new);
     }
 
-    /// Takes units of the goods out of their stock.
+    /// Lowers the model's stock of each of the goods by the given units.
     fn lose(&mut self, units: &[u32]) {
         self.skus[1..].iter_mut().zip(units).for_each(|(goods, units)| goods.stock -= u64::from(*units));
     }

@@ -1,4 +1,4 @@
-//! The picture of a venue, and the labels of a plan.
+//! Tests the picture of a venue, which is a seat plan that pages only display as an overview, and the labels of a seat plan.
 
 use holdfast_inventory::*;
 
@@ -64,7 +64,7 @@ fn a_picture_covers_the_skus_under_its_sale_and_is_kept_while_one_has_it() {
     assert_eq!(venue.remove_plan(id, true), Err(UpkeepRefusal::PlanInUse { sku: gala }));
     venue.change(gala, SkuOption::Picture(None)).unwrap();
     assert_eq!((venue.state().picture(adult), venue.remove_plan(id, true)), (None, Err(UpkeepRefusal::PlanInUse { sku: other })));
-    // No order has the name of a seat from a picture.
+    // The plan can be removed without `forget_names`: it served only as a picture, so no order needs the names of its seats.
     venue.retire(other);
     venue.remove_plan(id, false).unwrap();
     venue.restart();

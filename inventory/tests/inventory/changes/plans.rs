@@ -93,7 +93,7 @@ fn a_replica_from_a_snapshot_has_the_same_digests_through_removal_and_return() {
         step(&mut running);
         step(&mut restarted);
         restarted.restart();
-        // One of these entries hashes the whole state.
+        // Apply five entries, so that one of them includes the whole state in the digest that is compared below.
         for _ in 0..5 {
             running.pass(0);
             restarted.pass(0);

@@ -1,4 +1,4 @@
-//! What a replacement asks of its old order, and what becomes of both.
+//! Tests which orders can be replaced, and what a replacement does to the old and the new order.
 
 use holdfast_inventory::*;
 
@@ -103,7 +103,7 @@ fn an_order_that_has_ended_is_not_replaced() {
     venue.take_step(released, Request::Release).unwrap();
     venue.take_step(cancelled, Request::Confirm).unwrap();
     venue.take_step(cancelled, Request::Cancel).unwrap();
-    // No sweep has seen it yet.
+    // Move the clock past the hold's deadline without applying an entry, so the state has not yet marked the order as expired.
     venue.world.clock += HOLD;
     assert_eq!(venue.ask(venue.replacement(expired, cart("ann", &[(cap, 1)]))), Err(Refusal::HoldExpired { refund_required: false }));
     for draft in [cart("ann", &[(cap, 1)]), paid("ann", &[(cap, 1)])] {

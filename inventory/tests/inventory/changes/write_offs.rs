@@ -1,4 +1,4 @@
-//! Returns that stay off sale.
+//! Tests write-offs: cancels and replacements whose returned units do not go back on sale.
 
 use holdfast_inventory::*;
 

@@ -1,4 +1,4 @@
-//! Lines: single cases here and in `safeguards`, random histories in `model`.
+//! Tests waiting lines: single cases here and in `safeguards`, random histories in `model`.
 
 mod model;
 mod safeguards;
@@ -54,7 +54,7 @@ impl World {
         world
     }
 
-    /// Gives whether it was so already.
+    /// Applies an operator's command on a line. Returns true if it changed nothing, because the line was already as requested.
     fn operate(&mut self, command: LineCommand) -> Result<bool, SkuRefusal> {
         let CommandOutcome::Sku(result) = self.apply(Command::Line(command)).outcome else { panic!("not the outcome of a SKU") };
         result.map(|done| done.replayed)
@@ -88,7 +88,7 @@ impl World {
         self.apply(Command::AdjustStock(AdjustStock { sku: SKU, delta, reason: "found".into(), reference: None, key }));
     }
 
-    /// Goes on with the state that its snapshot holds.
+    /// Simulates a restart: replaces the state with one that is read from its snapshot, after checking that the two agree.
     fn restart(&mut self) {
         let mut reader = SnapshotReader::new();
         self.state.snapshot().for_each(|chunk| reader.push(&chunk).expect("its own part"));

@@ -1,4 +1,5 @@
-//! A line against a slow model: one list, searched from its beginning for every unit. It has no queues, index or schedule.
+//! Tests a waiting line against a slow model. The model has no queues, index or schedule: it keeps one list of places, and searches that
+//! list from its beginning for every unit.
 
 use std::collections::BTreeSet;
 
@@ -9,11 +10,12 @@ use super::{ARRIVAL, NEVER, SECRET, SKU, change, draw, join, place, signed};
 use crate::world::{World, order};
 
 const LIMIT: u32 = 3;
-/// Times are whole tenths of a second, so a hold of this length is swept by the first entry after its end.
+/// The hold time in milliseconds. The test's clock moves in whole tenths of a second, so the first entry after the end of such a hold
+/// expires it.
 const HOLD: u64 = 250;
 const DRAW_AT: u64 = 1_500;
 const MAX_PLACES: u32 = 300;
-/// One buyer's share of them.
+/// The most tickets that one buyer may get in a line of `MAX_PLACES` places.
 const SHARE: u32 = 3;
 
 #[derive(Clone, Copy, Debug)]
@@ -52,7 +54,7 @@ struct Spot {
 struct Sale {
     buyer: u8,
     quantity: u32,
-    /// It has its units before this time.
+    /// The order holds its units until this time, exclusive.
     until: u64,
 }
 
@@ -153,7 +155,8 @@ impl Model {
         Ok(Outcome::Placed { place, changed: before != (spot.status, spot.quantity) })
     }
 
-    /// Records the fate of a sale that has its units, if a place got it at the level.
+    /// Records the fate of the ticket that got the order `sale`. Does nothing unless that ticket is recorded as held or paid, which
+    /// requires that it was served at a level that records fates.
     fn note(&mut self, sale: usize, fate: Fate, by: Option<Party>) {
         let recorded =
             self.spots.iter_mut().filter(|spot| spot.sale == Some(sale) && matches!(spot.mark.fate, Some(Fate::Held | Fate::Paid)));
@@ -207,9 +210,9 @@ impl Model {
         }
     }
 
-    /// Does the same to the state and to itself.
+    /// Applies `op` to both the real state and the model.
     fn step(&mut self, world: &mut World, op: Op) {
-        // Below the level no request has an author.
+        // Below `L6_SAFEGUARDS`, requests cannot name their author.
         let is_guarded = self.is_guarded;
         let signed = |request, by| if is_guarded { signed(request, by) } else { request };
         match op {

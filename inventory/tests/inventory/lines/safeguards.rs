@@ -1,4 +1,4 @@
-//! What [`Level::L6_SAFEGUARDS`] changes for lines, and that the levels below judge as they did.
+//! Tests what [`Level::L6_SAFEGUARDS`] changes for waiting lines, and that lower levels keep their old rules.
 
 use holdfast_inventory::*;
 
@@ -90,7 +90,7 @@ fn from_the_freeze_on_the_time_of_offers_cannot_fall_by_any_setting() {
     let mut world = World::guarded(1, holds(900), draw(2_000, Some("lottery")));
     world.crowd(SKU, "ann", 2, 1);
     assert_eq!(world.change_settings(holds(500)), Ok(()));
-    // No entry has frozen the line yet.
+    // Move the clock past the close of the draw. The refusal must apply at once, although no entry has recorded the close yet.
     world.clock = 2_000;
     assert_eq!(world.change_settings(holds(499)).err(), shortened);
     assert_eq!([1, 499, 500, 600, 599].map(|ms| world.operate(offers(Some(ms))).err()), [shortened, shortened, None, None, shortened]);

@@ -1,4 +1,4 @@
-//! The policy with a real state: three nodes with sessions, one SKU.
+//! A test fixture that runs the leader's `Reconciler`, which distributes stock, on a real state with three nodes and one SKU.
 
 use std::borrow::Cow;
 
@@ -6,7 +6,7 @@ use holdfast_inventory::*;
 
 pub(crate) const SHOE: SkuId = SkuId(0);
 
-/// The policy and its state.
+/// The leader's `Reconciler` (`policy`), with the state that it reads and the current time.
 pub(crate) struct Bench {
     pub(crate) now: MonotonicTime,
     pub(crate) stock: Inventory,
@@ -57,7 +57,7 @@ impl Bench {
         }
     }
 
-    /// The policy's next actions. Its proposals are applied at once.
+    /// Wakes the reconciler, and returns its actions. The commands that it proposes are applied at once.
     pub(crate) fn wake(&mut self) -> Vec<Action> {
         let actions = self.policy.wake(self.now, self.stock.last_index(), self.stamp(), &self.stock);
         for action in &actions {
@@ -80,7 +80,7 @@ impl Bench {
         (sku.pool, [1, 2, 3].map(|node| sku.slice(self.session(node))))
     }
 
-    /// Lets time pass. Every 50 ms the nodes in `alive` report and the policy acts.
+    /// Lets time pass. Every 50 ms the nodes in `alive` report to the reconciler, which is then woken. Returns all its actions.
     pub(crate) fn pass(&mut self, millis: u64, alive: &[u64]) -> Vec<Action> {
         let mut actions = Vec::new();
         for _ in 0..millis / 50 {
@@ -94,7 +94,7 @@ impl Bench {
     }
 }
 
-/// The nodes that are asked to return units, each with the number.
+/// The requests to return units among `actions`, each as the node's id and the number of units.
 pub(crate) fn collects(actions: &[Action]) -> Vec<(u64, u64)> {
     let asked = |action: &Action| if let Action::CollectReturn { node, units, .. } = action { Some((node.0, *units)) } else { None };
     actions.iter().filter_map(asked).collect()

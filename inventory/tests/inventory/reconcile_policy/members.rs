@@ -1,4 +1,4 @@
-//! Who sells, and how much, by the member records of a raised level.
+//! Tests that the member records decide which nodes get slices, and how large those are.
 
 use holdfast_inventory::*;
 
@@ -8,7 +8,8 @@ fn set(bench: &mut Bench, node: u64, change: RecordChange) {
     bench.apply(&Command::Member(MemberCommand::Set { node: NodeId(node), change }));
 }
 
-/// 900 of 1,000 units are spread evenly; the configuration of the leader says otherwise, and does not count.
+/// Creates a cluster whose member records have equal weights, so 900 of 1,000 units are spread evenly. The leader's configuration has other
+/// weights, which must be ignored.
 fn with_members() -> Bench {
     let weights = [(NodeId(1), 50)].into();
     let mut bench = Bench::new(1_000, ReconcileConfig { weights, ..ReconcileConfig::default() });

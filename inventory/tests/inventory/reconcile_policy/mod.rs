@@ -1,4 +1,4 @@
-//! The actions of the leader's policy for given states.
+//! Tests which actions the leader's `Reconciler`, which distributes stock among the nodes, takes in given states.
 
 // A test fails by panicking; helpers outside of test functions are no exception.
 

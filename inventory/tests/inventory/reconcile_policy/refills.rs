@@ -30,7 +30,8 @@ fn a_refill_beyond_the_pool_collects_units_from_other_nodes() {
     assert!(!bench.wake().iter().any(|action| matches!(action, Action::CollectReturn { .. })), "a node is not asked twice");
 }
 
-/// The units arrive in several returns. Spreading the first ones to nodes without units would go on forever.
+/// The units for the waiting buyer arrive in several returns. If the leader spread the first ones to the nodes that are now empty, it would
+/// have to collect them again, for ever.
 #[test]
 fn units_collected_for_a_buyer_who_needs_all_are_not_spread_meanwhile() {
     let mut bench = Bench::new(1_000, ReconcileConfig::default());
@@ -46,7 +47,8 @@ fn units_collected_for_a_buyer_who_needs_all_are_not_spread_meanwhile() {
     assert_eq!(bench.slices(), (0, [0, 1_000, 0]));
 }
 
-/// Each needs more than half of what is left. If units were taken from each for the other, neither would ever have enough.
+/// Two nodes each need more than half of the remaining units. If the leader took units from each for the other, neither would ever have
+/// enough.
 #[test]
 fn of_two_nodes_that_need_units_the_second_takes_none_from_the_first() {
     let mut bench = Bench::new(1_000, ReconcileConfig::default());

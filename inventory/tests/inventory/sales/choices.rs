@@ -1,4 +1,5 @@
-//! The line of a sale against a slow model: one list, searched from its beginning for every order. It has no queues, counts or schedule.
+//! Tests the waiting line of a sale against a slow model. The model has no queues, counts or schedule: it keeps one list of places, and
+//! searches that list from its beginning for every order.
 
 use holdfast_inventory::*;
 use proptest::prelude::*;
@@ -7,7 +8,8 @@ use proptest::sample::{Index, subsequence};
 use super::{ARRIVAL, NEVER};
 use crate::world::{World, through_bytes};
 
-/// SKU 0 is the top sale. Sale 1 and goods 2 and 3 lie in it, goods 4, 5 and 6 in sale 1.
+/// For each SKU, its own number followed by the sales above it. SKU 0 is the top sale, and contains sale 1 and goods 2 and 3. Sale 1
+/// contains goods 4, 5 and 6.
 const PATHS: [&[usize]; 7] = [&[0], &[1, 0], &[2, 0], &[3, 0], &[4, 1, 0], &[5, 1, 0], &[6, 1, 0]];
 const SALE: SkuId = SkuId(0);
 const HOLD: u64 = 250;
@@ -31,7 +33,7 @@ struct Spot {
     quantity: u32,
     choices: Vec<usize>,
     waits: bool,
-    /// Its goods, and the time before which it has them.
+    /// Once the place is served: the goods that it got, and the time until which its order holds them, exclusive.
     got: Option<(usize, u64)>,
 }
 
@@ -51,7 +53,8 @@ fn place(ticket: usize) -> PlaceRef {
 }
 
 impl Model {
-    /// The least units on a path that no order has beyond `time`.
+    /// The units of `goods` that will be free at `time`, when the orders that end by then have returned theirs. This is the minimum over
+    /// the goods and the sales above them.
     fn free_after(&self, goods: usize, time: u64) -> u32 {
         let has = |spot: &&Spot, sku: usize| spot.got.is_some_and(|(got, until)| until > time && PATHS[got].contains(&sku));
         let free = |&sku: &usize| self.stock[sku] - self.spots.iter().filter(|spot| has(spot, sku)).map(|spot| spot.quantity).sum::<u32>();
@@ -76,7 +79,7 @@ impl Model {
         let is_live = |spot: &Spot| spot.waits || spot.got.is_some_and(|(_, until)| until > self.clock);
         let Some(ticket) = self.spots.iter().position(|spot| spot.buyer == new.buyer && is_live(spot)) else {
             let Outcome::Placed { place, changed: true } = outcome else { panic!("{outcome:?}") };
-            // A buyer who left may get the old ticket again. The model of plain lines checks when.
+            // A buyer who left may get the old ticket again. This model accepts either ticket; `lines/model.rs` checks which one is right.
             match self.spots.get_mut(place.ticket.0 as usize) {
                 Some(left) => assert_eq!(std::mem::replace(left, new).got, None),
                 None => self.spots.push(new),

@@ -1,4 +1,5 @@
-//! Sales: single cases here, the line of a sale against a model in `choices`. `against_the_model` draws sales and presales too.
+//! Tests sales: single cases here, and the waiting line of a sale against a model in `choices`. The random tests in `against_the_model`
+//! cover sales and presales too.
 
 mod choices;
 
@@ -28,7 +29,7 @@ impl World {
         world
     }
 
-    /// The SKU of an operator's command. A refused one must touch nothing.
+    /// Applies an operator's command, and returns the SKU that it affected. Checks that a refused command changes no SKU.
     fn done(&mut self, command: Command<'_>) -> Result<SkuId, SkuRefusal> {
         let applied = self.apply(command);
         let CommandOutcome::Sku(result) = applied.outcome else { panic!("not the outcome of a SKU") };
@@ -137,7 +138,7 @@ fn a_presale_sells_past_a_draw_that_serves_the_rest_at_the_opening() {
     let tee = world.add_goods(9, tour).unwrap();
     let until = |end| Some(SkuOption::Presales(vec![Presale { closes_at: Some(Stamp(end)), ..fans(2_000) }]));
     let draw = LineTerms { order: LineOrder::Draw { at: Stamp(7_000), beacon: None }, ..ARRIVAL };
-    // Either may be set first.
+    // A presale and a waiting line may be set in either order.
     world.change(tour, SettingsPatch::default(), until(4_000)).unwrap();
     world.set_line(tour, draw).unwrap();
     world.change(tour, SettingsPatch::default(), until(5_000)).unwrap();

@@ -20,14 +20,14 @@ use crate::world::{World, order, through_bytes};
 pub(crate) const HOLD: u64 = 1_000;
 pub(crate) const HOUR: u64 = 3_600_000;
 
-/// A world that follows its orders in their events, as an order log does.
+/// A test cluster (`World`) that also tracks the seats and status of each order from its events, as an order log does.
 pub(crate) struct Venue {
     pub(crate) world: World,
     pub(crate) seats: BTreeMap<OrderRef, Seats>,
     pub(crate) statuses: BTreeMap<OrderRef, Status>,
-    /// The order that has replaced an order.
+    /// Maps each replaced order to the order that replaced it.
     pub(crate) successors: BTreeMap<OrderRef, OrderRef>,
-    /// Those of the last entry.
+    /// The events of the last applied entry.
     pub(crate) events: Vec<Event>,
 }
 
@@ -68,7 +68,7 @@ fn preferring(request: Request<'static>, preferences: &[SeatPreference]) -> Requ
 }
 
 impl Venue {
-    /// An order that has ended or is confirmed is forgotten within two hours.
+    /// Creates a venue whose state forgets an order within two hours after the order has ended or was confirmed.
     pub(crate) fn new() -> Self {
         let [idempotency_ttl, idempotency_after_end, cancel_window] = [Millis(HOUR); 3];
         Self::of(Params { idempotency_ttl, idempotency_after_end, cancel_window, state_hash_every: 5, ..Params::default() })
@@ -80,7 +80,7 @@ impl Venue {
         Self { world, seats: BTreeMap::new(), statuses: BTreeMap::new(), successors: BTreeMap::new(), events: Vec::new() }
     }
 
-    /// With one SKU that has rows of these lengths.
+    /// Creates a venue with one SKU whose seat plan has rows of these lengths.
     pub(crate) fn with(lengths: &[usize], more: &[SkuOption]) -> (Self, SkuId) {
         let mut venue = Self::new();
         let plan = venue.add_plan(lengths);
@@ -111,7 +111,7 @@ impl Venue {
         applied.outcome
     }
 
-    /// Both orders of a replacement name each other in one entry, and the old one has ended.
+    /// Records the replacements in the last entry. Checks that the old and the new order name each other, and that the old one has ended.
     fn follow_links(&mut self) {
         let annotations = || self.events.iter().filter_map(|event| event.kind.options());
         let links: Vec<_> = annotations().filter_map(|(old, options)| Some((old, options.replaced_by()?))).collect();
@@ -133,7 +133,7 @@ impl Venue {
         SkuOption::Plan(plan.id())
     }
 
-    /// Goods are held for [`HOLD`], and can be confirmed late.
+    /// Creates a SKU. Unless it is a sale, it gets the hold time [`HOLD`] and allows late confirms.
     pub(crate) fn create(&mut self, name: &str, stock: u64, options: &[SkuOption]) -> Result<SkuId, SkuRefusal> {
         let options: SkuOptions = options.iter().cloned().collect();
         let of_goods =
@@ -142,7 +142,7 @@ impl Venue {
         self.operate(Command::create_sku(CreateSku { name: SkuName::new(name).unwrap(), stock, settings }, options)).map(|done| done.sku)
     }
 
-    /// Adults' and children's tickets in a sale.
+    /// Creates the goods `adult` and `child`, two kinds of tickets, in `sale`.
     pub(crate) fn tickets(&mut self, sale: SkuId) -> [SkuId; 2] {
         ["adult", "child"].map(|name| self.create(name, 100_000, &[SkuOption::InSale(Some(sale))]).unwrap())
     }
@@ -180,7 +180,7 @@ impl Venue {
         }
     }
 
-    /// The order that the request is about.
+    /// Applies one request. Returns the order that it created or refers to, or its refusal.
     pub(crate) fn ask(&mut self, request: Request<'_>) -> Result<OrderRef, Refusal> {
         match self.batch(vec![request])[0] {
             Outcome::Accepted { order, .. } | Outcome::Replayed { order } | Outcome::Transitioned(Transitioned { order, .. }) => Ok(order),
@@ -197,7 +197,7 @@ impl Venue {
         self.ask(preferring(Request::Order(OrderRequest { confirm: true, ..order("ann", &self.key(), lines) }), preferences))
     }
 
-    /// The seats that a held order of one line gets.
+    /// Holds `units` seats in an order with one line, and returns the numbers of the seats that it got.
     fn get(&mut self, units: u32, preference: SeatPreference) -> Result<Vec<u32>, Refusal> {
         let order = self.hold(&[(preference.sku, units)], &[preference])?;
         Ok(self.seats_of(order))
@@ -207,7 +207,8 @@ impl Venue {
         self.seats.get(&order).map(|seats| numbers(seats)).unwrap_or_default()
     }
 
-    /// A step with the order's content and seats. A cancel works at any age.
+    /// Builds a request of the given `kind`, such as a confirm, that carries the order's content and seats. A cancel is built so that it
+    /// works even if the state has forgotten the order.
     pub(crate) fn step(&self, order: OrderRef, kind: impl FnOnce(Transition<'static>) -> Request<'static>) -> Request<'static> {
         let (request, mut options) = (kind(self.world.step(order, true)), OrderOptions::NONE);
         options.set_seats(self.seats.get(&order).map_or(&[], |seats| seats));
@@ -252,7 +253,7 @@ impl Venue {
         self.world.state = through_bytes(self.state());
     }
 
-    /// One leg, with `.` for a free seat, `h` for a held one, `x` for a blocked one and `S` for a sold one.
+    /// Draws the seat map for one leg as text: `.` for a free seat, `h` for a held one, `x` for a blocked one and `S` for a sold one.
     pub(crate) fn picture(&self, sku: SkuId, leg: u8) -> String {
         let map = self.state().seat_map(sku, Journey { from: leg, to: leg + 1 }).unwrap();
         let letter = |seat| match (map.is_free(seat), map.is_held(seat), map.is_blocked(seat)) {
@@ -265,7 +266,7 @@ impl Venue {
         (0..self.state().seating(sku).unwrap().plan.seat_count()).map(Seat).map(letter).collect()
     }
 
-    /// The words of the last entry's act.
+    /// The description of the command in the audit entry that the last log entry has written.
     pub(crate) fn action(&self) -> String {
         let Some(EventKind::Acted(act)) = self.events.last().map(|event| &event.kind) else { panic!("no act") };
         act.action.to_string()

@@ -14,11 +14,12 @@ use super::{Venue, best, chosen, stops};
 
 #[derive(Clone, Debug)]
 pub(super) enum Op {
-    /// The units of two lines, and two stops.
+    /// Places an order. The fields are the units of its two lines, the two ends of its journey, how it chooses seats, and whether it is
+    /// confirmed at once.
     Buy([u32; 2], [Index; 2], How, bool),
     Pay(Index),
     Return(Index),
-    /// One seat of a line: the named one, or the last.
+    /// Returns one seat of an order. The fields pick the order, one of its two lines, and the seat. `None` returns the line's last seat.
     Part(Index, bool, Option<Index>),
     Block(Index),
     Move(Move),
@@ -35,7 +36,7 @@ pub(super) enum Op {
 pub(super) enum How {
     Together,
     Apart,
-    /// Every second seat from this one on.
+    /// The order names its seats: every second seat, starting at this one.
     Chosen(Index),
 }
 
@@ -60,7 +61,7 @@ pub(super) struct Model {
     pub(super) level: Level,
     pub(super) sku: SkuId,
     rows: Vec<Range<u32>>,
-    /// Zero for a hall.
+    /// The number of legs of the train's route, or zero for a hall.
     pub(super) train_legs: u8,
     pub(super) blocked: BTreeSet<u32>,
     pub(super) orders: Vec<Placed>,
@@ -74,7 +75,7 @@ impl Placed {
     }
 }
 
-/// The seats of a party, of which the first line has so many.
+/// Splits a party's seats between its two order lines. The first line gets the first `first` seats.
 pub(super) fn by_line(seats: &[u32], first: u32) -> [Vec<u32>; 2] {
     <[&[u32]; 2]>::from(seats.split_at(seats.len().min(first as usize))).map(<[u32]>::to_vec)
 }
@@ -101,7 +102,7 @@ impl Model {
         0..self.rows.last().unwrap().end
     }
 
-    /// For each leg, the letters of [`Venue::picture`].
+    /// Draws the model's seats as text, once for each leg, with the same letters as [`Venue::picture`].
     pub(super) fn pictures(&self) -> Vec<Vec<u8>> {
         let empty = self.seats().map(|seat| if self.blocked.contains(&seat) { b'x' } else { b'.' }).collect();
         let mut legs: Vec<Vec<u8>> = vec![empty; self.legs().into()];
@@ -134,7 +135,8 @@ impl Model {
         ranked.map(|(_, run)| run.collect())
     }
 
-    /// Tries every span from the smallest on, at every free seat.
+    /// Finds the `units` free seats that are closest together, by brute force: tries each distance between the first and the last seat,
+    /// from the smallest on, starting at every free seat.
     fn closest(&self, free: &[u32], units: u32) -> Vec<u32> {
         let within = |first: u32, span| free.iter().copied().filter(|seat| (first..=first + span).contains(seat)).collect::<Vec<_>>();
         let begins_piece = |seats: &[u32], seat: u32| self.rows.iter().any(|row| row.start == seat) || !seats.contains(&(seat - 1));
@@ -175,7 +177,7 @@ pub(super) struct Run {
     pub(super) venue: Venue,
     pub(super) goods: [SkuId; 2],
     pub(super) model: Model,
-    /// How many moves had each outcome, and how many places were served.
+    /// How many replacements (`Op::Move`) had each outcome, and how many places the waiting line has served.
     pub(super) counts: BTreeMap<String, usize>,
 }
 
@@ -190,7 +192,7 @@ impl Run {
         Self { goods: venue.tickets(sku), venue, model, counts: BTreeMap::new() }
     }
 
-    /// The lines of a party and their wishes.
+    /// Builds the order lines of a party, and the seat preference of each line.
     pub(super) fn wanted(&self, units: [u32; 2], journey: Journey, named: &[u32], apart: bool) -> (Vec<(SkuId, u32)>, Vec<SeatPreference>) {
         let lines = self.goods.into_iter().zip(units).zip(by_line(named, units[0])).filter(|((_, units), _)| *units > 0);
         lines.map(|(line, seats)| (line, SeatPreference { journey: Some(journey), apart, ..chosen(line.0, &seats) })).unzip()

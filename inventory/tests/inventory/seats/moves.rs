@@ -1,4 +1,5 @@
-//! The changes of the slow model of seats: moves, transfers, house seats, write-offs, and a line that waits for what they give up.
+//! Extends the slow model of seats with changes of orders: replacements (here called moves) with other seats or another buyer, house seats,
+//! write-offs, and a waiting line that gets the seats that they free.
 
 use holdfast_inventory::*;
 use proptest::prelude::*;
@@ -10,7 +11,7 @@ use super::model::{How, Life, Model, Op, Placed, Run, by_line, op};
 use super::refused;
 use crate::changes::{cart, paid, word, writing_off};
 
-/// A replacement. What it leaves out stays as the old order has it.
+/// A random replacement of an order. Where a field is `None`, the new order keeps the old order's value.
 #[derive(Clone, Debug)]
 pub(super) struct Move {
     old: Old,
@@ -19,7 +20,8 @@ pub(super) struct Move {
     ends: Option<[Index; 2]>,
     transfers: bool,
     writes_off: bool,
-    /// An order that is returned just before, in the same entry. The line has not had its seats yet.
+    /// Picks an order that is released or cancelled just before the replacement, in the same entry. Its seats are then free, but the
+    /// waiting line has not been served with them yet.
     after_return: Option<Index>,
 }
 
@@ -27,11 +29,11 @@ pub(super) struct Move {
 enum Old {
     Live(Index),
     Any(Index),
-    /// An order for house seats needs none.
+    /// No order is replaced. An order for house seats can be a new one.
     None,
 }
 
-/// The new seats. An index says where they begin.
+/// How a replacement chooses its new seats. An `Index` picks the first of the seats that it names.
 #[derive(Clone, Copy, Debug)]
 enum To {
     Same,
@@ -43,7 +45,7 @@ enum To {
     AnyAsHouse(Index),
 }
 
-/// What a move asks for.
+/// What a `Move` asks for, after its random choices were resolved to a concrete order and seats.
 struct Asked {
     old: Option<usize>,
     units: [u32; 2],
@@ -108,7 +110,7 @@ impl Model {
         self.waiting.iter().enumerate().find_map(|(rank, (_, quantity))| Some((rank, self.best(self.route(), *quantity)?)))
     }
 
-    /// The house seats of a move.
+    /// Returns the blocked (house) seats that the request takes, or the reason why it cannot have them.
     fn house(&self, asked: &Asked) -> Result<Vec<u32>, Refusal> {
         let own = self.own(asked.old);
         let house: Vec<u32> = asked.named.iter().copied().filter(|seat| !own.contains(seat)).collect();
@@ -121,7 +123,7 @@ impl Model {
         }
     }
 
-    /// The seats that a move gets, and the model without its old order.
+    /// Predicts the result of a replacement: the seats that it gets, and a copy of the model in which the old order has ended.
     fn judge(&self, asked: &Asked, goods: [SkuId; 2]) -> Result<(Vec<u32>, Self), Refusal> {
         let (house, all) = (self.house(asked)?, asked.units[0] + asked.units[1]);
         let added = all.saturating_sub((self.own(asked.old).len() + house.len()).try_into().unwrap());
@@ -164,7 +166,8 @@ impl Run {
             Old::Any(at) => Some(at.index(self.model.orders.len())),
             Old::None => None,
         };
-        // A cancel in the slot of a forgotten order would make its read stale.
+        // Do not return an order that shares the replaced order's cancel slot. If the state has forgotten the replaced order, that cancel
+        // would make the replacement's read of it stale.
         let slot = |at: usize| self.venue.state().slot_of(self.model.orders[at].order);
         let returned = wanted.after_return.map(|at| *at.get(&live)).filter(|at| Some(slot(*at)) != old.map(slot));
         let mut requests = Vec::from_iter(returned.map(|at| self.end(at)));
@@ -233,7 +236,7 @@ impl Run {
         }
     }
 
-    /// The first party opens the line. No line serves a train.
+    /// Lets a party join the waiting line, and opens the line first if necessary. Does nothing for a train, which cannot have a line.
     pub(super) fn join(&mut self, quantity: u32) {
         if self.model.train_legs > 0 {
             return;
@@ -246,7 +249,8 @@ impl Run {
         self.model.waiting.push((buyer, quantity));
     }
 
-    /// Serves every party that can be served, by rank. The line must have made the same orders since the entry `before`.
+    /// Lets the model serve every waiting party that it can, by rank. Checks that the real line has created the same orders since the entry
+    /// `before`.
     pub(super) fn serve(&mut self, before: LogIndex) {
         let new = self.venue.world.contents.range(OrderRef { index: LogIndex(before.0 + 1), position: 0 }..);
         let mut offers = new.map(|(_, order)| order).filter(|order| order.node == BY_THE_LINE);
@@ -262,7 +266,8 @@ impl Run {
     }
 }
 
-/// Makes 10,000 moves while other buyers keep the map nearly full. Each of the `outcomes` must be common.
+/// Checks 10,000 random replacements against the model, while other buyers keep the seat map nearly full. Each of the `outcomes` must occur
+/// often.
 fn move_a_crowd(lengths: &[usize], train_legs: u8, outcomes: &[&str]) {
     const MOVES: usize = 10_000;
     let (mut run, mut runner) = (Run::new(lengths, train_legs, Level::L11_CHANGES), TestRunner::deterministic());
@@ -271,16 +276,17 @@ fn move_a_crowd(lengths: &[usize], train_legs: u8, outcomes: &[&str]) {
     while run.counts.iter().filter(|(name, _)| *name != "served").map(|(_, count)| count).sum::<usize>() < MOVES {
         match ops.new_tree(&mut runner).unwrap().current() {
             Op::Join(_) => {}
-            // With a line, only the line sells. Its parties leave single seats.
+            // While buyers wait in line, ordinary orders are refused, so join the line instead. Parties of two or three leave single seats
+            // free.
             Op::Buy(units, ..) if train_legs == 0 && run.model.waiting.len() < 6 => run.run(Op::Join(2 + units[0] % 2)),
-            // A snapshot of a long run takes long.
+            // Skip most restarts, because a snapshot is slow once the test has created many orders.
             Op::Restart if run.venue.state().last_index().0 % 16 > 0 => {}
             op => run.run(op),
         }
         let cells = run.model.pictures().concat();
         let open = cells.iter().map(|cell| usize::from(*cell == b'.')).sum::<usize>();
         (free, all) = (free + open, all + cells.len());
-        // Moves and returns empty a train faster than random parties fill it.
+        // Sell one more seat whenever over a sixth is free: replacements and returns empty a train faster than random parties fill it.
         if train_legs > 0 && 6 * open > cells.len() {
             run.run(Op::Buy([1, 0], any::<[Index; 2]>().new_tree(&mut runner).unwrap().current(), How::Together, true));
         }

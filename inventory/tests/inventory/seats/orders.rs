@@ -110,7 +110,8 @@ fn a_refusal_never_counts_more_than_is_left_on_its_path() {
     let train = venue.create("train", 0, &[plan, stops(2), SkuOption::IsSale]).unwrap();
     let saver = venue.create("saver", 3, &[SkuOption::InSale(Some(train))]).unwrap();
     venue.sell(&[(saver, 2)], &[]).unwrap();
-    // A saver ticket is left, but no seat for it. The map that refuses first is on another path.
+    // One `saver` ticket is left, but the train has no seat for it. The refusal must name the train, although the first seat map that lacks
+    // seats is the hall's.
     assert_eq!(venue.hold(&[(hall, 2), (saver, 2)], &[]), Err(Refusal::SoldOut { sku: train, is_final: true }));
 }
 

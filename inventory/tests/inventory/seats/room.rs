@@ -1,4 +1,4 @@
-//! The room for plans and maps, which operators change from [`Level::L11_CHANGES`] on.
+//! Tests the limits on the total size of seat plans and seat maps, which operators can change from [`Level::L11_CHANGES`] on.
 
 use holdfast_inventory::*;
 
@@ -18,7 +18,7 @@ impl Venue {
 fn a_railway_of_90_000_trains_fits_after_a_raise_and_is_read_back() {
     let mut venue = Venue::new();
     venue.world.raise(Level::L11_CHANGES);
-    // 1,280 seats and 20 stops: 3,200 bytes.
+    // The seat map of a train with 1,280 seats and 20 stops counts as 3,200 bytes towards the limit.
     let train = [venue.add_plan(&[64; 20]), stops(19)];
     let refused = (0..90_000).find(|number: &u32| venue.create(&number.to_string(), 0, &train) == FULL);
     assert_eq!(refused, Some(83_886));

@@ -1,4 +1,4 @@
-//! Seats in the later life of an order.
+//! Tests what later steps on an order, such as a confirm or a cancel, do to its seats.
 
 use holdfast_inventory::*;
 

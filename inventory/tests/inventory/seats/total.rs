@@ -1,4 +1,5 @@
-//! No request about seats stops a replica. Random bytes seldom reach a map, so these requests are about real orders, and almost right.
+//! Tests that no request about seats makes a replica panic. Random bytes seldom get as far as a seat map, so these requests refer to real
+//! orders, and are almost valid.
 
 use holdfast_inventory::*;
 use proptest::collection::vec;
@@ -8,7 +9,7 @@ use proptest::sample::Index;
 use super::{Venue, preferring, stops};
 use crate::world::order;
 
-/// Changes what a step says about its order.
+/// A way to falsify what a request, such as a confirm or a cancel, says about its order.
 #[derive(Clone, Debug)]
 enum Lie {
     None,
@@ -16,11 +17,11 @@ enum Lie {
     Seats(SeatList),
     Journey(Journey),
     Map(SkuId),
-    /// Lines and seats of another order.
+    /// The request carries the lines and seats of another order.
     Of(Index),
     Units(u32),
     Buyer,
-    /// The true content under an id that no order has, which a step at any age believes.
+    /// The request carries the true content, but an order id that does not exist. A cancel at any age trusts such a request.
     Id,
 }
 
@@ -28,10 +29,10 @@ enum Lie {
 enum Op {
     Order(Vec<(SkuId, u32)>, Vec<SeatPreference>, bool),
     Step(Index, u8, Lie, SeatPreference),
-    /// A new order with these further options, in place of an old one or not.
+    /// A new order with these seat preferences and further options. If the first field is set, the order replaces an existing one.
     Change(Option<(Index, Lie, bool)>, Vec<SeatPreference>, Vec<OrderOption>, bool),
     SetStock(SkuId, u64, bool),
-    /// Removes the plan, or adds it again.
+    /// `Some(forget_names)` removes the seat plan, and `None` adds it again.
     Plan(Option<bool>),
     Restart,
     Block(SkuId, SeatList, bool),
@@ -42,7 +43,7 @@ enum Op {
     Forget,
 }
 
-/// A train that is a sale, its two goods, a hall, a hall that is a sale, plain goods, and none.
+/// A random SKU id. The ids stand for: a train that is a sale, its two goods, a hall, a hall that is a sale, plain goods, and no SKU.
 fn sku() -> impl Strategy<Value = SkuId> {
     prop_oneof![4 => 1_u32..4, 1 => 0_u32..7].prop_map(SkuId)
 }
@@ -110,7 +111,7 @@ fn op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// What a node says of an order.
+/// Picks an order, and returns its content and seats as a request would carry them, falsified by `lie`.
 fn told(venue: &Venue, at: Index, lie: Lie) -> Option<(Transition<'static>, Vec<Seated>)> {
     let orders: Vec<OrderRef> = venue.world.contents.keys().copied().collect();
     let order = *orders.get(at.index(orders.len().max(1)))?;
@@ -139,7 +140,8 @@ fn replacing(venue: &Venue, (at, lie, any_age): (Index, Lie, bool)) -> Option<[O
     Some([OrderOption::Replaces(step.order), OrderOption::Former(former.into())])
 }
 
-/// A false content gives false events, which the venue would object to. So this notes only the seats of new orders.
+/// Applies a request, and records only the seats of new orders. This bypasses `Venue`'s checks of events, which would fail on the false
+/// events that a falsified request causes.
 fn send(venue: &mut Venue, request: Request<'static>) {
     let session = venue.state().session_of(NodeId(1)).unwrap();
     let batch = Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests: vec![request] };
@@ -174,7 +176,7 @@ fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, preference: SeatPreference
     Some(request.with(options))
 }
 
-/// The outcomes do not matter.
+/// Applies `op` and ignores its outcome: the test only requires that the state survives it.
 fn run(venue: &mut Venue, op: Op) {
     let operate = |command| Command::Operate(Box::new(command));
     match op {

@@ -1,5 +1,5 @@
-//! What clusters write from [`Level::L3_ACCESS`] on: the policy, commands with an author, and a run that begins where that of the members
-//! ends.
+//! Pins the bytes that clusters write from [`Level::L3_ACCESS`] on: the policy, commands with an author, and the digests of a fixed
+//! sequence of entries that continues `members::run`.
 
 use holdfast_inventory::*;
 
@@ -78,7 +78,7 @@ fn events() -> Vec<Written> {
     ])
 }
 
-/// The digests cover the words by which history calls each act.
+/// Continues `members::run` with audited commands. The resulting digests cover the text of each audit entry, so they pin those texts.
 pub(crate) fn run() -> Run {
     let mut run = members::run();
     run.digests.clear();

@@ -1,4 +1,4 @@
-//! What [`Level::L12_CHAINS`] writes, with a fixture of its own.
+//! Pins the bytes that clusters write from [`Level::L12_CHAINS`] on, by comparing them with `fixtures/chains.txt`.
 
 use holdfast_inventory::*;
 

@@ -1,4 +1,4 @@
-//! What [`Level::L11_CHANGES`] writes, with a fixture of its own.
+//! Pins the bytes that clusters write from [`Level::L11_CHANGES`] on, by comparing them with `fixtures/changes.txt`.
 
 use holdfast_inventory::*;
 
@@ -139,7 +139,7 @@ fn state() -> Vec<Written> {
     [written, run::parts("changed ", &through_bytes(venue.state()))].concat()
 }
 
-/// The commands for a picture, the digest after them, and its parts of a snapshot.
+/// The bytes for a seat plan that is a venue's overview picture: its commands, the digest after them, and its parts of a snapshot.
 fn picture() -> Vec<Written> {
     let (mut venue, plan) = (Venue::new().raised(), crate::changes::pictures::picture());
     let options = [SkuOption::Picture(Some(plan.id())), SkuOption::Picture(None)];

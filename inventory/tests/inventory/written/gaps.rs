@@ -1,4 +1,4 @@
-//! What clusters write once a gap in history is accepted, with a fixture of its own.
+//! Pins the bytes that clusters write once a gap in history is accepted, by comparing them with `fixtures/gaps.txt`.
 
 use holdfast_inventory::*;
 

@@ -1,4 +1,5 @@
-//! What clusters write for lines from [`Level::L6_SAFEGUARDS`] on, and a run that begins where that of the lines ends.
+//! Pins the bytes that clusters write for waiting lines from [`Level::L6_SAFEGUARDS`] on, and the digests of a fixed sequence of entries
+//! that continues `lines::run`.
 
 use holdfast_inventory::*;
 
@@ -40,7 +41,8 @@ fn values() -> Vec<Written> {
     .concat()
 }
 
-/// Ends with marks of offers and of places, by each party, and with a long name.
+/// Continues `lines::run`. The final state has recorded fates of offers and of places, caused by a buyer, a shop and an operator, and a
+/// buyer's name of the maximum length.
 fn run() -> Run {
     let mut run = lines::run();
     run.digests.clear();

@@ -1,4 +1,5 @@
-//! What clusters write from [`Level::L4_LINES`] on, and a run that begins where that of the operators ends.
+//! Pins the bytes that clusters write from [`Level::L4_LINES`] on, and the digests of a fixed sequence of entries that continues
+//! `access::run`.
 
 use holdfast_inventory::*;
 
@@ -70,7 +71,7 @@ fn results() -> Vec<Written> {
     .concat()
 }
 
-/// What buyers keep, and what other programs recompute.
+/// The values of a draw that must never change, because buyers keep them or other programs recompute them.
 fn proof() -> Vec<Written> {
     let receipt = Hashes::new(Secret([5; 16])).receipt(PLACE, "ann");
     let roll = next_roll(&EMPTY_ROLL, receipt);
@@ -86,7 +87,7 @@ fn proof() -> Vec<Written> {
     ]
 }
 
-/// Ends with a place of each status, and with an ended line.
+/// Continues `access::run`. The final state has a place of each status, and a waiting line that has ended.
 pub(crate) fn run() -> Run {
     let mut run = access::run();
     run.digests.clear();
@@ -110,7 +111,8 @@ pub(crate) fn run() -> Run {
     run
 }
 
-/// The fixture shows this for the levels below. Here the level is raised, and only its own number may differ.
+/// Raising the cluster to the level of waiting lines must change nothing in a snapshot but the level itself, as long as no line exists. The
+/// fixture already pins the snapshots of the lower levels.
 #[test]
 fn without_a_line_the_level_changes_no_record() {
     let [before, raised] = [Level::L3_ACCESS, Level::L4_LINES].map(|to| {
@@ -122,6 +124,6 @@ fn without_a_line_the_level_changes_no_record() {
         run::parts("", &run.state)
     });
     assert_eq!(before.len(), raised.len());
-    // The head has the digest, which covers the level; the third part has the level.
+    // Skip the two snapshot parts that must differ: the first has the digest, which covers the level, and the third has the level.
     assert_eq!((&before[1], &before[3..]), (&raised[1], &raised[3..]));
 }

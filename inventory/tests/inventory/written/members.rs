@@ -1,4 +1,5 @@
-//! What clusters write from [`Level::L2_MEMBERS`] on: the commands on members, and a run that begins where that of the shops ends.
+//! Pins the bytes that clusters write from [`Level::L2_MEMBERS`] on: the commands on members, and the digests of a fixed sequence of
+//! entries that continues `shops::run`.
 
 use holdfast_inventory::*;
 
@@ -66,7 +67,7 @@ fn outcomes() -> Vec<Written> {
     [encoded("member", vec![("done", Ok::<_, MemberRefusal>(done))]), encoded("refusals", vec![("of members", refusals)])].concat()
 }
 
-/// Afterwards there is a record with each [`Standing`].
+/// Continues `shops::run` with member commands. The final state has a member record with each [`Standing`].
 pub(crate) fn run() -> Run {
     let mut run = shops::run();
     run.digests.clear();

@@ -1,7 +1,7 @@
-//! What this crate writes, byte for byte, and the digests of a fixed run: `fixtures/written.txt` holds them by name.
+//! Pins what this crate writes, byte for byte, and the digests of a fixed sequence of entries. `fixtures/written.txt` holds them by name.
 //!
-//! Logs, snapshots and order logs of earlier builds hold these bytes, and replicas of different builds compare these digests. So no
-//! line here ever changes: a new format adds lines.
+//! Logs, snapshots and order logs of earlier builds hold these bytes, and replicas of different builds compare these digests. So no line of
+//! the fixture ever changes: a new format adds lines.
 
 mod access;
 mod chains;
@@ -22,7 +22,7 @@ use holdfast_inventory::{SnapshotReader, codec};
 
 const FIXTURE: &str = include_str!("../../fixtures/written.txt");
 
-/// A name and what is written under it.
+/// One line of a fixture file: a name, and the bytes that are expected under that name.
 type Line = (String, Vec<u8>);
 
 fn line(name: &str, bytes: Vec<u8>) -> Line {

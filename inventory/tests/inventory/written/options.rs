@@ -1,4 +1,4 @@
-//! The lists of options and the payments of [`Level::L6_SAFEGUARDS`], with a fixture of their own.
+//! Pins the bytes of the option lists and the payments of [`Level::L6_SAFEGUARDS`], by comparing them with `fixtures/options.txt`.
 
 use holdfast_inventory::*;
 

@@ -1,4 +1,4 @@
-//! A fixed run of entries: its digests, and a snapshot that has a part of each kind.
+//! A fixed sequence of entries (a *run*), whose digests and final snapshot the fixture pins. The snapshot has a part of each kind.
 
 use std::borrow::Cow;
 
@@ -29,7 +29,7 @@ impl Run {
         self.entry(&Entry::Command(Stamp(self.clock), command));
     }
 
-    /// A batch of the latest session of a node.
+    /// Applies the requests as the next batch of the node's latest session.
     pub(crate) fn batch(&mut self, node: u64, requests: Vec<Request<'_>>) {
         let session = self.state.session_of(NodeId(node)).expect("it has one");
         let (session, seq) = (session.id, Seq(session.last_seq.0 + 1));
@@ -72,7 +72,7 @@ fn create(name: &str, stock: u64, settings: SettingsPatch) -> Command<'static> {
     Command::CreateSku(CreateSku { name: SkuName::new(name).expect("a name"), stock, settings })
 }
 
-/// Everything that a command can do happens at least once.
+/// Applies the fixed sequence of entries, in which every effect that a command can have occurs at least once.
 pub(crate) fn run() -> Run {
     let mut run = Run { state: Inventory::new(), clock: 1_700_000_000_000, digests: Vec::new() };
     before_the_bootstrap(&mut run);
@@ -100,7 +100,7 @@ pub(crate) fn run() -> Run {
     run.command(Command::SetMode { skus: vec![SECOND], mode: Mode::Pooled });
     run.command(Command::CloseSession { session: two });
     run.command(Command::CloseSession { session: two });
-    // Keys of the first orders are forgotten, their confirmed ones stay.
+    // Let enough time pass that the state forgets the idempotency keys of the first orders, but still remembers the confirmed orders.
     run.clock += 400_000;
     run.command(Command::Tick);
     run.command(adjust("late", 7));
@@ -151,7 +151,7 @@ fn operators(run: &mut Run) {
     run.command(adjust("a-2", -3));
 }
 
-/// Gives a hold that is left to expire.
+/// Applies the buyers' requests of the fixed sequence. Returns a held order that is left to expire.
 fn buyers(run: &mut Run) -> OrderRef {
     run.batch(
         1,
@@ -178,12 +178,12 @@ fn buyers(run: &mut Run) -> OrderRef {
     fourth
 }
 
-/// `prefix` tells runs apart.
+/// Turns the digest after each entry into a line of the fixture. `prefix` starts each line's name, to tell the sequences apart.
 pub(crate) fn digests(prefix: &str, run: Run) -> Vec<Written> {
     (1..).zip(run.digests).map(|(index, digest)| line(&format!("{prefix}digest {index}"), digest.to_be_bytes().to_vec())).collect()
 }
 
-/// The parts of the snapshot, without their lengths.
+/// Splits the state's snapshot into its parts, without their length prefixes, and turns each into a line of the fixture.
 pub(crate) fn parts(prefix: &str, state: &Inventory) -> Vec<Written> {
     let bytes: Vec<u8> = state.snapshot().flatten().collect();
     let (mut parts, mut rest) = (Vec::new(), &bytes[6..]);

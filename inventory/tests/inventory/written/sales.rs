@@ -1,4 +1,4 @@
-//! The sales, presales and choices of [`Level::L7_SALES`], with a fixture of their own.
+//! Pins the bytes of the sales, presales and choices of [`Level::L7_SALES`], by comparing them with `fixtures/sales.txt`.
 
 use holdfast_inventory::*;
 

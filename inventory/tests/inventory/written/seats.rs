@@ -1,4 +1,4 @@
-//! The plans, maps and seats of [`Level::L10_SEATS`], with a fixture of their own.
+//! Pins the bytes of the seat plans, seat maps and seats of [`Level::L10_SEATS`], by comparing them with `fixtures/seats.txt`.
 
 use holdfast_inventory::*;
 
@@ -119,7 +119,7 @@ fn they_are_written_as_they_always_were() {
     assert!(written.iter().eq(FIXTURE.lines()), "written is:\n{}", written.join("\n"));
 }
 
-/// SKUs, snapshots and the files of operators name plans by these ids.
+/// The id of a seat plan must never change, because SKUs, snapshots and operators' files refer to plans by their ids.
 #[test]
 fn a_released_plan_keeps_its_id() {
     assert_eq!(plan().id().to_string(), "115235188d787c010896bbfa61eafaae");

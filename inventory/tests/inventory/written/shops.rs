@@ -1,4 +1,5 @@
-//! What clusters write from [`Level::L1_SHOPS`] on: further values, and a run that begins where the other one ends.
+//! Pins the bytes that clusters write from [`Level::L1_SHOPS`] on: the new kinds of values, and the digests of a fixed sequence of entries
+//! that continues `run::run`.
 
 use holdfast_inventory::*;
 
@@ -68,7 +69,7 @@ fn events() -> Vec<Written> {
     ])
 }
 
-/// Afterwards the state has something of each kind that the level adds.
+/// Continues `run::run` at `L1_SHOPS`. The final state has something of each kind that this level adds.
 pub(crate) fn run() -> Run {
     let mut run = run::run();
     run.digests.clear();
@@ -79,7 +80,7 @@ pub(crate) fn run() -> Run {
     run.command(Command::RemoveSku { sku: SkuId(3), if_version: Some(Version(1)) });
     let requests = vec![own(ask("dora", "k-20", &[(NEW, 5)], false), 150_000), Request::Order(ask("dora", "k-21", &[(NEW, 4)], true))];
     run.batch(1, requests);
-    // A note lies between them.
+    // The two orders are events 0 and 2 of the entry, because the first order's `Noted` event lies between them.
     let (held, bought, created) = (run.order_at(0), run.order_at(2), Stamp(run.clock));
     let units = |units| [Line { sku: NEW, units }].into_iter().collect::<Lines>();
     run.batch(1, vec![Request::ReleasePart(part(held, "dora", created, units(5), units(2)))]);

@@ -56,7 +56,7 @@ fn commands() -> Vec<Written> {
     )
 }
 
-/// Each in a batch, as the log has it.
+/// One request of each kind, each encoded inside a batch, as the log stores it.
 fn requests() -> Vec<Written> {
     let order =
         OrderRequest { caller: "shop".into(), key: "key-1".into(), buyer: "ann".into(), lines: lines(), confirm: true, apply_before: FAR };
@@ -165,7 +165,7 @@ pub(crate) fn written_events(kinds: Vec<(&str, EventKind)>) -> Vec<Written> {
     kinds.into_iter().map(write).collect()
 }
 
-/// What other crates write of these types, and what nodes tell each other.
+/// The encodings of this crate's types that other crates store, and of the reports that nodes send each other.
 fn rest() -> Vec<Written> {
     let demand = SkuDemand { sku: SKU, per_second: 1_000, provisional: 7, wanted: 70_000 };
     let report = Report { node: NodeId(2), session: Some(SessionId(4)), applied: LogIndex(70_000), draining: true, demands: vec![demand] };

@@ -1,4 +1,5 @@
-//! The cancels at any age, settings, retirements and erasures of [`Level::L9_YEARS`], with a fixture of their own.
+//! Pins the bytes of the cancels at any age, settings, retirements and erasures of [`Level::L9_YEARS`], by comparing them with
+//! `fixtures/years.txt`.
 
 use holdfast_inventory::*;
 

@@ -1,11 +1,12 @@
-//! Cancels at any age: whatever happens between a node's read and its entry, no unit returns twice.
+//! Tests cancels at any age. A node reads the order from history and then proposes the cancel. Whatever happens in between, no unit may be
+//! returned twice.
 
 use super::*;
 use crate::bench::Bench;
 
 const CHANGED: Outcome = Outcome::Refused(Refusal::OrderChanged);
 
-/// An order of three units that the state has forgotten, and another one of four.
+/// Creates two orders, of three and of four units, and waits until the state has forgotten them. Returns the order of three.
 fn forgotten() -> (World, SkuId, OrderRef) {
     let (mut world, tee) = World::of_years();
     let order = world.sell_to("ann", tee, 3);

@@ -102,7 +102,8 @@ pub(super) fn erased_places_leave_their_line_and_keep_their_receipts() {
     assert_eq!(world.state.place(other).unwrap().status, PlaceStatus::Served);
 }
 
-/// Otherwise a replica that has read a snapshot would count the buyer's tickets differently.
+/// Erasing any one of a buyer's tickets in a line must erase all of them. Otherwise a replica that has read a snapshot would count the
+/// buyer's tickets differently from the other replicas.
 #[test]
 fn the_tickets_of_a_buyer_in_one_line_go_together_whichever_is_listed() {
     for listed in 0..3 {
@@ -159,7 +160,7 @@ pub(super) fn no_event_of_an_erased_order_keeps_a_text_or_a_hash_of_its_buyer() 
     }
 }
 
-/// A cluster of the newest rules, and an order of two that has lost its key.
+/// Creates a cluster at `L11_CHANGES` with an order of two units that can be erased, because its idempotency key is forgotten.
 fn due_for_erasure() -> (World, SkuId, OrderRef) {
     let (mut world, tee) = World::of_years();
     world.raise(Level::L11_CHANGES);

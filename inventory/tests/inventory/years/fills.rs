@@ -1,4 +1,5 @@
-//! The tables whose limits are fixed: each refuses where [`Fills`] says, and its way out makes room.
+//! Tests the state's tables that have fixed limits: each refuses new items at the limit that [`Fills`] reports, and the remedy for a full
+//! table makes room again.
 
 use holdfast_inventory::*;
 
@@ -23,7 +24,8 @@ fn partial_returns_of_tokens_end_first_and_all_have_room_again_when_their_keys_a
     let (mut world, _) = World::of_years();
     let sku = world.create("bulk", 1 << 30, SettingsPatch::default());
     world.apply(Command::SetMode { skus: vec![sku], mode: Mode::Pooled });
-    // Returns so many units of a new order, one by one, and tells whether the last one had room.
+    // Releases `units` units of a new order, each in a partial return of its own. Returns whether the table of partial returns had room for
+    // the last one.
     let give_back = |world: &mut World, units: u32, by: Author| {
         let (name, session) = (world.state.last_index().to_string(), world.state.session_of(NodeId(1)).unwrap().id);
         let Outcome::Accepted { order, .. } = world.request(1, Request::Order(order(&name, "k", &[(sku, 1_000)]))) else { panic!() };

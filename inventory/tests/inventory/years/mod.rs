@@ -13,7 +13,7 @@ use crate::world::{World, order, through_bytes};
 
 const MINUTE: u64 = 60_000;
 
-/// A confirmed order loses its key after five minutes, and is forgotten after an hour.
+/// Parameters with which the state forgets a confirmed order's idempotency key after five minutes, and the order itself after an hour.
 fn params() -> Params {
     let (idempotency_ttl, idempotency_after_end) = (Millis(5 * MINUTE), Millis(MINUTE));
     Params { idempotency_ttl, idempotency_after_end, cancel_window: Millis(60 * MINUTE), state_hash_every: 3, ..Params::default() }
@@ -29,7 +29,7 @@ fn changed(order: OrderRef, status: Status) -> Outcome {
 }
 
 impl World {
-    /// With ten units of `tee`.
+    /// Creates a cluster at `L9_YEARS` with one SKU, `tee`, of ten units.
     fn of_years() -> (Self, SkuId) {
         let mut world = Self::new(params());
         world.raise(Level::L9_YEARS);
@@ -58,7 +58,8 @@ impl World {
         self.apply(Command::Tick);
     }
 
-    /// The cancel of a node that has just read the order as confirmed; whole, or of these units under this key.
+    /// Builds the cancel that a node would propose after it has just read the order as confirmed. With `part`, it is a partial cancel with
+    /// that idempotency key and number of units.
     fn read_for_cancel(&self, order: OrderRef, part: Option<(&str, u32)>) -> Request<'static> {
         let step = self.step(order, true);
         let request = match part {
@@ -75,7 +76,7 @@ impl World {
         self.request(1, self.read_for_cancel(order, part))
     }
 
-    /// Gives the command with an author.
+    /// Applies an operator's command with an author, so that it leaves an audit entry.
     fn give(&mut self, command: OperatorCommand) -> Applied {
         self.apply(Command::Operate(Box::new(command)).by(Some(Who::new("olga.1"))))
     }
@@ -102,7 +103,7 @@ impl World {
     }
 }
 
-/// The words of the act that an entry has recorded.
+/// The description of the command in the audit entry that this log entry has written.
 fn action(applied: &Applied) -> String {
     let Some(EventKind::Acted(act)) = applied.events.last().map(|event| &event.kind) else { panic!("no act") };
     act.action.to_string()

@@ -1,4 +1,4 @@
-//! Retired SKUs and sales, and what a sale offers of closed goods.
+//! Tests retired SKUs and sales, and which units a sale offers when some of its goods are closed.
 
 use super::*;
 
@@ -13,7 +13,7 @@ fn stop(world: &mut World, sku: SkuId) {
     world.apply(Command::SetSale { sku, open: false });
 }
 
-/// A sale of three units, a sale of eight in it, and two units of goods in that.
+/// Creates three nested SKUs: the sale `tour` of three units, the sale `floor` of eight in it, and the goods `seat` of two in `floor`.
 fn tour(world: &mut World) -> [SkuId; 3] {
     let tour = world.create_under("tour", 3, &[SkuOption::IsSale]);
     let floor = world.create_under("floor", 8, &[SkuOption::IsSale, SkuOption::InSale(Some(tour))]);

@@ -1,4 +1,4 @@
-//! The model's commands with an author: the author changes nothing but history.
+//! How the model applies operators' commands that have an author. The author affects only history, and not the rest of the state.
 
 use super::*;
 

@@ -23,7 +23,7 @@ impl Run {
             }
             ModelRequest::Part { cancels, pick, key, lines, spoilt } => {
                 let step = self.transition(pick, true, spoilt);
-                // Mostly SKUs that the order has.
+                // Make the partial return name mostly SKUs that the order has, so that it is often valid.
                 let skus: Vec<u8> = step
                     .content
                     .iter()

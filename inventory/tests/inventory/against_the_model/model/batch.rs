@@ -89,7 +89,7 @@ impl Model {
         }
     }
 
-    /// The outcome of a confirm with a payment, from that of the same confirm without one.
+    /// Computes the outcome of a confirm that carries a payment id. `outcome` is what the same confirm would get without a payment id.
     fn pay(&mut self, order: OrderRef, outcome: Outcome, payment: &str) -> Outcome {
         if matches!(outcome, Outcome::Refused(Refusal::HoldExpired { .. })) {
             self.refunded.insert(order);
@@ -102,7 +102,8 @@ impl Model {
         if kept == payment { outcome } else { Outcome::Refused(Refusal::OtherPayment) }
     }
 
-    /// The order of a step. Expires it first if that is due.
+    /// Finds the order that a step (a confirm, a release or the like) refers to. If the order's hold is past its deadline, expires it
+    /// first.
     fn find(&mut self, step: &Transition<'_>) -> Result<OrderRef, Refusal> {
         if self.clock >= step.apply_before {
             return Err(Refusal::TooLate);
@@ -214,7 +215,8 @@ impl Model {
             let sku = &self.skus[line.sku.0 as usize];
             !sku.removed && sku.settings.late_confirm == LateConfirm::Reacquire
         };
-        // If this very step expired the order, its content is still known.
+        // A late confirm needs the order's content. The request may carry it, or the state still has it because this very request expired
+        // the order.
         let at_hand = self.is_content(at, step) || self.expired_by_step;
         if !at_hand || !lines.iter().all(reacquires) {
             return expired;

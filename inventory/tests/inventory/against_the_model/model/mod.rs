@@ -21,7 +21,7 @@ pub(crate) struct ModelOrder {
     pub(crate) key: (String, String, String),
     key_queued: Option<Stamp>,
     gone_after: Option<Stamp>,
-    /// Whether the state has forgotten it. Its units stay bought.
+    /// Whether the state has forgotten the order. Its units still count as bought.
     pub(crate) gone: bool,
 }
 
@@ -49,7 +49,7 @@ pub(crate) struct ModelSession {
     pub(crate) last: Option<Arc<BatchOutcomes>>,
 }
 
-/// Lines, confirmed at once or not, own hold time, noted reference and metadata.
+/// What a retry of an order must repeat: its lines, whether it is confirmed at once, its own hold time, and its reference and metadata.
 type Body = (Vec<Line>, bool, Option<Millis>, [Option<String>; 2]);
 
 /// A partial return: the order, whether it was confirmed, the sorted lines, and when it was made.
@@ -108,7 +108,7 @@ impl Model {
         self.skus[sku.0 as usize].slices.values().sum()
     }
 
-    /// The pool: stock without slices, held and confirmed units.
+    /// Computes the pool: the stock minus the slices, the held units and the confirmed units.
     pub(crate) fn pool(&self, sku: SkuId) -> u64 {
         self.skus[sku.0 as usize].stock - self.sliced(sku) - self.held(sku) - self.confirmed(sku)
     }
@@ -272,7 +272,7 @@ impl Model {
         }
     }
 
-    /// A SKU that was not removed.
+    /// Returns the SKU, unless it is unknown or was removed.
     fn live(&mut self, sku: SkuId) -> Result<&mut ModelSku, SkuRefusal> {
         self.skus.get_mut(sku.0 as usize).filter(|sku| !sku.removed).ok_or(SkuRefusal::Unknown)
     }

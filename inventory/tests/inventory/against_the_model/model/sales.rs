@@ -1,4 +1,4 @@
-//! The model's sales and presales, and its judgement of an order's lines.
+//! The model's sales and presales, and how it decides whether to refuse an order's lines.
 
 use super::*;
 
@@ -13,7 +13,7 @@ impl Model {
         (0..).map(SkuId).take(self.skus.len()).filter(move |sku| *sku != sale && self.existing(*sku).is_some() && self.lies_in(*sku, sale))
     }
 
-    /// The most units that orders could still get of a SKU: sells them one by one.
+    /// The most units that orders could still get of a SKU. Computed by simulating their sale, one unit at a time.
     pub(crate) fn obtainable(&self, of: SkuId) -> u64 {
         let ids = || (0..).map(SkuId).take(self.skus.len());
         let mut free: Vec<u64> = ids().map(|sku| self.pool(sku) + self.sliced(sku)).collect();
@@ -31,7 +31,7 @@ impl Model {
         sold
     }
 
-    /// Whether only a presale can admit these lines.
+    /// Whether a SKU of these order lines, or a sale above one, has not opened yet, so that only a presale can admit the order.
     pub(super) fn is_before_opening(&self, lines: &[Line]) -> bool {
         let path = |line: &Line| std::iter::successors(self.existing(line.sku), |sku| self.existing(sku.sale?));
         lines.iter().flat_map(path).any(|sku| sku.settings.opens_at > Some(self.clock))
@@ -41,7 +41,7 @@ impl Model {
         self.skus.get(sku.0 as usize).filter(|sku| !sku.removed)
     }
 
-    /// Moves a SKU, or replaces its presales.
+    /// Moves a SKU into or out of a sale, or replaces its presales.
     pub(super) fn arrange(&mut self, index: LogIndex, patch: &PatchSku, options: &SkuOptions) -> Result<SkuDone, SkuRefusal> {
         if self.level < Level::L7_SALES {
             return Err(SkuRefusal::OutOfBounds);
@@ -83,8 +83,8 @@ impl Model {
         Ok(SkuDone { sku: id, version: sku.version, replayed: false, index })
     }
 
-    /// Collects the refusals of all SKUs on all paths, and gives the one with the lowest precedence. `hours`: the stamp and the presale of
-    /// an order; no stamp for a late confirm.
+    /// Collects the refusals of the ordered SKUs and of all sales above them, and returns the one with the lowest precedence number.
+    /// `hours` is the order's stamp and the name of its presale. A late confirm has no stamp.
     pub(super) fn lines_refusal(
         &self,
         hours: (Option<Stamp>, Option<&str>),

@@ -1,29 +1,31 @@
-//! The model's cancels at any age, settings, retirements and erasures. It knows every order for ever, so it need believe no request.
+//! The model's cancels at any age, settings, retirements and erasures. The model keeps every order for ever, so unlike the real state it
+//! never has to trust what a request says about a forgotten order.
 
 use super::*;
 
 #[derive(Default)]
 pub(crate) struct Years {
-    /// A state with the run's secret. It only tells which orders share a slot.
+    /// A real state with the same secret as the state under test. It is used only to compute which orders share a cancel slot.
     pub(crate) founded: Inventory,
-    /// The last entry below the level.
+    /// The index of the last entry before the cluster reached the level that allows cancels at any age.
     pub(super) before: LogIndex,
     cancels: Vec<(OrderRef, LogIndex)>,
-    /// What the request that is being judged says that it has read.
+    /// The `Forgotten` option of the current request: the index at which its node read the order, and the status that it read.
     pub(super) read: Option<(LogIndex, Status)>,
     pub(crate) erased: BTreeSet<OrderRef>,
-    /// Those that the command of the older levels has erased.
+    /// The orders that `OperatorCommand::Erase`, the erasure command of the older levels, has erased.
     dropped: BTreeSet<OrderRef>,
-    /// Units that stay on a buyer's count, because their order was cancelled without a name.
+    /// Units that still count towards a buyer's limit, because the cancel of their erased order did not carry the buyer's name.
     pub(super) still_counted: BTreeMap<(Box<str>, SkuId), u64>,
     pub(crate) backup: Option<EntryAt>,
     pub(crate) more: MoreParams,
-    /// The first entry that is not dropped.
+    /// The first entry whose history is kept. An operator has dropped the history before it.
     pub(crate) begin: LogIndex,
 }
 
 impl Model {
-    /// Judges a cancel at any age of an order that the state has forgotten. After it the true status and lines decide.
+    /// Checks whether the cancel of a forgotten order may proceed, given what its node has read. If so, the order's true status and lines
+    /// in the model then decide the outcome.
     pub(super) fn recall(&self, step: &Transition<'_>, (read_at, status): (LogIndex, Status)) -> Result<OrderRef, Refusal> {
         let Years { founded, before, cancels, .. } = &self.years;
         let shares_slot =
@@ -35,11 +37,11 @@ impl Model {
         {
             return Err(Refusal::OrderChanged);
         }
-        // It may have been confirmed late, after it was read.
+        // An order that was read as expired is refused, although a late confirm may have confirmed it since.
         if status == Status::Expired { Err(Refusal::OrderState { status }) } else { Ok(step.order) }
     }
 
-    /// Notes a cancel that had an effect.
+    /// Records a cancel that had an effect, so that `recall` can detect stale reads of orders in the same cancel slot.
     pub(super) fn note_cancel(&mut self, index: LogIndex, step: &Transition<'_>) {
         self.years.cancels.push((step.order, index));
         if self.years.dropped.contains(&step.order) && step.content.as_ref().is_some_and(|content| content.buyer.is_empty()) {
