@@ -1,10 +1,10 @@
 //! The bytes of a backup file. Integers are little-endian.
 //!
-//! `HFBACKUP` and the version (1) are followed by parts: the manifest, chunks of the state's snapshot, blocks of order pages, and the end.
-//! A part is its kind (1), its length (4), its body, and a CRC-32 (4) of all kinds, lengths and bodies so far. So a part that is missing,
-//! repeated or moved is noticed like a changed one.
+//! A file begins with `HFBACKUP` and one byte for the format version. *Parts* follow: the manifest, chunks of the state's snapshot, blocks
+//! of order pages, and the end. A part is its kind (1 byte), its length (4 bytes), its body, and a CRC-32 (4 bytes) of all kinds, lengths
+//! and bodies so far. So a part that is missing, repeated or moved is detected like a changed one.
 //!
-//! A log file begins with `HFBAKLOG`, and has other parts: its head, blocks of entries, and the end.
+//! A log file begins with `HFBAKLOG`, and has other parts: its header, blocks of entries, and the end.
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ pub enum BackupError {
     /// An error in one file of a folder, with the path of that file.
     #[error("{}: {}", .0.display(), .1)]
     File(PathBuf, Box<Self>),
-    /// Order ids have no room for the index of the new cluster.
+    /// The new cluster's first log index would be too large to fit into an order id.
     #[error("its log index is too high to be raised: check the clock of this machine")]
     IndexTooHigh,
     /// Reading or writing failed.
@@ -83,7 +83,7 @@ impl BackupError {
     }
 }
 
-/// The kinds of parts.
+/// The kinds of parts, the checksummed records of which a backup file or a log file consists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Manifest = 1,
@@ -151,7 +151,8 @@ impl<R: Read> PartReader<R> {
         }
     }
 
-    /// The next part. The first is the manifest or the head, and nothing follows the end.
+    /// Reads the next part, and returns its kind and its body. The first part must be the manifest of a backup or the header of a log file.
+    /// No bytes may follow the part `Kind::End`.
     pub(super) fn part(&mut self) -> Result<(Kind, Vec<u8>), BackupError> {
         let head @ [kind, length @ ..] = self.array::<5>()?;
         let length = u32::from_le_bytes(length);

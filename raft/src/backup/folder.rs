@@ -104,7 +104,7 @@ impl Folder {
         self.bases.first().copied()
     }
 
-    /// The bases that are not needed if the oldest one is kept, and so many of the newest.
+    /// The paths of the bases that can be deleted if the oldest base and the `newest` most recent bases are kept.
     pub fn bases_between(&self, newest: usize) -> Vec<PathBuf> {
         self.bases[..self.bases.len().saturating_sub(newest)].iter().skip(1).map(|index| self.base(*index)).collect()
     }
@@ -137,14 +137,14 @@ impl Folder {
 }
 
 pub(super) fn open(path: &Path) -> io::Result<BufReader<File>> {
-    // Opening a pipe would wait for ever.
+    // Refuse anything but a regular file, because opening a named pipe would wait for ever.
     if !path.metadata()?.is_file() {
         return Err(io::Error::other("it is not a regular file"));
     }
     File::open(path).map(BufReader::new)
 }
 
-/// Every index has at most 15 digits, so the names sort by it.
+/// The file name of the base at `index`. The index is padded to 15 digits, which no index exceeds, so the names sort by index.
 fn base_name(index: LogIndex) -> String {
     format!("base-{:015}", index.0)
 }

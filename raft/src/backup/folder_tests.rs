@@ -20,7 +20,8 @@ use crate::types::{LogEntry, LogId, Payload};
 const CLUSTER: ClusterId = ClusterId(7);
 const NODE: NodeId = NodeId(1);
 
-/// A node with the [`history`], which ends at index 8 and has two orders, and its backup folder. Entry N after that has the time N seconds.
+/// A simulated node and its backup folder. The node begins with the test data of [`history`], which ends at index 8 and has two orders.
+/// Each later entry has its index as its cluster time, in seconds.
 struct Shop {
     root: TempDir,
     /// The state after each entry from 8 on.
@@ -115,7 +116,8 @@ impl Shop {
         shop
     }
 
-    /// Recovers the folder, asserts that the result equals the node's state at that index, and returns the index and the shortfall.
+    /// Recovers the folder up to `until`, and asserts that the result equals the node's state at the recovered index. Returns that index,
+    /// and the reason why the backup ends too early, if it does.
     fn recovers(&self, until: Option<Stamp>) -> (u64, Option<Shortfall>) {
         let Recovered { backup, shortfall, .. } =
             self.folder().recover(until).unwrap_or_else(|error| panic!("nothing is recovered: {error}"));
@@ -124,7 +126,8 @@ impl Shop {
         (index, shortfall)
     }
 
-    /// Restores the folder, and returns the number of orders in the history of the new node, which must add up to its state.
+    /// Restores the folder into a new node, and checks that the node's order log agrees with its state. Returns the number of orders in
+    /// that order log, and the temporary directory of the node.
     fn restored_orders(&self, until: Option<Stamp>) -> (u64, TempDir) {
         let (root, Recovered { backup, base, .. }) = (tempdir().unwrap(), self.folder().recover(until).unwrap());
         let (level, new) = (backup.state.level(), new_cluster(&root, &[1], second(100)));
@@ -255,7 +258,8 @@ fn a_raised_level_and_an_erasure_in_the_log_reach_the_restored_history() {
     assert!(matches!(outcome, CommandOutcome::Upkeep(Ok(UpkeepDone { orders: 2, .. }))), "{outcome:?}");
     shop.log(CLUSTER, 14, 17);
     let (count, root) = shop.restored_orders(None);
-    // An order log that is opened without the set of erased orders masks nothing, so it shows what is really on disk.
+    // Check that the erased texts are gone from the disk. This order log is opened without the set of erased orders, so it hides no text
+    // when it is read.
     let stored = directory(&root, "1").orders().unwrap();
     assert_eq!((count, orders.map(|order| stored.order(order).unwrap().unwrap().order.is_erased())), (8, [true, true, false]));
 }

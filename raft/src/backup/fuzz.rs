@@ -6,8 +6,8 @@ use holdfast_storage::PageBlock;
 use super::file::{Kind, PartReader, PartWriter};
 use super::{Backup, LogHead, Manifest};
 
-/// Checks that a backup file is either rejected, or gives both readers the same manifest and a state that matches it. A log file must
-/// either be rejected or hold the entries that its header names.
+/// Checks that a backup file is either rejected, or that `Backup::read` and `Manifest::of_whole` return the same manifest and the state
+/// matches it. A log file must either be rejected or hold the entries that its header names.
 ///
 /// The file is also tried with corrected checksums, because almost no random input would pass them.
 pub(crate) fn backup_file(bytes: &[u8]) {
@@ -26,7 +26,7 @@ pub(crate) fn backup_file(bytes: &[u8]) {
     }
 }
 
-/// A small backup.
+/// The seed inputs of the fuzz target: one small, valid backup.
 pub(crate) fn backup_files() -> Vec<Vec<u8>> {
     vec![include_bytes!("../../tests/fixtures/backup-v1.bin").to_vec()]
 }

@@ -21,16 +21,18 @@ pub struct Manifest {
     pub digest: u128,
     /// The ranges of the order log that the node lacked, and that the backup therefore lacks too.
     pub gaps: Vec<Missing>,
-    /// The end of the node's Raft log. Set only in the backup of a stopped node, because no leader confirmed that it had every entry.
+    /// The end of the node's Raft log. Set only in the backup of a stopped node. No leader confirmed that such a node had every entry, so
+    /// this value shows which of several nodes has the most.
     pub log_end: Option<LogEnd>,
 }
 
-/// The last entry of a stopped node. Of two nodes, the one with the greater value has every acknowledged order that the other has.
+/// The last entry in the Raft log of a stopped node. Of two nodes, the one with the greater value has every acknowledged order that the
+/// other has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LogEnd {
     /// The term of the entry.
     pub term: u64,
-    /// The leader that wrote it. Within a term, a higher id succeeds a lower one.
+    /// The id of the leader that wrote the entry. If a term has several leaders, the one with the higher id is the later one.
     pub leader: u64,
     /// The log index of the entry.
     pub index: u64,

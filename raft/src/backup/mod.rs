@@ -5,8 +5,8 @@
 //!
 //! * A backup is made from a copy of the state in memory. It writes nothing on its node, so it also works when the disk is nearly full.
 //! * A file that is cut, changed or followed by other bytes is refused.
-//! * It has no text of an order that was erased up to its index, whether or not the node was scrubbed.
-//! * A log file has only applied entries, as they were logged: with texts that are erased later.
+//! * A backup has no text of an order that was erased up to the backup's index, whether or not the node was scrubbed.
+//! * A log file has only applied entries, exactly as they were logged. So it still has the texts of orders that are erased later.
 //! * A folder is restored up to the first entry that it lacks, and the gap is reported. Files of two clusters are refused.
 //! * A restore founds a new cluster. It has another id and other disks, so no node of the old cluster is ever let in.
 //!

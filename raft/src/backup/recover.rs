@@ -23,7 +23,7 @@ pub struct Recovered {
     pub base: PathBuf,
     /// The files that could not be used, each with the reason.
     pub refused: Vec<BackupError>,
-    /// Why the backup may lack orders that are wanted.
+    /// Set if the folder ends too early, so that the backup may lack orders from before the requested time. Holds the reason.
     pub shortfall: Option<Shortfall>,
 }
 
@@ -85,7 +85,8 @@ impl Backup {
         &self.logs
     }
 
-    /// Applies the entries of a log file up to `until`. Returns whether a later entry follows them.
+    /// Applies the entries of the log file at `path`, up to the cluster time `until`. Returns true if the file has an entry after that
+    /// time, so that the recovery is complete.
     fn advance(&mut self, path: &Path, until: Option<Stamp>) -> Result<bool, BackupError> {
         let (mut reader, began) = (LogReader::open(open(path)?)?, self.state.last_index());
         if !reader.head.level.is_known() {

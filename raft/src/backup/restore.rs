@@ -4,9 +4,12 @@
 //! case. Each directory gets the whole order history: otherwise the history would exist on only one disk until the others had fetched it.
 //!
 //! **The log index leaps.** Ids of orders and events are log positions. The old cluster gave out ids after the backup, and shops still have
-//! them. The new cluster must never reuse such an id, so it skips a range of indexes (the leap). The leap grows with the age of the backup,
-//! faster than any log does. By age alone, a newer backup that is found later would begin below the cluster of an older one, and readers of
-//! the feed would wait for ever. So the index also has a lower bound that depends only on the wall clock.
+//! them. The new cluster must never reuse such an id, so it skips a range of indexes (the *leap*). The leap grows with the age of the
+//! backup, faster than any log grows.
+//!
+//! The age alone is not enough. Suppose that an old backup is restored, and a newer one is found and restored later. The second cluster
+//! would begin at a lower index than the first, and readers of the change feed would wait for ever for the index that they had reached. So
+//! the index also has a lower bound that depends only on the wall clock.
 //!
 //! If cluster time was wrong, the age of the backup is unknown. The leap then assumes the greatest age that it can have.
 
@@ -25,7 +28,7 @@ use crate::members::bootstrap::roster_of;
 use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
 use crate::types::{Membership, SnapshotMeta, StoredMembership, Vote};
 
-/// The term and the leader id of the first snapshot. No member has that id, so all members start as followers.
+/// The term and the leader id that the restored snapshot is given. No member has the id `NO_MEMBER`, so all members start as followers.
 const FIRST_TERM: u64 = 1;
 const NO_MEMBER: u64 = 0;
 
@@ -41,7 +44,7 @@ pub struct NewCluster {
     pub now: Stamp,
     /// Whether the backup's cluster time was wrong. If so, a cluster time that is ahead of `now` is set back to `now`.
     pub reset_time: bool,
-    /// The cluster that must stop selling when it meets the new one.
+    /// The old cluster that the new one replaces. It must stop selling when one of its nodes has a handshake with the new cluster.
     pub supersedes: Option<ClusterId>,
 }
 
@@ -65,8 +68,8 @@ pub struct Restored {
 }
 
 impl Backup {
-    /// Fills the directories of `new`. `file` is the backup or the base again, from its first byte. Everything is durable when this
-    /// returns; after an error the directories must be discarded. Blocks.
+    /// Writes the data directories of the founders of `new`. `file` must read the same backup file (for a folder, its base) a second time,
+    /// from the first byte. Everything is durable when this returns. After an error the directories must be discarded. Blocks.
     pub fn restore(mut self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
         let index = self.index_after_leap(new)?;
         let roster = self.found(new)?;
@@ -98,7 +101,8 @@ impl Backup {
     fn index_after_leap(&self, new: &NewCluster) -> Result<LogIndex, BackupError> {
         let entries_since = |ms| new.now.0.saturating_sub(ms).saturating_mul(RESTORE_LEAP_ENTRIES_PER_MS);
         let by_clock = entries_since(RESTORE_ORIGIN_MS);
-        // The index of a cluster that was never restored is always below `by_clock`, so the age of its backup does not matter.
+        // An index below `RESTORE_LEAP_ENTRIES` shows that the cluster was never restored. The index of such a cluster is always below
+        // `by_clock`, so the age of its backup does not matter.
         let is_age_unknown = (new.reset_time || self.is_ahead_of(new.now)) && self.manifest.index.0 >= RESTORE_LEAP_ENTRIES;
         let leap = if is_age_unknown { by_clock } else { entries_since(self.manifest.clock.0) }.saturating_add(RESTORE_LEAP_ENTRIES);
         let index = self.manifest.index.0.saturating_add(leap).max(by_clock);
@@ -119,8 +123,8 @@ impl Backup {
         Ok(roster)
     }
 
-    /// Fills each order log up to `through`. The entries of the leap have no events: if they counted as missing, nodes would search for
-    /// them.
+    /// Copies the backup's history into each order log, and marks it as complete up to `through`. That includes the log indexes that the
+    /// restore skips. They have no events, and if they counted as missing, nodes would try to fetch them from each other.
     fn copy_history(&mut self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
         let install_all = |block: &PageBlock| histories.iter().try_for_each(|orders| install(orders, block));
         histories.iter().try_for_each(|orders| orders.erase_as_of(self.state.erased(), self.manifest.index))?;
@@ -181,7 +185,7 @@ impl Founder {
 
         let log = self.data.log()?;
         log.purge(last.index, to_disk(&last))?;
-        // The sync of the vote covers the purge before it.
+        // Saving the vote syncs the Raft log, which also makes the purge above durable.
         let (done, saved) = mpsc::sync_channel(1);
         log.save_vote(to_disk(&VoteV1::from(&Vote::new(FIRST_TERM, NO_MEMBER))), Box::new(move |result| drop(done.send(result))));
         Ok(saved.recv().map_err(io::Error::other)??)

@@ -19,7 +19,7 @@ use crate::stores::last_purged;
 
 const HOLD: Duration = Duration::from_millis(BACKUP_HOLD_MS);
 
-/// The log of a node, for continuous backups. A cheap handle.
+/// A node's Raft log, as the source of the log files of continuous backups. Cheap to clone.
 #[derive(Clone)]
 pub struct LogSource {
     log: LogStore,
@@ -28,7 +28,7 @@ pub struct LogSource {
 
 #[derive(Default)]
 struct Readers {
-    /// For each reader, the last entry that it has, and when its hold expires.
+    /// For each reader (a continuous backup), the last entry that it has, and until when the later entries are kept for it.
     known: BTreeMap<u32, (LogIndex, Instant)>,
     /// Samples of this node's applied index during the last [`HOLD`], oldest first.
     applied: VecDeque<(Instant, LogIndex)>,
@@ -37,7 +37,7 @@ struct Readers {
 }
 
 impl LogSource {
-    /// A source without readers.
+    /// Creates a source that keeps no entries yet, because no continuous backup has reported its position.
     pub fn new(log: LogStore) -> Self {
         Self { log, readers: Arc::default() }
     }
@@ -47,7 +47,8 @@ impl LogSource {
         last_purged(&self.log) <= index
     }
 
-    /// Keeps the entries after `index` for `reader`, for at most `time`. Replaces that reader's previous hold.
+    /// Keeps the entries after `index` from being purged, for at most `time`. `reader` identifies the continuous backup that needs them.
+    /// Replaces that reader's previous request.
     pub fn hold(&self, reader: u32, index: LogIndex, time: Duration) {
         self.readers().hold(reader, index, Instant::now() + time.min(HOLD));
     }

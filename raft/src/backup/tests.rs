@@ -149,7 +149,9 @@ fn a_newer_backup_that_is_restored_later_passes_the_ids_of_an_older_one() {
 #[test]
 fn the_log_of_a_backup_from_the_future_leaps_past_all_that_its_cluster_can_have_logged_since() {
     let (file, hour) = (small_file(), |hours: u64| Stamp(RESTORE_ORIGIN_MS + hours * 3_600_000));
-    // Restored by a clock that was a year ahead, backed up at hour 100, and lost a day later.
+    // The backed-up cluster was itself restored on a machine whose clock was a year ahead, so its time and its index are those of hour
+    // 9,000. It was backed up at the real hour 100, and lost a day later. The new cluster must begin above every index that it can have
+    // logged in that day.
     let (at_backup, logged_since) = (9_000 * 3_600 * 100_000, 24 * 3_600 * 100_000);
     for reset_time in [false, true] {
         let (root, mut backup) = (tempdir().unwrap(), Backup::read(&file[..]).unwrap());
@@ -220,7 +222,7 @@ fn a_stopped_node_gives_also_the_entries_that_it_did_not_know_to_be_committed() 
     assert_eq!(manifest.log_end, Some(LogEnd { term: 1, leader: 1, index: 8 }));
 }
 
-/// Backups outlive builds. Never write this file anew: add one for each new version.
+/// New builds must restore the backups of old ones. Never regenerate the fixture `backup-v1.bin`: add another for each new format version.
 #[test]
 fn a_file_of_version_1_is_restored() {
     let (root, file) = (tempdir().unwrap(), include_bytes!("../../tests/fixtures/backup-v1.bin"));

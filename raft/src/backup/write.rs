@@ -37,7 +37,8 @@ impl BackupChunks {
     pub fn new(cluster: ClusterId, node: NodeId, state: Inventory, orders: OrderLog) -> Self {
         let index = state.last_index();
         let (missing, begin) = (orders.missing(), orders.begin());
-        // The order log may already have dropped history that `state` still regards as kept.
+        // The order log may already have dropped old history that `state` still regards as kept. The manifest then lists that range as a
+        // gap.
         let kept = state.erased().dropped_before();
         let dropped = (kept < begin).then(|| Missing { from: (kept, 0), through: LogIndex(begin.0 - 1) });
         let later = missing.into_iter().filter(|gap| gap.through >= begin).map(|gap| Missing { from: gap.from.max((begin, 0)), ..gap });

@@ -25,19 +25,21 @@ impl RaftNode {
         }
     }
 
-    /// Drains or resumes a member, gives it a vote or takes it, changes its weight or its addresses. Going below three voters needs
-    /// `no_spare`. History names the operator `by`, unless the leader refuses the change before it is logged.
+    /// Drains or resumes a member, gives or takes its vote, or changes its weight or its addresses. A change that takes the cluster below
+    /// three voters is refused unless `no_spare` is set. The audit log records `by` as the operator, unless the leader refuses the change
+    /// before it is logged.
     pub async fn set_member(&self, node: NodeId, change: RecordChange, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         self.change(MemberCommand::Set { node, change }, no_spare, by).await
     }
 
-    /// Removes a member for ever, which may be down. If it is up, it finishes its orders first. Going below three voters needs `no_spare`.
-    /// For `by` see [`set_member`](Self::set_member).
+    /// Removes a member for ever. The member may be down. If it is up, it finishes its orders first. A removal that takes the cluster below
+    /// three voters is refused unless `no_spare` is set. `by` is the operator for the audit log, as in [`set_member`](Self::set_member).
     pub async fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         self.change(MemberCommand::Remove { node }, no_spare, by).await
     }
 
-    /// Hands the leadership to this voter, or to the one that can lead best, and returns the node that leads then.
+    /// Hands the leadership to the voter `to`, or to the voter that can lead best if `to` is `None`. Returns the node that leads
+    /// afterwards.
     pub async fn transfer_leader(&self, to: Option<NodeId>) -> Result<NodeId, MemberError> {
         match self.ask_leader(&MemberRequest::Transfer { to }, limits::MEMBER_CALL_MS).await? {
             MemberReply::Leads(leader) => Ok(leader),
@@ -63,7 +65,8 @@ impl RaftNode {
             JoinRequest::Join { addresses, weight, vote, replaces } => {
                 MemberCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
             }
-            // A founder sends this request when it starts, which must not raise the level.
+            // A founder also sends `Move` when it starts. Refuse it below this level, because a restart must not raise the level, as a
+            // change of members would.
             JoinRequest::Move(_) if self.level() < Level::L2_MEMBERS => return Err(MemberError::Refused(MemberRefusal::Level)),
             JoinRequest::Move(addresses) => {
                 let records = self.current_records();

@@ -1,7 +1,8 @@
 //! Passes the leadership on, and notices when no node is left to take it.
 //!
-//! openraft stops writes and heartbeats at once, and never cancels a transfer. If the chosen voter does not take over, the others elect a
-//! leader when their leases have ended. So only a voter that has just answered, and has nearly the whole log, is chosen.
+//! When a leadership transfer begins, openraft stops writes and heartbeats at once, and it never cancels the transfer. If the chosen voter
+//! does not take over, the others elect a leader only when the old leader's lease has expired. So the leader chooses only a voter that has
+//! just answered and has nearly the whole log.
 //!
 //! Among those, a voter that would lead well comes first. One with bad links could commit nothing, and one with a much slower disk would
 //! lose its election while it syncs its vote. Such a voter is the last resort, and a healthy leader refuses an explicit request to hand
@@ -83,7 +84,8 @@ impl RaftNode {
         }
     }
 
-    /// The best successor in `among` at this moment. With `takes_any`, falls back to a voter with bad links or a slow disk.
+    /// The voter in `among` that is best suited to be the next leader at this moment. If no voter with good links and a good disk qualifies
+    /// and `takes_any` is set, falls back to one with bad links or a slow disk.
     pub(super) async fn best_next_leader(&self, records: Arc<MemberRecords>, among: &[NodeId], takes_any: bool) -> Option<NodeId> {
         let look = self.look(records).await;
         let best = |among: &[NodeId]| self.membership_reconciler().next_leader(&look.view(), among);

@@ -1,7 +1,7 @@
 //! Computes how much of the surviving order history each member has.
 //!
-//! Finished orders are in the order log only, and members fetch missing ranges from each other. A range that no member has is lost, as
-//! after a damaged order log of a cluster of one. No change waits for it.
+//! Finished orders are in the order log only, and members fetch missing ranges from each other. A range that no member has is lost, for
+//! example after the order log of a single-node cluster was damaged. No membership change waits for a lost range to be fetched.
 
 use std::collections::BTreeMap;
 
@@ -43,11 +43,12 @@ fn common(one: &[Gap], other: &[Gap]) -> Vec<Gap> {
     both.filter(|gap| gap.from < gap.to).collect()
 }
 
-/// The part of the remaining history that each member has, in per cent: 100 only if nothing is missing. `is_complete` means that `held`
-/// covers every member that may have history. Only then does a range that all of them lack count as lost.
+/// The percentage of the surviving order history that each member has: 100 only if it lacks nothing. `held` has each member's report of its
+/// history, and `is_complete` means that every member that may have history has reported. Only then does a range that all of them lack
+/// count as lost, and is left out of the percentages.
 pub(super) fn percents(held: &BTreeMap<NodeId, HeldHistory>, is_complete: bool) -> BTreeMap<NodeId, u8> {
     let gaps: BTreeMap<NodeId, Vec<Gap>> = held.iter().map(|(node, held)| (*node, held.gaps())).collect();
-    // A new member has nothing yet, and has recorded no gap.
+    // Ignore new members here. Their order log is still empty and records no gap, so they would seem to have every range.
     let have_some = held.iter().filter(|(_, held)| held.last > LogIndex(0)).filter_map(|(node, _)| gaps.get(node).cloned());
     let lost = have_some.reduce(|lost, gaps| common(&lost, &gaps)).filter(|_| is_complete).unwrap_or_default();
     let percent = |(node, gaps): (&NodeId, &Vec<Gap>)| {

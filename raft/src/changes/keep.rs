@@ -16,12 +16,12 @@ use crate::weak_node::WeakNode;
 use crate::wire::{JoinRequest, MemberRequest};
 use crate::{LeaderView, MemberError, RaftNode, limits};
 
-/// The task that passes changed member records to the gate and writes them to the data directory.
+/// The task that passes changed member records to the `Gate`, which admits peer connections by them, and writes them to the data directory.
 pub(crate) struct Keeper {
     pub(crate) data: DataDir,
     pub(crate) gate: Arc<Gate>,
     pub(crate) known: watch::Receiver<Known>,
-    /// The addresses of this node that the others know.
+    /// This node's own addresses, as the other members know them.
     pub(crate) own: watch::Receiver<Addresses>,
     pub(crate) alarm: Alarm,
 }
@@ -49,8 +49,8 @@ impl Keeper {
     }
 }
 
-/// A removed member gets no more messages. So a node without a vote or a leader asks the others whether it is still a member, and the gate
-/// stops it if it is not.
+/// Detects that this node was removed from the cluster. A removed member gets no more messages, so a node without a vote or without a
+/// leader dials the others periodically. If it was removed, the peer refuses the handshake, and that stops this node.
 pub(crate) async fn look_out(dialer: Dialer, own: u64, leader: watch::Receiver<LeaderView>, known: watch::Receiver<Known>) {
     loop {
         sleep(Duration::from_millis(limits::LOOKOUT_MS)).await;
@@ -67,9 +67,9 @@ pub(crate) async fn look_out(dialer: Dialer, own: u64, leader: watch::Receiver<L
     }
 }
 
-/// Sends this node's addresses to a member, once. This is for a founder that has stored no member records: it may have been down when the
-/// level rose, and then no leader would find it at a new address. Below `Level::L2_MEMBERS` the members use their configured addresses
-/// instead.
+/// Announces this node's addresses through another member, and retries until they are accepted or refused. This is for a founder that has
+/// stored no member records. It may have been down when the cluster reached `Level::L2_MEMBERS`, and then no leader would find it at a new
+/// address. Below that level the members use the addresses in their configuration instead.
 pub(crate) async fn tell_first_addresses(node: WeakNode, configured: Addresses) {
     loop {
         sleep(Duration::from_millis(limits::LOOKOUT_MS)).await;
@@ -115,7 +115,8 @@ impl RaftNode {
         self.ask_leader(&MemberRequest::Change { command, no_spare: false }, limits::RECORDS_CALL_MS).await.map(drop)
     }
 
-    /// Has another member pass the addresses to the leader. Older builds do not know the request.
+    /// Asks another member to pass this node's `addresses` to the leader. Skips members with an older build, which does not know the
+    /// request.
     async fn tell_members(&self, addresses: &Addresses) -> Result<(), MemberError> {
         let (request, mut result) = (JoinRequest::Move(addresses.clone()), Err(MemberError::NoLeader));
         for other in self.0.dialer.others().into_iter().map(NodeId) {

@@ -1,5 +1,5 @@
-//! Raises the cluster to [`Level::L2_MEMBERS`] at the first change of members, and to [`Level::L5_REPAIRS`] for a change that can be taken
-//! back only there. Both must work while members are lost.
+//! Raises the cluster to [`Level::L2_MEMBERS`] at the first change of members. Raises it to [`Level::L5_REPAIRS`] for a command that
+//! reverts an unfinished change, if only that level allows the command. Both raises must work while some members are lost.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -60,8 +60,8 @@ impl RaftNode {
         if records.is_empty() { Arc::new(MemberRecords::first(&members, &self.first_members())) } else { records }
     }
 
-    /// The initial member records: Raft's members, with the weights from this leader's configuration, by which it has distributed stock so
-    /// far.
+    /// The initial member records, one for each member of Raft's membership. The weights come from this leader's configuration, because the
+    /// leader has distributed stock by those weights so far.
     fn first_members(&self) -> Vec<FirstMember> {
         let weight = |node: &NodeId, founded: u32| self.0.configured.get(node).map_or(founded, |member| member.weight);
         let members = self.status().members;
@@ -76,11 +76,12 @@ impl RaftNode {
 
     /// Fails if a member's build does not know `level`. Repeats the handshake with every member, because one may have been downgraded.
     ///
-    /// A member that answers with an older build is always refused, also if it is the one to be removed: it would stop at the entry that
-    /// raises the level. A member that has been silent for [`limits::PASSED_OVER_MS`] is skipped, because otherwise two lost disks among
-    /// five could never be replaced. That is safe: if it comes back with an older build, it sells nothing, because its peers refuse it, and
-    /// in the worst case it stops at that entry. Once upgraded it goes on. A majority of the voters must have responded with a build that
-    /// knows the level.
+    /// A member that answers with an older build always blocks the raise, even if it is the one to be removed: it would stop at the entry
+    /// that raises the level. A majority of the voters must have responded with a build that knows the level.
+    ///
+    /// A member that has been silent for [`limits::PASSED_OVER_MS`] is skipped, because otherwise two lost disks among five could never be
+    /// replaced. That is safe. If the member comes back with an older build, its peers refuse it, so it sells nothing. In the worst case it
+    /// stops at the entry that raises the level, and continues once it is upgraded.
     pub(super) async fn refuse_older_members(&self, level: Level) -> Result<(), MemberError> {
         if self.level() >= level {
             return Ok(());
@@ -93,7 +94,7 @@ impl RaftNode {
             let hello = self.0.dialer.dial(node.0, &member.node.peer, Purpose::Inquiry).await;
             let greeting = match hello {
                 Ok(_) if self.known_level(*node) >= Some(level) => Greeting::Knows,
-                // A lost node's machine may already run the node that replaces it.
+                // `WrongNode` counts as no response, because a lost node's machine may already run the node that replaces it.
                 Err(HandshakeError::Wire(_) | HandshakeError::Rejected(Refusal::WrongNode)) => Greeting::Silent(self.silence(member)),
                 Ok(_) | Err(_) => Greeting::Older,
             };

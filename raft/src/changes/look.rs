@@ -45,14 +45,16 @@ impl RaftNode {
         })
     }
 
-    /// Collects the status of each member, assuming these `records`. Asks the members for their history only if the set of voters changes.
+    /// Collects the status of each member, assuming these `records`. Asks the members how much order history they have only if the set of
+    /// voters changes.
     pub(super) async fn look(&self, records: Arc<MemberRecords>) -> Look {
         let with_history = MembershipReconciler::needs_history(&records, None);
         self.look_with(records, with_history).await
     }
 
     pub(super) async fn look_with(&self, records: Arc<MemberRecords>, with_history: bool) -> Look {
-        // Read the replication status before the histories: a member that has caught up with the log has already recorded its gaps.
+        // Read the replication status before asking the members how much order history they have. A member that has caught up with the Raft
+        // log has already recorded the gaps in its order log, so its later answer includes them.
         let members = self.status().members;
         let histories = if with_history { self.histories(&records, &members).await } else { BTreeMap::new() };
         let peer = |(node, member): (&NodeId, &MemberStatus)| {
@@ -73,7 +75,7 @@ impl RaftNode {
         Look { leader: self.0.own, records, peers: members.iter().map(peer).collect() }
     }
 
-    /// The part of the remaining history that each member has, in per cent.
+    /// Asks the members which order history they have, and returns each one's percentage of the history that is not lost.
     async fn histories(&self, records: &MemberRecords, members: &BTreeMap<NodeId, MemberStatus>) -> BTreeMap<NodeId, u8> {
         let limit = Duration::from_millis(limits::HISTORY_MS);
         let asked = members.keys().map(async |node| {

@@ -1,8 +1,11 @@
 //! The task that carries out the membership reconciler's steps while this node leads.
 //!
-//! Each step writes one membership entry, and names the membership on which it was decided: openraft refuses it if that is not the last one
-//! any more, or if no majority is common to both. openraft's own change of voters is not used. It writes two entries, the second one by the
-//! future that asked for the change, so a leader that dies in between leaves a joint membership, and forgets what else was to be done.
+//! Each step writes one membership entry, and names the membership on which the step was decided. openraft refuses the entry if that
+//! membership is no longer the latest, or if the old and the new membership have no majority in common.
+//!
+//! openraft's own method for changing voters is not used. It writes two entries, and the future that asked for the change writes the second
+//! one. A leader that dies between the two would leave a joint membership (old and new voters together), and the rest of the change would
+//! be forgotten.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

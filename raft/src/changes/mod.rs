@@ -1,8 +1,8 @@
 //! Changes of members while the cluster works.
 //!
 //! An operator's command is one log entry that changes a member record. The leader's membership reconciler then changes the membership of
-//! Raft step by step, and the next leader completes it. So each call returns when the command is logged; [`RaftNode::member_records`] says
-//! how far it is.
+//! Raft step by step. If the leader changes meanwhile, the next leader completes the steps. So each call returns as soon as the command is
+//! logged, and [`RaftNode::member_records`] reports the progress of the change.
 //!
 //! Promises:
 //!
@@ -10,9 +10,10 @@
 //! * A call that returned an error other than [`MemberError::Unknown`](crate::MemberError::Unknown) changed no member, but it may have
 //!   raised the level. A repeated call has no further effect.
 //! * A change that could leave a cluster without a majority, or without its history, is refused. Nothing can force it.
-//! * The first change raises the level to [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS), once every member that answers has
-//!   greeted with a build that knows it. Members that have been silent for some seconds are passed over. A command that takes a change back
-//!   raises it to [`Level::L5_REPAIRS`](holdfast_inventory::Level::L5_REPAIRS) in the same way, if the older rules leave no way out.
+//! * The first change raises the level to [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS), once a handshake has shown that
+//!   every responding member runs a build that knows that level. Members that have been silent for some seconds are skipped. A command that
+//!   reverts a change raises the level to [`Level::L5_REPAIRS`](holdfast_inventory::Level::L5_REPAIRS) in the same way, if the rules of the
+//!   lower levels do not allow the command.
 //!
 //! | file | holds |
 //! |---|---|

@@ -1,15 +1,18 @@
-//! A leader that commits nothing hands over.
+//! Makes a leader that commits nothing hand the leadership to another voter.
 //!
-//! Heartbeats keep the followers from electing another leader, and they pass where entries do not. The leader may also reach only a
-//! minority, or its own disk may hang. One rule covers every such cause: if work has waited for six leases without progress, the leader
-//! hands over to a voter that [would lead well](RaftNode::that_lead_well). The transfer also ends its heartbeats, so an election follows
-//! even if that voter never gets the request.
+//! A leader can be stuck without being replaced: its heartbeats may get through a link that loses its entries, and they keep the followers
+//! from electing another leader. The leader may also reach only a minority, or its own disk may hang.
+//!
+//! One rule covers every such cause. If work has waited without progress for six leases (a lease is the time for which a follower gives no
+//! vote after a message from the leader), the leader hands over to a voter that [would lead well](RaftNode::that_lead_well). The transfer
+//! also ends the leader's heartbeats, so an election follows even if that voter never gets the request.
 //!
 //! The leader stays if no voter would lead well, as when all disks stall or a majority is down. It waits longer where its successor might
 //! fare no better:
 //!
-//! * While a voter catches up, because the successor would have to begin that again.
-//! * If no voter has received the first waiting entry. That may be a large one on thin links, which an election would only discard.
+//! * While a voter catches up with the log, because the successor would have to restart that catch-up.
+//! * If no voter has received the first uncommitted entry. It may be a large entry on links with little bandwidth, and an election would
+//!   only discard it.
 
 use std::time::Duration;
 
@@ -29,10 +32,12 @@ struct Watch {
     stuck_looks: u32,
 }
 
-/// Checks without progress before the leader hands over: six leases, at two checks a lease.
+/// The number of consecutive checks without progress after which the leader hands over. The leader checks twice in each period of its
+/// lease, so this is six lease periods.
 const LOOKS_BEFORE_HAND_OVER: u32 = 12;
 
-/// The lower limit, four leases, that applies if the followers commit entries which this leader's disk has not written.
+/// Replaces `LOOKS_BEFORE_HAND_OVER` if the followers have committed entries that this leader's disk has not written. Eight checks without
+/// progress take four periods of the leader's lease.
 const LOOKS_BEHIND_THE_OTHERS: u32 = 8;
 
 impl Watch {
@@ -65,7 +70,8 @@ impl Watch {
     }
 }
 
-/// Checks twice a lease whether this node is a stuck leader, and hands over if so. Runs until the node stops.
+/// Checks whether this node is a leader that commits nothing, and hands the leadership over if so. Checks twice in each period of the
+/// leader's lease, until the node stops.
 pub(crate) async fn hand_over_when_stuck(node: WeakNode, timing: Timing) {
     let mut watch = Watch::default();
     loop {
@@ -92,7 +98,8 @@ mod tests {
     use super::*;
     use crate::{PeerNode, RaftRole};
 
-    /// Leader 1 has written and committed these entries of its 500. Voter 2 has `matched`.
+    /// The status of leader 1, whose log has 500 entries. It has `written` of them on its disk, and `committed` of them are committed.
+    /// Voter 2 has acknowledged `matched` entries.
     fn status(written: u64, committed: u64, matched: u64) -> RaftStatus {
         let member = |matched: u64| MemberStatus {
             node: PeerNode::default(),
@@ -116,7 +123,8 @@ mod tests {
         }
     }
 
-    /// The milliseconds after which the leader would first hand over, within five minutes.
+    /// The milliseconds after which the leader first hands over, or `None` if it stays for five minutes. `status` gives the Raft status at
+    /// each check, by the number of the check.
     fn hands_over_after(status: impl Fn(u64) -> RaftStatus) -> Option<u64> {
         new_leader_hands_over_after(0, status)
     }

@@ -1,11 +1,11 @@
 //! Starts elections, in place of openraft's timer.
 //!
-//! That timer has one fixed timeout. If it is short, each candidate on a slow disk or network gives up before its votes arrive, and nobody
-//! is ever elected. If it is long, every failover is slow. So there are two waits here: a short one notices a dead leader, and one that
-//! follows the disk lets an election finish (`timer`).
+//! openraft's timer has one fixed timeout. If it is short, each candidate on a slow disk or network gives up before its votes arrive, and
+//! nobody is ever elected. If it is long, every failover is slow. So the module `timer` has two timeouts. A short one detects a dead
+//! leader. The other grows with the disk's sync time, and lets an election finish.
 //!
 //! Every election begins with a pre-vote, which writes nothing. A node refuses pre-votes as long as it would not start an election itself.
-//! A node with bad links to a majority starts last, so that it leads only if no other can.
+//! A node with bad links to a majority waits longer before it starts an election, so that it leads only if no other node can.
 //!
 //! Timing decides only when somebody is elected. Raft's safety does not depend on it.
 
@@ -67,8 +67,8 @@ pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, 
         if consensus.trigger().elect(true).await.is_err() {
             return;
         }
-        // A new pre-vote discards the grants so far, so wait for late responses. After a refusal retry soon: the peer's lease may be
-        // ending.
+        // A new pre-vote discards the votes that were granted so far, so wait for late responses. If a peer refuses, retry soon: it may
+        // refuse only because the old leader's lease has not quite expired there.
         if timeout(2 * timing.lease(), refused).await.is_ok() {
             let pause = chance::rng().random_range(limits::PRE_VOTE_PAUSE_MS..=2 * limits::PRE_VOTE_PAUSE_MS);
             sleep(Duration::from_millis(pause)).await;
@@ -107,8 +107,9 @@ async fn look(consensus: &Consensus, began: Instant) -> Option<Seen> {
 
 /// Whether this node refuses a pre-vote that openraft would grant.
 ///
-/// openraft's leases are too short for that in two cases. A follower's lease ends while it syncs a vote. A leader's lease counts from when
-/// a heartbeat was sent, so on a slow network it lapses between two answers.
+/// openraft refuses pre-votes only during the leader's lease, which is too short in two cases. On a follower, the lease expires while the
+/// follower syncs its vote to disk. On the leader, the lease counts from when a heartbeat was sent, so on a slow network it expires between
+/// two answers.
 pub(crate) fn refuses_pre_votes(consensus: &Consensus, syncs: &SyncTimes, timing: Timing) -> bool {
     let is_electing = syncs.election().is_some_and(|election| election.at.elapsed() < timer::patience(timing, election));
     let acked = consensus.metrics().borrow_watched().last_quorum_acked;

@@ -8,7 +8,8 @@ use crate::planted::{self, Planted};
 use crate::sync_times::Election;
 use crate::{Timing, limits};
 
-/// The most syncs in a row between a vote and the winner's first heartbeat: the voter's, the winner's, and one already in progress.
+/// The largest number of consecutive disk syncs between a vote and the winner's first heartbeat: the voter's sync, the winner's sync, and a
+/// sync that was already in progress.
 const SYNCS_IN_AN_ELECTION: u32 = 3;
 
 const LONGEST_WAIT: Duration = Duration::from_millis(limits::ELECTION_WAIT_MS);
@@ -19,7 +20,8 @@ pub(super) struct Seen {
     pub(super) term: u64,
     /// Whether this node knows the winner of the term.
     pub(super) has_leader: bool,
-    /// The time of the leader's last message, of the last change of this node's vote, or of the start. On the leader, the current time.
+    /// The time of the leader's last message, of the last change of this node's vote, or of this node's start. On the leader, the current
+    /// time.
     pub(super) contact: Instant,
     /// Whether the cluster has one voter, and this node does not lead.
     pub(super) is_sole_candidate: bool,
@@ -30,19 +32,21 @@ pub(super) struct Seen {
 pub(super) struct Timer {
     timing: Timing,
     term: Option<u64>,
-    /// Terms that have begun since the last steady leader.
+    /// The number of terms that have begun since a leader last stayed in contact for `limits::STEADY_MS` after its election.
     unsteady_terms: u32,
     /// The state at the previous check, and the time of that check.
     looked: Option<(Seen, Instant)>,
-    /// The total delay of this node's own checks since the last contact with a leader.
+    /// By how much this node's timer checks were late, in total, since the last contact with a leader. This time does not count as silence
+    /// of the leader.
     paused: Duration,
     /// The time of the first check since the last contact that found the leader's lease expired.
     overdue_at: Option<Instant>,
-    /// The term of a leader that came back after missing heartbeats, and when it last did.
+    /// The term of a leader whose heartbeats paused and then resumed, and the time at which they last resumed.
     faltered: Option<(u64, Instant)>,
 }
 
-/// How long an election may take after this node's last step in it.
+/// How long this node waits for an election to finish, counted from its own last step in that election, such as saving its vote. The wait
+/// grows with the disk's sync time.
 pub(super) fn patience(timing: Timing, election: Election) -> Duration {
     (timing.lease() + election.sync * SYNCS_IN_AN_ELECTION).min(LONGEST_WAIT.max(timing.lease()))
 }
@@ -68,8 +72,10 @@ impl Timer {
     }
 
     /// The time at which a silent leader is considered dead. A leader that recently missed heartbeats is overloaded or far away, and gets
-    /// twice as long, because a successor would do no better. A starved node is late at every check, so its own delays extend the wait by
-    /// at most six leases after it noticed the silence.
+    /// twice as long, because a successor would do no better.
+    ///
+    /// Delays of this node's own checks extend the wait. A node that is short of processor time is late at every check, so the extension
+    /// ends six lease periods after the node noticed the silence.
     fn leader_is_dead_at(&self, seen: Seen) -> Instant {
         let memory = Duration::from_millis(limits::FALTER_MEMORY_MS);
         let has_faltered = self.faltered.is_some_and(|(term, at)| term == seen.term && seen.contact < at + memory);
@@ -88,7 +94,8 @@ impl Timer {
         if seen.has_leader && seen.contact >= election.at + Duration::from_millis(limits::STEADY_MS) {
             self.unsteady_terms = 0;
         }
-        // Another node's disk or link may be slower than this one's. Only failed terms show that.
+        // Another node's disk or link may be slower than this one's. The only sign of that is a term that ends without a steady leader, so
+        // each such term doubles the wait.
         let is_decided = seen.has_leader && seen.contact > election.at;
         let failed_terms = if is_decided { 0 } else { self.unsteady_terms.saturating_sub(1) };
         let least = patience(self.timing, election);
@@ -103,7 +110,8 @@ mod tests {
 
     const JITTER: u64 = 7;
 
-    /// A timer with the default lease of 250 ms, and times in milliseconds since its start.
+    /// A timer under test, with the default leader lease of 250 ms, and its start time. The methods take and return milliseconds since that
+    /// start.
     struct Rig(Timer, Instant);
 
     impl Rig {
@@ -113,7 +121,8 @@ mod tests {
             rig
         }
 
-        /// `election` is the time of a saved vote, and how long its sync took.
+        /// Returns when the next election is due. `contact` is the time of the last message from a leader. `election` is the time at which
+        /// this node saved a vote, and how long that sync took.
         fn due(&mut self, term: u64, has_leader: bool, contact: u64, election: Option<(u64, u64)>) -> u64 {
             let ms = Duration::from_millis;
             let seen = Seen { term, has_leader, contact: self.1 + ms(contact), is_sole_candidate: false };

@@ -43,7 +43,8 @@ impl Voters {
         if details.is_empty() { waits.into() } else { format!("{waits} ({})", details.join("; ")) }
     }
 
-    /// Advice if the round trips to a majority take most of the lease. If they take the whole lease, the cluster cannot sell.
+    /// Advice for the operator if the round trips to a majority take most of the leader's lease. If they take the whole lease, the cluster
+    /// cannot sell.
     pub(crate) fn too_far(&self) -> Option<String> {
         let mut trips: Vec<Duration> = self.others.iter().filter_map(|(_, contact)| contact.as_ref()?.round_trip()).collect();
         trips.extend(self.votes.then_some(Duration::ZERO));

@@ -1,13 +1,14 @@
-//! Founds a cluster: all configured members, or no cluster.
+//! Founds a cluster, but only if all configured members take part.
 //!
-//! Every member asks every other for its disk, without Raft. A member writes the roster (member → disk) only when **all** configured
-//! members have answered and none has a roster. The cluster's id is a hash of its name and the roster, so all write the same, and no two
-//! halves can found two clusters. No node sends or answers a vote or an append before its own roster is durable.
+//! Every member asks every other for the id of its disk, without Raft. A member writes the *roster* (the disk id of each founder) only when
+//! **all** configured members have answered and none has a roster. The cluster's id is a hash of its name and the roster. So all members
+//! write the same roster and id, and two halves cannot found two clusters. No node sends or answers a vote or an append before its own
+//! roster is durable.
 //!
 //! A member that already has a roster sends it. There are two cases:
 //!
 //! * The roster names this node's disk. That member had this node's answer when it wrote the roster, and this node has never voted under
-//!   another one: it takes the roster over.
+//!   another roster. So this node adopts it.
 //! * The roster names another disk for this node. The disk was wiped and must not come back under this id.
 
 use std::collections::BTreeMap;
@@ -32,7 +33,8 @@ pub(crate) struct Founders<'a> {
     pub(crate) members: &'a BTreeMap<NodeId, PeerNode>,
 }
 
-/// Waits for all members, without a limit, and returns the roster, which is not yet durable. Dropping the future leaves no trace.
+/// Asks all founders for their disk ids, and waits for them without a time limit. Returns the roster (the cluster id and the disk of each
+/// founder), which is not yet durable. Dropping the future leaves no trace.
 pub(crate) async fn gather(founders: &Founders<'_>, dialer: &Dialer) -> Result<Roster, StartError> {
     let mut disks = BTreeMap::from([(founders.own, founders.disk)]);
     let own = BootstrapInfo { members: founders.members.keys().map(|id| id.0).collect(), roster: None };
@@ -74,7 +76,8 @@ async fn ask(peer: u64, own: &BootstrapInfo, dialer: &Dialer) -> Result<(Bootstr
     wire::within(Duration::from_millis(limits::CONNECT_MS), exchange).await
 }
 
-/// The roster that this node takes over from `peer`; none if the peer has none. An error if the peer's roster excludes this disk.
+/// The roster (the disk of each founder) that `peer` has already written, for this node to adopt. `None` if the peer has none. Fails if the
+/// peer's roster does not list this node's disk.
 fn existing_roster(founders: &Founders<'_>, peer: u64, own: &BootstrapInfo, theirs: &BootstrapInfo) -> Result<Option<Roster>, StartError> {
     if theirs.members != own.members {
         tracing::warn!(
@@ -97,7 +100,7 @@ fn existing_roster(founders: &Founders<'_>, peer: u64, own: &BootstrapInfo, thei
     Err(StartError::Refused { by: NodeId(peer), reason: refusal.to_refused().into() })
 }
 
-/// Whether `roster` belongs to a cluster of this name: its id is a hash of name and disks.
+/// Whether `roster` belongs to a cluster called `name`. Recomputes the cluster id, which is a hash of the name and the founders' disk ids.
 pub(crate) fn is_named(roster: &Roster, name: &str) -> bool {
     roster_of(name, &to_wire(roster).1).cluster == roster.cluster
 }

@@ -31,7 +31,7 @@ impl Contact {
     /// The shortest of the latest round trips. The longer ones may include a disk sync on the peer.
     pub(crate) fn round_trip(&self) -> Option<Duration> {
         let Self::Answered { round_trips, .. } = self else { return None };
-        // None sorts first, so there is no result before all samples are taken.
+        // `None` sorts before `Some`, so there is no result until all three round trips have been measured.
         round_trips.iter().copied().min().flatten()
     }
 }

@@ -1,14 +1,15 @@
 //! Makes outgoing connections: TCP, TLS if the cluster has a secret, then the handshake.
 //!
-//! TLS comes first at every level, so that a node that has missed a raise of the level still reaches the others. An older build closes a
-//! connection that begins with TLS. While the level still admits such builds, the caller then retries without TLS.
+//! With a secret, the caller tries TLS first whatever the cluster's level is, so that a node that has missed a raise of the level still
+//! reaches the others. An older build closes a connection that begins with TLS. While the level still admits such builds, the caller then
+//! retries without TLS.
 //!
-//! A member may have two addresses: that in its record, which it named itself, and that in this node's configuration. Both are tried in
-//! turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole. A founder
-//! that never moved has none in its record.
+//! A member may have two addresses: the one in its member record, which it announced itself, and the one in this node's configuration. Both
+//! are tried in turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole.
+//! A founder that never moved has no address in its record.
 //!
-//! A node that runs on another address than its recorded one may be a copy in a test cluster, whose records lead to production. So it dials
-//! only configured addresses until its cluster has accepted the move.
+//! A node that runs on another address than its recorded one may be a copy in a test cluster, whose member records still have the addresses
+//! of production. So such a node dials only configured addresses until its cluster has accepted the move.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -92,13 +93,15 @@ impl Dialer {
         &self.contacts
     }
 
-    /// Says whether this node's address differs from the one that its cluster has accepted.
+    /// Sets whether this node is *moving*: its address differs from the one that its cluster has accepted. A moving node dials the
+    /// addresses in its configuration, not those in the member records.
     pub(crate) fn set_moving(&self, is_moving: bool) {
         self.is_moving.store(is_moving, Ordering::Relaxed);
     }
 
     pub(super) fn addresses(&self, to: u64, fallback: &str) -> Vec<String> {
-        // A moving node dials only configured addresses, unless its configuration names no other member: it could then reach no peer.
+        // A node whose new address is not accepted yet may be a test copy of a production node, so it dials only configured addresses. The
+        // exception is a configuration that names no other member, because the node could then reach no peer.
         if self.is_moving.load(Ordering::Relaxed) && self.others().iter().any(|other| self.configured.contains_key(other)) {
             return Vec::from_iter(self.configured.get(&to).cloned());
         }
@@ -110,8 +113,8 @@ impl Dialer {
     }
 
     /// Connects to node `to`, at `fallback` if no other address is known. Both sides have admitted each other when this returns. It takes
-    /// [`limits::CONNECT_MS`] at most. The first connection after the peer has started takes longer, because an inquiry (see `vetting`)
-    /// precedes it.
+    /// [`limits::CONNECT_MS`] at most. The first connection after the peer has started takes longer, because an extra handshake first
+    /// verifies that the peer is not a copy of the member (the *inquiry* of `vetting`).
     pub(crate) async fn dial(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         if !purpose.needs_admission() || self.gate.vetting.passed(to).is_some() {
             match self.dial_once(to, fallback, purpose).await {
@@ -183,7 +186,7 @@ impl Dialer {
             return Err(failure);
         }
         match Box::pin(self.connect_plainly(address, call)).await {
-            // The peer knows TLS, so the first connection just broke.
+            // The peer's build supports TLS, so the TLS attempt did not fail because of an older build. Report that attempt's error.
             Err(HandshakeError::Rejected(Refusal::Plain)) => Err(failure),
             result => result,
         }
@@ -192,7 +195,8 @@ impl Dialer {
     async fn connect_plainly(&self, address: &str, call: Call) -> Result<(Connection, Peer), HandshakeError> {
         let connection = wire::connection(self.open(address, call).await?);
         match self.greet(connection, call, PROTOCOL).await {
-            // A build of the first protocol closes the connection if offered a newer one, so retry with the first.
+            // A build that knows only `FIRST_PROTOCOL` closes the connection if it is offered a newer version. So retry with that protocol,
+            // as long as the cluster's level admits such builds.
             Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::L0_FIRST_RELEASE => {}
             result => return result,
         }

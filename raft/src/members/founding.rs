@@ -1,8 +1,9 @@
 //! The first entries of a new cluster: its parameters, then the newest level that all its founders know.
 //!
-//! They are two entries, because founders of earlier releases must read them. So a leader may die in between, and the next one has to see
-//! from the state alone that the founding is unfinished. It does: until then a leader logs nothing else, so the cluster has no session and
-//! no SKU. Every cluster that has had a ready node has a session, and keeps its level through restarts and upgrades.
+//! They are two separate entries, because founders that run earlier releases must be able to read them. So a leader may die between the
+//! two, and the next leader has to see from the state alone that the founding is unfinished. It can: a leader logs nothing else until the
+//! founding is complete, so an unfinished cluster has no session and no SKU. Every cluster that has had a ready node has a session, and so
+//! keeps its level through restarts and upgrades.
 //!
 //! A leader of an earlier release opens sessions at once. Its cluster begins at level 0.
 
@@ -19,8 +20,8 @@ use super::Purpose;
 use crate::weak_node::WeakNode;
 use crate::{LeaderView, ProposeError, RaftNode, chance, limits};
 
-/// Founds the cluster whenever this node leads one that is not founded, at level `most` or below. Holds no strong handle while it waits, so
-/// that a dropped node can stop.
+/// Logs the first entries of a new cluster whenever this node leads and they are still missing. `most` is the highest level at which the
+/// cluster may begin. The task holds only a weak handle to the node while it waits, so that a dropped node can stop.
 pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, params: Params, most: Level) {
     let mut leads_since = None;
     loop {
@@ -53,8 +54,8 @@ fn is_untouched(state: &Inventory) -> bool {
         && state.members().iter().all(|node| state.session_of(*node).is_none())
 }
 
-/// Chooses the level of a new cluster from the levels that the founders know. Returns `None` while it is worth waiting for a founder that
-/// has not completed a handshake.
+/// Chooses the level of a new cluster: the lowest of `most` and the levels that the founders' builds know. `led` is how long this node has
+/// been leader. Returns `None` while it is worth waiting for a founder that has not completed a handshake.
 ///
 /// Such a founder is eventually skipped, as in a membership change: if it comes back with an older build, its peers refuse it until it is
 /// upgraded.
@@ -73,7 +74,8 @@ impl RaftNode {
         self.0.is_founded.load(Ordering::Acquire)
     }
 
-    /// Logs what is missing of the first entries. Two leaders may both do so; the second commands change nothing.
+    /// Logs the cluster's parameters and its first level, as far as they are missing. If two leaders both do so, the later commands change
+    /// nothing.
     async fn found(&self, params: &Params, most: Level, led: Duration) -> Result<(), ProposeError> {
         // An earlier leader may have logged the first entries, so apply everything committed before checking.
         let read = self.read_index().await?;

@@ -1,13 +1,15 @@
 //! This node's identity towards its peers, and the validation of a peer's identity during the handshake.
 //!
-//! **Plain connections.** With a secret, two builds that know TLS refuse to talk without it. The handshake's HMACs cover each side's
-//! protocol version, so an attacker in between cannot hide it, except by forcing the first protocol at level 0. From [`Level::L9_YEARS`] on
-//! only such builds are admitted, and a node that is [`tls_only`](crate::RaftConfig::tls_only) admits no other at any level.
+//! **Plain connections.** In a cluster with a secret, two builds that support TLS refuse to talk without it. The handshake's HMACs cover
+//! each side's protocol version, which shows whether it supports TLS. So an attacker in between cannot make a build look older, except by
+//! forcing the first protocol while the cluster is at level 0. From [`Level::L9_YEARS`] on, only builds with TLS are admitted. A node that
+//! is [`tls_only`](crate::RaftConfig::tls_only) admits no other build at any level.
 //!
-//! **Older copies of a disk.** Each side sends the latest start of the other that it has seen. A disk lists its own starts: if the list
-//! lacks that one, the disk is an older copy, and would vote without the promises that the original made. A count of starts is not enough,
-//! because a copy that was started often enough passes the count of the original. The price is that a start syncs one more small file.
-//! `vetting` decides which peers are trusted to report an older copy.
+//! **Older copies of a disk.** Each time a node starts, it records that *start* (an incarnation and a random nonce) in a list on its disk.
+//! In the handshake, each side sends the latest start of the other that it has seen. If the other's list lacks that start, its disk is an
+//! older copy, and would vote without the promises that the original made. A count of starts is not enough, because a copy that was started
+//! often enough passes the count of the original. The price is that a start syncs one more small file. `vetting` decides which peers are
+//! trusted to report an older copy.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -72,7 +74,7 @@ impl Gate {
         }
     }
 
-    /// Admits members from here on; `roster` must be durable.
+    /// Sets the cluster's id and the disks of its founders, so that members are admitted from now on. `roster` must already be durable.
     pub(crate) fn join(&self, roster: &Roster) {
         self.peers.set_roster(roster);
         self.cluster.get_or_init(|| roster.cluster.0);
@@ -134,13 +136,15 @@ impl Gate {
         }
     }
 
-    /// The latest start of `node` that this node has recorded. Founders of a cluster and new members have recorded none.
+    /// The latest start (disk, incarnation and nonce) of `node` that this node has recorded. Always `None` on a connection for founding or
+    /// joining a cluster, because founders and new members have recorded none.
     pub(super) fn last_seen(&self, node: u64, purpose: Purpose) -> Option<SeenStart> {
         let seen = self.peers.latest_start(NodeId(node)).filter(|_| !matches!(purpose, Purpose::Bootstrap | Purpose::Join))?;
         Some(SeenStart { disk: seen.disk.0, incarnation: seen.incarnation.0, start_nonce: seen.nonce })
     }
 
-    /// Whether this disk lists the start that a peer has seen. A start of another disk says nothing about this one.
+    /// Whether this disk's list of its own starts has `seen`, the latest start of this node that a peer has seen. If not, this disk is an
+    /// older copy. Also true if the peer has seen no start, or a start of another disk, which says nothing about this one.
     pub(super) fn is_own(&self, seen: Option<SeenStart>) -> bool {
         seen.is_none_or(|seen| seen.disk != self.disk || self.own_starts.has(Incarnation(seen.incarnation), seen.start_nonce))
     }
@@ -148,8 +152,8 @@ impl Gate {
     /// Validates the identity of an authenticated peer. Returns whether this node has already recorded the peer's current start.
     pub(super) fn check(&self, peer: &NodeIdentity, purpose: Purpose) -> Result<bool, Refusal> {
         if !purpose.needs_admission() {
-            // A removed member gets no more messages, so it learns of its removal here. A node that has not joined yet is judged by the
-            // leader.
+            // A removed member gets no more messages, so it learns of its removal from this refusal. A node that has not joined yet passes
+            // here, because the leader decides whether it may join.
             let is_of_cluster = peer.cluster.is_some() && self.cluster.get().copied() == peer.cluster;
             return if is_of_cluster && self.peers.is_removed(NodeId(peer.node)) { Err(Refusal::Removed) } else { Ok(false) };
         }
@@ -162,7 +166,8 @@ impl Gate {
         self.peers.check(NodeId(peer.node), start).or_else(|error| self.refusal(&error).map_or(Ok(false), Err))
     }
 
-    /// Makes the start of a checked peer durable, if the purpose needs that.
+    /// Records on disk the current start (incarnation and nonce) of a validated peer, if the connection's purpose needs admission. Returns
+    /// the refusal if that fails.
     pub(super) async fn record(self: &Arc<Self>, peer: NodeIdentity, purpose: Purpose) -> Option<Refusal> {
         if !purpose.needs_admission() {
             return None;
@@ -184,7 +189,7 @@ impl Gate {
         }
     }
 
-    /// Whether the cluster knows `node`, and with another disk than this one.
+    /// Whether the cluster knows member `node`, but with a different disk than `disk`.
     pub(crate) fn knows_other_disk(&self, node: u64, disk: u128) -> bool {
         self.peers.knows_other_disk(NodeId(node), DiskId(disk))
     }
@@ -196,11 +201,13 @@ impl Gate {
         if is_wiped { Refusal::UnknownDisk } else { Refusal::NotReady }
     }
 
-    /// Records the level that an admitted peer knows, and sets the conditions that close its connection. A connection without admission is
-    /// short, so a restart of the peer need not close it. `is_member` says whether the peer is verified to be the member, not a copy.
+    /// Records the level that an admitted peer's build knows, and sets the conditions that close its connection. A restart of the peer
+    /// closes it only if its `purpose` needs admission, because the other connections are short. `is_member` says whether the peer is
+    /// verified to be the member, and not a copy of its disk.
     pub(super) fn admitted(&self, connection: &mut Connection, peer: &NodeIdentity, protocol: u16, purpose: Purpose, is_member: bool) {
         if let Some(level) = level_of(protocol) {
-            // Record incarnation 0 for a possible copy, so that its level cannot override that of the member's next start.
+            // The peer may be a copy of the member's disk. Record its level under incarnation 0 then, so that it cannot override the level
+            // that the real member reports at its next start.
             self.levels.record(peer.node, if is_member { peer.incarnation } else { 0 }, level);
         }
         if purpose.needs_admission() {

@@ -1,15 +1,16 @@
 //! The handshake (the *hello*): four messages. Afterwards each side knows that the other has the secret, belongs to the same cluster, is
 //! the member that it claims to be, and runs on that member's current disk.
 //!
-//! `Hello →`, `← Welcome` with a proof, `Verdict →` with a proof, `← Verdict` with a proof. Each proof is an HMAC over the cluster's name,
-//! its secret and the challenges of both sides. A side checks and records the other only after the other's proof was verified, and only a
-//! proved verdict stops a refused node. So a stranger can neither corrupt the record nor stop a node, and learns no verdict.
+//! The caller sends `Hello`, the called node answers `Welcome`, and then each sends a `Verdict` that admits or refuses the other, the
+//! caller first. All but `Hello` carry a proof: an HMAC over the cluster's name, its secret and the random challenges of both sides. A side
+//! checks and records the other only after it has verified the other's proof, and a refused node stops only if the verdict's proof is
+//! valid. So a caller without the secret can neither corrupt what a node records of its peers nor stop a node, and learns no verdict.
 //!
 //! **Rotation.** A node authenticates itself with its own secret and accepts two. So the two sides of a connection may use different
 //! secrets.
 //!
-//! **Order of the records.** The called node records the caller before its verdict, and the caller records the called node after that
-//! verdict. So a node that refuses a hello is not recorded by it.
+//! **Order of the records.** The called node records the caller's start on disk before it sends its verdict. The caller records the called
+//! node's start after it has received that verdict. So if the called node refuses, the caller does not record it.
 
 use std::sync::Arc;
 
@@ -60,7 +61,8 @@ pub(crate) enum HandshakeError {
     /// This node refused the other side.
     #[error("this node refused the peer: {}", .0.of_peer())]
     Rejected(Refusal),
-    /// The peer has started since the last inquiry.
+    /// The peer has restarted since this node last verified that it is not a copy of the member (see `vetting`). The check must be
+    /// repeated.
     #[error("the peer has just restarted")]
     Restarted,
 }
@@ -70,8 +72,8 @@ impl Gate {
         Verdict { refused, proof: self.keys.own.prove(label, &[&transcript.0, &codec::encode(&refused)]) }
     }
 
-    /// Derives the frame sequence of each direction from its sender's key. Both challenges are inputs, so no two connections share a
-    /// sequence.
+    /// Derives the `Sequence` that numbers the frames of each direction, from the key of that direction's sender. The random challenges of
+    /// both sides are inputs, so no two connections share a sequence.
     fn sequences(&self, [sent, read]: [&[u8]; 2], peer_key: &ClusterKey, transcript: &Transcript) -> Sequences {
         let peer_key = if planted::is(Planted::SequenceByOwnSecret) { &self.keys.own } else { peer_key };
         let sequence = |key: &ClusterKey, way: &[u8]| Sequence::new(&key.prove(way, &[&transcript.0]));
@@ -94,11 +96,12 @@ impl Gate {
     }
 }
 
-/// Labels of the two directions.
+/// The HMAC labels from which the frame sequences of a connection's two directions are derived.
 const CLIENT_FRAMES: &[u8] = b"client frames";
 const SERVER_FRAMES: &[u8] = b"server frames";
 
-/// What both sides sent before the verdicts, and the TLS connection on which they did.
+/// The input of the handshake's HMACs: the `Hello`, the `Welcome`, and the TLS exporter value that identifies the connection, if it has
+/// TLS.
 struct Transcript(Vec<u8>);
 
 impl Transcript {
@@ -109,7 +112,7 @@ impl Transcript {
     }
 }
 
-/// The input of a welcome's proof: the transcript with zeros in place of that proof.
+/// The bytes that the HMAC in a `Welcome` covers: the transcript of the handshake, with zeros in place of that HMAC.
 fn proved_by_welcome(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter>) -> Vec<u8> {
     Transcript::new(hello, &Welcome { proof: [0; 32], ..welcome.clone() }, exporter).0
 }
@@ -205,7 +208,8 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
     }
     let peer_key = gate.prover(b"client", &transcript, &verdict)?;
     if let Some(refusal) = verdict.refused {
-        // A node without a cluster has nothing to lose, and may know no address of the caller.
+        // The caller has refused this node, which may have to stop. Normally this node first verifies the refusal at the caller's address.
+        // A node without a cluster believes it unchecked: it has nothing to lose, and may know no address of the caller.
         let obeys = gate.identity().cluster.is_none()
             || (refusal.is_final() || !welcome.is_last_seen_own) && dialer.check_claim(hello.from.node, hello.from.start()).await;
         return Err(if obeys { gate.refused(refusal, hello.from.node) } else { HandshakeError::Refused(refusal) });

@@ -11,7 +11,7 @@ use crate::wire::frame::Message;
 /// First bytes of every hello.
 pub(crate) const MAGIC: [u8; 8] = *b"HOLDFAST";
 
-/// Peer protocol of the builds that know [`Level::L0_FIRST_RELEASE`] only. They talk to no other.
+/// The peer protocol version of the builds that know [`Level::L0_FIRST_RELEASE`] only. Those builds accept no other version.
 pub(crate) const FIRST_PROTOCOL: u16 = 3;
 
 /// The peer protocol version of this build. Each level has its own version, so the handshake reveals the newest level that a build knows.
@@ -40,7 +40,7 @@ pub(crate) enum Purpose {
     Snapshot,
     /// Calls between the services of two nodes, and missing pages of the order log.
     Forward,
-    /// Founding a cluster; the only purpose that needs no cluster id.
+    /// Founding a cluster: the founders exchange their disk ids before they have a cluster id.
     Bootstrap,
     /// Finds out which process answers at a member's address, and what it remembers of the caller's disk. One ping may follow the
     /// handshake.
@@ -63,7 +63,7 @@ pub(crate) struct NodeIdentity {
     pub(crate) disk: u128,
     pub(crate) incarnation: u64,
     pub(crate) start_nonce: u64,
-    /// None until the node has a roster.
+    /// The id of the node's cluster. `None` until the node has founded or joined one.
     pub(crate) cluster: Option<u128>,
 }
 
@@ -73,7 +73,7 @@ impl NodeIdentity {
     }
 }
 
-/// One start of a node's disk.
+/// Identifies one run of a node: its disk, the count of that disk's starts, and a random number of this start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SeenStart {
     pub(crate) disk: u128,
@@ -89,7 +89,8 @@ pub(crate) struct Hello {
     pub(crate) from: NodeIdentity,
     pub(crate) to: u64,
     pub(crate) purpose: Purpose,
-    /// The latest start of the called node that the caller has seen.
+    /// The latest start of the called node that the caller has seen. If the called node's disk does not list it, that disk is an older
+    /// copy.
     pub(crate) last_seen: Option<SeenStart>,
     pub(crate) challenge: [u8; 16],
 }
@@ -104,7 +105,7 @@ pub(crate) struct Welcome {
     pub(crate) magic: [u8; 8],
     pub(crate) protocol: u16,
     pub(crate) from: NodeIdentity,
-    /// The latest start of the caller that the called node has seen.
+    /// The latest start of the caller that the called node has seen. If the caller's disk does not list it, that disk is an older copy.
     pub(crate) last_seen: Option<SeenStart>,
     /// Whether the called node's disk lists the start in [`Hello::last_seen`]. If not, it is an older copy.
     pub(crate) is_last_seen_own: bool,
@@ -143,7 +144,7 @@ pub(crate) enum Refusal {
     NotMember,
     /// The cluster does not know this member's disk: it was wiped, or this is another machine.
     UnknownDisk,
-    /// The disk was started again elsewhere after this copy was made.
+    /// The node runs on an older copy of its data directory: the original was started again after the copy was made.
     OlderCopy,
     /// Not ready for this purpose; the caller tries again.
     NotReady,
@@ -151,9 +152,9 @@ pub(crate) enum Refusal {
     Fault,
     /// The member was removed.
     Removed,
-    /// The connection is plain, although both builds know TLS. Older builds never get this.
+    /// The connection is unencrypted, although both builds support TLS. Older builds are never sent this refusal.
     Plain,
-    /// The refusing node's cluster was restored to replace the other's. Older builds never get this.
+    /// The refusing node's cluster was restored from a backup to replace the other's cluster. Older builds are never sent this refusal.
     Superseded,
 }
 

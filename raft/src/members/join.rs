@@ -1,9 +1,9 @@
 //! How a new node gets its member record in a running cluster.
 //!
-//! It asks the members in its configuration, one after the other. Each passes the request on to the leader, and answers once the record is
-//! in the state: with the cluster's id, which no disk gets in any other way, and with the members. When both are durable here, the node
-//! starts without a log, and waits for the leader to send it one. If it stops before, it asks again with the same disk and gets the same
-//! record.
+//! The new node asks the members in its configuration, one after the other. Each passes the request on to the leader, and answers once the
+//! member record is in the state. The answer has the members and the cluster's id, which a joining node gets in no other way. When both are
+//! durable on its disk, the new node starts without a log, and waits for the leader to send it one. If it stops before that, it asks again
+//! with the same disk and gets the same record.
 
 use std::time::Duration;
 

@@ -27,7 +27,7 @@ struct Known {
 }
 
 impl Levels {
-    /// `used` is the level that the data directory has recorded.
+    /// Creates the table with no member's level known. `used` is the cluster's level, as the data directory has recorded it.
     pub(crate) fn new(used: Level) -> Self {
         let levels = Self { used: watch::Sender::new(used), known: Mutex::default(), all_know_tls: CancellationToken::new() };
         levels.raise(used);
@@ -60,8 +60,8 @@ impl Levels {
         &self.all_know_tls
     }
 
-    /// Records the newest level that `node` knows in its start `incarnation`. Keeps the highest level for one start, because after a broken
-    /// handshake the caller retries with the oldest protocol.
+    /// Records that the build of `node` knows `level`, as of the node's start number `incarnation`. Within one incarnation the highest
+    /// level is kept, because a caller retries a broken handshake with the oldest protocol, which understates its level.
     pub(crate) fn record(&self, node: u64, incarnation: u64, level: Level) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let latest = known.entry(node).or_insert(Known { incarnation, level });

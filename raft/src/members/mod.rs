@@ -2,9 +2,9 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `bootstrap` | how the members of a new cluster agree on its roster |
+//! | `bootstrap` | how the founders of a new cluster agree on its roster: the cluster id and the disk of each founder |
 //! | `founding` | the first entries of a new cluster: its parameters and its level |
-//! | `hello`, `proof`, `handshake` | the messages of the hello; proof of the shared secret; the exchange |
+//! | `hello`, `proof`, `handshake` | the messages of the handshake (the *hello*); proof of the shared secret; the exchange |
 //! | `gate` | this node's identity, and the checks of a peer's |
 //! | `dial`, `contacts` | outgoing connections: TCP, TLS, then the hello; the result of the last attempt to reach each peer |
 //! | `vetting` | how a member is told from a copy of its disk |
@@ -12,7 +12,7 @@
 //! | `levels` | what the cluster uses, and what each member's build knows |
 //! | `roll` | the members as this node knows them |
 //! | `membership` | the members as the leader sees them |
-//! | `strangers` | meetings with another cluster of the same name and secret |
+//! | `strangers` | contact with another cluster of the same name and secret |
 //!
 //! A member is its id and its disk. Its hello names the disk, the incarnation (the number of this start) and a nonce of this start.
 //! Peers keep the latest start that they have seen, synced to disk, and refuse a wiped disk before any vote. The price: when a disk is

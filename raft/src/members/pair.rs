@@ -18,7 +18,7 @@ use crate::Timing;
 use crate::alarm::Alarm;
 use crate::wire::{self, Connection, Tls, WireError};
 
-/// The secret with which a node proves, and the other one that it accepts.
+/// The cluster secret with which a node authenticates itself, and the second secret that it also accepts during a rotation.
 pub(crate) type Secrets = (&'static str, Option<&'static str>);
 
 /// Nodes 1 and 2, whose disks exist as long as this value does. Each has already verified that the other is not a copy.
@@ -54,7 +54,7 @@ impl Pair {
         Self { gates, _disks: disks }
     }
 
-    /// Node 1 calls node 2 and offers `protocol`.
+    /// Runs both sides of a handshake in which node 1 calls node 2 and offers `protocol`. Returns both results, the caller's first.
     pub(crate) async fn hello(&self, [near, far]: &mut [Connection; 2], protocol: u16) -> [Result<Peer, HandshakeError>; 2] {
         let [own, other] = &self.gates;
         // Each side hangs up when its hello fails.
@@ -82,7 +82,7 @@ impl Pair {
         (Dialer::new(Arc::clone(&self.gates[0]), Tls::new().unwrap(), Arc::default(), addresses), listener)
     }
 
-    /// Node 2 takes the next connection.
+    /// Accepts the next connection as node 2, and runs that side of the handshake.
     pub(crate) async fn answer(&self, listener: &TcpListener) -> Result<Connection, HandshakeError> {
         let stream = listener.accept().await.unwrap().0;
         let mut connection = Tls::new().unwrap().accept(stream).await.map_err(WireError::Io)?;

@@ -1,5 +1,6 @@
-//! Proof that a peer knows the cluster secret: HMAC-SHA-256 over the whole handshake, with the challenges of both sides, so that a recorded
-//! proof is worthless. With TLS it also covers the exporter value, and so authenticates every frame after the handshake.
+//! Proof that a peer knows the cluster secret: HMAC-SHA-256 over the whole handshake. It covers the random challenges of both sides, so
+//! that a recorded proof cannot be replayed. With TLS it also covers the exporter value, which is unique to the TLS connection, and so
+//! authenticates every frame after the handshake.
 //!
 //! Any caller gets a proof, against which it can test guessed secrets offline. So the secret must be random.
 
@@ -20,7 +21,7 @@ impl ClusterKeys {
         Self { own: ClusterKey::new(name, secret), other: other.map(|other| ClusterKey::new(name, other)), is_secret: !secret.is_empty() }
     }
 
-    /// The accepted key that made `proof`.
+    /// Which of the accepted keys produces the HMAC `proof` for `label` and `parts`. `None` if neither does.
     pub(crate) fn maker_of(&self, label: &[u8], parts: &[&[u8]], proof: &[u8; 32]) -> Option<&ClusterKey> {
         std::iter::once(&self.own).chain(&self.other).find(|key| key.verify(label, parts, proof))
     }
@@ -45,7 +46,8 @@ impl ClusterKey {
         Self(Hmac::new_from_slice(&named).expect("HMAC takes keys of any length"))
     }
 
-    /// The HMAC over `parts` for the role `label`. The lengths are included, so that bytes cannot move from one part to the next.
+    /// The HMAC over `label`, which names what the HMAC is for, and `parts`. The lengths are included, so that bytes cannot move from one
+    /// part to the next.
     pub(crate) fn prove(&self, label: &[u8], parts: &[&[u8]]) -> [u8; 32] {
         self.mac(label, parts).finalize().into_bytes().into()
     }

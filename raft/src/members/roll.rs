@@ -36,7 +36,8 @@ impl Roll {
         self.0.subscribe()
     }
 
-    /// Publishes `known` unless newer members are already published. That happens while a starting node replays its log.
+    /// Publishes `known` unless the members of a later log index are already published. They can be while a starting node replays its log,
+    /// because it first publishes the members that its data directory has stored.
     pub(crate) fn publish(&self, known: Known) {
         self.0.send_if_modified(|now| {
             let is_newer = known.at >= now.at;

@@ -1,12 +1,13 @@
 //! Detects contact with another cluster of the same name and secret: after a restore, the old one may come back and sell the same units.
 //!
-//! Both sides of such a handshake record the meeting and raise an alarm. The old cluster also stops selling if the other *supersedes* it:
-//! the restore named its id, and the verdict that says so is authenticated with the cluster secret. No backup holds that secret, so a
-//! stolen backup stops nothing, and neither does a rehearsal, which names no cluster.
+//! Both sides of such a handshake record the contact and raise an alarm. The old cluster also stops selling if the other *supersedes* it:
+//! the operator named the old cluster's id in the restore, and the handshake message that says so is authenticated with the cluster secret.
+//! No backup holds that secret, so a stolen backup stops no cluster. Neither does a trial restore, because it names no cluster to
+//! supersede.
 //!
-//! Members copy each other's [`Succession`] from the responses to pings, and keep it on disk. So one meeting of a voter stops the whole
-//! cluster, also after a restart, and a member that joins the new cluster supersedes the old one too. It is not in the log, so it needs no
-//! majority and no level.
+//! Members copy each other's [`Succession`] (which cluster replaces which) from the responses to pings, and keep it on disk. So the whole
+//! old cluster stops once one of its voters has had such a handshake, also after a restart. A member that joins the new cluster later
+//! supersedes the old one too. The succession is not in the Raft log, so it needs no majority and no level.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -44,7 +45,7 @@ impl Strangers {
         self.succession.subscribe()
     }
 
-    /// Merges `told` into the known succession. Values that are already known stay.
+    /// Merges `told`, a report of which cluster replaces which, into what this node knows. Values that are already known stay.
     pub(crate) fn learn(&self, told: Succession) {
         self.succession.send_if_modified(|known| {
             let superseded_by = known.superseded_by.or(told.superseded_by.filter(|by| Some(*by) != self.ignored));
@@ -53,7 +54,7 @@ impl Strangers {
         });
     }
 
-    /// The other cluster that this node has met lately.
+    /// The other cluster with which this node has had a handshake within the last `limits::MEETING_ALARM_MS`.
     pub(crate) fn met(&self) -> Option<ClusterId> {
         let (other, at) = (*self.met.lock().unwrap_or_else(PoisonError::into_inner))?;
         (at.elapsed() < Duration::from_millis(limits::MEETING_ALARM_MS)).then_some(other)
@@ -69,7 +70,8 @@ impl Strangers {
     }
 }
 
-/// Persists every change of the succession, until the node stops. `stored` is the value that is on disk at first.
+/// Writes the `Succession` (which cluster replaces which) to disk whenever it changes, until the node stops. `stored` is the value that is
+/// on disk at first.
 pub(crate) async fn record(data: DataDir, mut stored: Succession, mut known: watch::Receiver<Succession>, alarm: Alarm) {
     while let Ok(now) = known.wait_for(|now| *now != stored).await.map(|now| *now) {
         let data = data.clone();
@@ -90,7 +92,7 @@ mod tests {
     const SECRET: &str = "a secret of some length";
 
     /// Runs a handshake between nodes of two clusters. The node at index `new` supersedes the cluster `named`. Returns, for each node,
-    /// whether it has recorded the meeting and whether it has stopped.
+    /// whether it has recorded the contact and whether it now regards its own cluster as superseded.
     async fn meeting(secrets: [&'static str; 2], new: usize, named: ClusterId, protocol: u16) -> [(bool, bool); 2] {
         let pair = Pair::of(CLUSTERS, secrets.map(|secret| (secret, None)));
         pair.gates[new].strangers.learn(Succession { supersedes: Some(named), superseded_by: None });

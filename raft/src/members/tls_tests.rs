@@ -65,7 +65,8 @@ async fn a_plain_caller_is_refused_at_the_level() {
         let hello = pair.hello(&mut plain().await, protocol).await;
         assert!(hello.iter().all(Result::is_err), "a plain caller of protocol {protocol} was admitted");
     }
-    // A caller without the secret does not refuse by itself.
+    // A caller that has a secret would refuse the plain connection itself. Use a caller without one, to test that the called node refuses
+    // too.
     let open = Pair::with([("", Some(OLD)), (OLD, Some(""))]);
     open.gates[1].levels().raise(Level::L9_YEARS);
     let [_, far] = open.hello(&mut plain().await, PROTOCOL).await;

@@ -1,8 +1,9 @@
 //! Tells a member from a copy of its disk, before either side of a connection records the other.
 //!
-//! A copy has the cluster's secret and the member's disk id, so its hello proves nothing. Only the address differs. The rule is:
-//! **a member is the process that answers at the member's address.** Before a node admits a start of a peer, it makes an *inquiry*: it
-//!   dials that address, with a hello that records nothing. This has two results:
+//! A copy has the cluster's secret and the member's disk id, so its handshake proves nothing. Only the address differs. The rule is: **a
+//! member is the process that answers at the member's address.** A *start* is one run of a node, identified by its disk, its incarnation
+//! and a nonce. Before a node admits a start of a peer, it makes an *inquiry*: it dials the peer's address, with a handshake that records
+//! no start on either side. This has two results:
 //!
 //! * The node learns which start runs there. A caller with another start is a copy, and is refused for good.
 //! * The peer says what it knows of this node's own disk. An older copy stops at that point, so no peer records it, and the real disk can
@@ -18,11 +19,11 @@
 //!
 //! Limits:
 //!
-//! * A copy that starts while no member that knows better is up is taken for the disk. The original is refused from then on, until
-//!   `holdfast readmit` overrules that.
+//! * If a copy starts while no member that has seen a later start is up, it is accepted as the real disk. The original is refused from then
+//!   on, until `holdfast readmit` overrules that.
 //! * A copy on a new address whose configuration names the real peers cannot be told from a member that moves, unless the original answers.
-//! * A peer of release 0.4.0 or earlier says in an inquiry only which start it has seen. `pings::rollback` asks it for the rest, which it
-//!   records as a start.
+//! * In an inquiry, a peer of release 0.4.0 or earlier reports only which start of this node it has seen. `pings::rollback` asks it for the
+//!   term and the log index that it remembers, but on an ordinary connection, for which the peer records this node's start.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -38,10 +39,12 @@ use crate::planted::{self, Planted};
 use crate::wire::{self, Confirmed, WireError};
 use crate::{Timing, limits};
 
-/// The results of one node's inquiries.
+/// What this node has found out by its *inquiries*: calls to a member's address that verify that a peer is the member, and not a copy of
+/// its disk.
 #[derive(Debug)]
 pub(crate) struct Vetting {
-    /// What this node's disk held at startup, to compare with what peers remember of it. `None` if this node is exempt from that check.
+    /// The term and the log index that this node's disk held at startup, to compare with what peers remember of it. `None` if this node is
+    /// exempt from that check.
     own_disk: Option<Confirmed>,
     /// How long after its last contact with a working leader this node still relies on the addresses that it knows.
     informed_for: Duration,
@@ -50,13 +53,13 @@ pub(crate) struct Vetting {
 
 #[derive(Debug)]
 struct State {
-    /// For each peer, the start that is verified not to be a copy, and so needs no further inquiry.
+    /// For each peer, the start (one run of the node) that is verified not to be a copy, and so needs no further check.
     passed: BTreeMap<u64, SeenStart>,
     /// The last contact with a leader that a majority follows, or the start of this node.
     leader_at: Instant,
     /// When this node last checked a caller's claim that this node's disk is an older copy.
     claim_at: Option<Instant>,
-    /// The last caller whose claim could not be checked, and when.
+    /// The last caller that claimed that this node's disk is an older copy but did not answer at its own address, and when that happened.
     unchecked: Option<(u64, Instant)>,
 }
 
@@ -64,7 +67,7 @@ struct State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Answer {
     Caller,
-    /// Another start of the caller's disk.
+    /// Another process that runs on the same disk id, so the caller is a copy.
     OtherStart,
     Nobody,
     /// This node has never been able to resolve the host name.
@@ -83,12 +86,12 @@ impl Vetting {
         state.leader_at = state.leader_at.max(at);
     }
 
-    /// Whether this node must stop if a peer remembers more of its disk than the disk has.
+    /// Whether this node must stop if a peer remembers a higher term or log index of its disk than the disk has.
     pub(crate) fn checks_own_disk(&self) -> bool {
         self.own_disk.is_some()
     }
 
-    /// The start of `peer` that this node may admit.
+    /// The start (one run of the node) of `peer` that has passed the check for copies, and that this node may therefore admit.
     pub(super) fn passed(&self, peer: u64) -> Option<SeenStart> {
         self.lock().passed.get(&peer).copied()
     }
@@ -97,7 +100,8 @@ impl Vetting {
         self.lock().passed.insert(peer, start);
     }
 
-    /// What to tell an operator if a claim could not be checked lately.
+    /// The alarm text for operators if a caller recently claimed that this node's disk is an older copy, and the claim could not be
+    /// checked.
     pub(crate) fn alarm(&self) -> Option<String> {
         let (caller, _) = self.lock().unchecked.filter(|(_, at)| at.elapsed() < Duration::from_millis(limits::CLAIM_ALARM_MS))?;
         Some(format!(
@@ -106,8 +110,8 @@ impl Vetting {
         ))
     }
 
-    /// The reason to stop if this node's disk held less at startup than `peer` remembers. Applies only to the first contact, because
-    /// afterwards the peer also remembers the current run.
+    /// The reason to stop if this node's disk had a lower term or log index at startup than `peer` remembers. Applies only to the first
+    /// contact, because afterwards the peer also remembers what this node has written since startup.
     fn own_lack(&self, peer: u64, remembered: Confirmed) -> Option<String> {
         self.own_disk.filter(|_| self.passed(peer).is_none())?.lack(remembered)
     }
@@ -116,7 +120,8 @@ impl Vetting {
         self.lock().leader_at.elapsed() < self.informed_for
     }
 
-    /// Limits the rate of checks. Two nodes that refuse each other would otherwise call each other back without a pause.
+    /// Limits how often this node calls back to check a claim that its disk is an older copy. Two nodes that refuse each other would
+    /// otherwise call each other back without a pause.
     fn may_check_claim(&self) -> bool {
         let mut state = self.lock();
         state.claim_at.take_if(|at| at.elapsed() >= Duration::from_millis(limits::CLAIM_CHECK_EVERY_MS));
@@ -131,7 +136,8 @@ impl Vetting {
 }
 
 impl Dialer {
-    /// Dials the address of `to` with an inquiry, and returns the start that answers there. Stops this node if that peer refuses its disk.
+    /// Makes an inquiry: dials the address of `to` to learn which start (one run of a node) answers there, and returns that start. Stops
+    /// this node if the peer finds that this node's disk is an older copy, or refuses the disk for another reason.
     pub(crate) async fn inquire(&self, to: u64, fallback: &str) -> Result<SeenStart, HandshakeError> {
         let (mut connection, peer) = self.dial_once(to, fallback, Purpose::Inquiry).await?;
         let vetting = &self.gate.vetting;
@@ -162,8 +168,8 @@ impl Dialer {
         }
     }
 
-    /// Verifies that a caller is not a copy of a member, and returns the refusal if that fails. `is_recorded` says whether this node has
-    /// admitted that start before, perhaps in an earlier run.
+    /// Verifies that a caller is not a copy of a member, by calling back at the member's address. Returns the refusal if the check fails.
+    /// `is_recorded` says whether this node has admitted the caller's `start` before, perhaps before its own restart.
     pub(super) async fn vet(&self, caller: u64, start: SeenStart, is_recorded: bool) -> Option<Refusal> {
         let vetting = &self.gate.vetting;
         if vetting.passed(caller) == Some(start) {
@@ -182,7 +188,8 @@ impl Dialer {
         }
     }
 
-    /// Refuses a member's request to move while another start of its disk answers at its old address.
+    /// Refuses a member's request for a new address while another process with the same disk id answers at its old address. The caller is
+    /// then a copy.
     pub(super) async fn vet_move(&self, caller: u64, start: SeenStart) -> Option<Refusal> {
         let is_copy = !planted::is(Planted::AdmitAnyCaller) && self.call_back(caller, start).await == Answer::OtherStart;
         is_copy.then_some(Refusal::OlderCopy)

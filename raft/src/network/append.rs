@@ -1,9 +1,9 @@
 //! Streams log entries to one follower. A stream has a connection to itself; responses come in the order of the requests.
 //!
-//! One task writes and reads. It takes requests only while the stream of responses is polled, as many as fit into one write. The stream is
-//! complete when the input has ended and every request has its response; the next stream may then use the connection. It never closes half
-//! of the connection, because some relays do not pass that on. If the responses end earlier, the connection is broken; that is never
-//! success.
+//! One task writes and reads. It takes requests from the input only while the stream of responses is polled, and takes as many as fit into
+//! the connection's write buffer. The stream is complete when the input has ended and every request has its response. The next stream may
+//! then reuse the connection. The leader never half-closes the connection, because some proxies do not pass that on. If the responses end
+//! before the stream is complete, the connection counts as broken, never as a success.
 //!
 //! A request that only announces a commit may be sent late, or never: see `notices`.
 
@@ -28,12 +28,13 @@ type Item = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// How a stream ended, unless the follower refused a request.
 pub(super) enum End {
-    /// No response is due on the connection.
+    /// Every request has its response, so the connection can be reused.
     Complete(Box<Connection>),
     Broken(WireError),
 }
 
-/// Sends `input` and yields the responses. Ends after the first that is not a success.
+/// Sends the append requests of `input`, and yields the responses. Ends after the first response that is not a success. Calls `ended` when
+/// the stream is complete or its connection breaks.
 pub(super) fn stream<S>(
     connection: Connection,
     input: S,
@@ -136,7 +137,8 @@ where
                 return Poll::Ready(Err(WireError::Io(io::ErrorKind::TimedOut.into())));
             }
             let until = if is_pending { self.respond_by } else { now + RESPOND_WITHIN };
-            // The timer may fire early, for a response that has arrived, but never after `respond_by`.
+            // The timer is not reset for each response, so it may fire for a deadline that was already met. It never fires after
+            // `respond_by`.
             let timer = self.timer.get_or_insert_with(|| Box::pin(tokio::time::sleep_until(until)));
             ready!(timer.as_mut().poll(cx));
             timer.as_mut().reset(until);
@@ -170,7 +172,7 @@ mod tests {
         AppendEntriesRequest { vote: Vote::new_committed(1, 1), prev_log_id: Some(id(prev)), entries, leader_commit: None }
     }
 
-    /// A stream that a task polls, with its input and output, and the follower's end of the connection.
+    /// An append stream under test, which a background task polls, with its input, its responses and the follower's end of the connection.
     struct Rig {
         input: Option<mpsc::UnboundedSender<AppendEntriesRequest<TypeConfig>>>,
         responses: mpsc::UnboundedReceiver<Item>,

@@ -1,7 +1,7 @@
 //! Calls to the services of other nodes. All calls to one peer share a connection; responses come in any order.
 //!
-//! The caller's own timeout does not end the connection, so that a slow call costs no other. Without any response it ends after a while:
-//! see [`limits::CALL_SILENCE_MS`].
+//! A caller's own timeout does not close the connection, so that one slow call does not fail the others. The connection is closed if calls
+//! are pending and no response at all arrives for [`limits::CALL_SILENCE_MS`].
 
 use std::collections::BTreeMap;
 use std::io;
@@ -120,7 +120,7 @@ impl Pending {
 
     fn register(&self, id: u64, response: oneshot::Sender<Response>) {
         let mut due = self.due();
-        // Callers that stopped waiting leave their entry behind; this keeps the map small.
+        // Callers that stopped waiting leave their entry behind. Remove those entries now and then, to keep the map small.
         if due.responses.len() >= 2 * limits::CALLS_IN_FLIGHT {
             due.responses.retain(|_, response| !response.is_closed());
         }
@@ -148,7 +148,7 @@ impl Pending {
                 return;
             }
             sleep_until(until).await;
-            // After a pause of this process, responses may have come that are not read yet.
+            // If this process was paused, responses may have arrived that are not read yet. Let the reader run before checking again.
             yield_now().await;
         }
     }

@@ -10,8 +10,8 @@ use crate::members::{HandshakeError, Purpose};
 use crate::planted::{self, Planted};
 use crate::wire::{self, ControlRequest, ControlResponse, WireError};
 
-/// Sends a request and waits for the response. After a timeout, or if the future is dropped, the connection is closed: a late response
-/// could be taken for that of the next request, and confirm a leader that has been replaced.
+/// Sends a request and waits for the response. After a timeout, or if the future is dropped, the connection is closed. Otherwise a late
+/// response could be mistaken for the response to the next request, and confirm a leader that has been replaced.
 pub(crate) async fn request(spares: &Spares, to: u64, address: &str, request: &ControlRequest) -> Result<ControlResponse, HandshakeError> {
     let mut connection = spares.take(to, address, Purpose::Control).await?;
     let sent = Instant::now();
@@ -84,7 +84,8 @@ mod tests {
         let (first, mut old) = tokio::join!(heartbeat(&spares), Box::pin(silent));
         assert!(first.is_err());
 
-        // The follower confirmed the first heartbeat, and has stopped since.
+        // The follower acknowledged the first heartbeat too late, and has stopped since. If the second heartbeat reused the old connection,
+        // it would get that late acknowledgement instead of `Stopped`.
         let follower = async {
             if is_asked(&mut old).await {
                 return wire::send(&mut old, &ControlResponse::Appended(Appended::Matched(None))).await.unwrap();

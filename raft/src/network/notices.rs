@@ -1,15 +1,19 @@
 //! Decides when a follower learns that entries are committed.
 //!
-//! Every request carries the leader's commit index. If no entries follow a commit, openraft makes a *notice*: a request without entries.
-//! For a lone order that doubles the messages. So a notice waits up to [`limits::NOTICE_DELAY_MS`], and the next request replaces it.
+//! Every append request carries the leader's commit index. If no entries follow a commit, openraft makes a *notice*: a request without
+//! entries, which only announces the commit. For a single order, that doubles the messages. So a notice is held back for up to
+//! [`limits::NOTICE_DELAY_MS`], and is dropped if another request follows in that time.
 //!
-//! A notice goes at once in these cases:
+//! A notice is sent at once in these cases:
 //!
-//! * The follower waits for a batch of its own, or for a read index. With a delay of 1.5 ms it would lose 60 % of its rate.
-//! * An entry other than a batch is not announced yet. Every node should know a new SKU, a grant or a member when its caller does.
-//! * A batch has changed a place, or an order by anything but a confirm. After a release, no node should go on saying "sold out".
+//! * The follower waits for the commit of its own batch of orders, or for a read index. A delay of 1.5 ms would cost it 60 % of its
+//!   throughput.
+//! * The commit of an entry other than a batch of orders is not announced yet. Every node should know of a new SKU, a grant or a member as
+//!   soon as the caller that asked for it does.
+//! * A batch has changed a place in a waiting line, or has changed an order by any step but a confirm. After a release, no node should go
+//!   on saying "sold out".
 //!
-//! A late notice is as safe as a slow network. The price is paid at a follower that has sold nothing lately: its reads wait for the notice.
+//! A late notice is as safe as a slow network. The cost falls on a follower that has sold nothing lately: its reads wait for the notice.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -29,14 +33,15 @@ type Request = AppendEntriesRequest<TypeConfig>;
 
 const DELAY: Duration = Duration::from_millis(limits::NOTICE_DELAY_MS);
 
-/// Tracks which followers wait for commits, with an entry for each member that this process has led. Clones share the data.
+/// Tracks which followers are waiting for a commit, and so must learn of commits without delay. Has an entry for each member to which this
+/// process has sent entries as leader. Clones share the data.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Waiting(Arc<Mutex<BTreeMap<u64, Follower>>>);
 
 #[derive(Debug, Default)]
 struct Follower {
     waits_until: Option<Instant>,
-    /// Wakes the append stream that is holding back a notice for this follower.
+    /// Wakes the append stream that is holding back a commit notice (a request without entries) for this follower.
     stream: Option<Waker>,
 }
 
@@ -50,19 +55,19 @@ impl Follower {
 }
 
 impl Waiting {
-    /// From now on and for `lasting`, the follower gets each notice at once.
+    /// Records that follower `peer` waits for commits. For the time `lasting`, the leader announces each commit to it at once.
     pub(crate) fn waits(&self, peer: u64, lasting: Duration) {
         if let Some(follower) = self.lock().get_mut(&peer) {
             follower.waits(lasting);
         }
     }
 
-    /// Sends the notices that are held back to all followers now.
+    /// Makes the append streams of all followers send the commit notices that they are holding back.
     pub(crate) fn all_wait(&self) {
         self.lock().values_mut().for_each(|follower| follower.waits(DELAY));
     }
 
-    /// The notices of a new stream to `peer`.
+    /// Creates the state with which a new append stream to `peer` delays its commit notices.
     pub(super) fn notices(&self, peer: u64) -> Notices {
         self.lock().entry(peer).or_default();
         Notices { waiting: self.clone(), peer, urgent: None, announced: None, held: None, timer: Box::pin(sleep(DELAY)) }
@@ -83,13 +88,13 @@ impl Waiting {
     }
 }
 
-/// The notices of one stream.
+/// Delays the commit notices of one append stream. A notice is a request without entries, which only announces the commit index.
 pub(super) struct Notices {
     waiting: Waiting,
     peer: u64,
-    /// The last entry that may be something other than a batch. No notice is held back until this entry's commit is announced.
+    /// The last entry that is not known to be a batch of orders. No commit notice is held back until the commit of this entry is announced.
     urgent: Option<LogId>,
-    /// The commit index of the last request that was not held.
+    /// The commit index in the last request that was sent without being held back.
     announced: Option<LogId>,
     held: Option<Request>,
     /// Fires when `held` must be sent.
@@ -97,7 +102,8 @@ pub(super) struct Notices {
 }
 
 impl Notices {
-    /// Returns the request if it must be sent now, and holds it otherwise. Either way it replaces the notice that was held.
+    /// Returns `request` if it must be sent now. Holds it back and returns `None` if it only announces a commit that can wait. Either way,
+    /// a notice that was held back before is dropped.
     pub(super) fn offer(&mut self, request: Request) -> Option<Request> {
         let is_known = self.urgent.is_some() && self.announced >= self.urgent;
         if request.entries.is_empty() && is_known {
@@ -107,14 +113,15 @@ impl Notices {
             return None;
         }
         let other = request.entries.iter().rfind(|entry| !is_batch(entry)).map(|entry| entry.log_id);
-        // The entries before a stream's first request are unknown, so they count as urgent.
+        // The stream has not seen the entries before its first request. They may not be batches of orders, so their commit is announced at
+        // once too.
         self.urgent = other.or(self.urgent).or(request.prev_log_id);
         self.announced = request.leader_commit;
         self.held = None;
         Some(request)
     }
 
-    /// Yields the held notice once the follower waits for it or the delay is over.
+    /// Yields the commit notice that is held back, once the follower waits for a commit or the delay is over.
     pub(super) fn poll_due(&mut self, cx: &mut Context<'_>) -> Poll<Request> {
         if self.held.is_some() && self.waiting.poll_waits(self.peer, cx).is_pending() {
             ready!(self.timer.as_mut().poll(cx));
@@ -122,7 +129,7 @@ impl Notices {
         self.take().map_or(Poll::Pending, Poll::Ready)
     }
 
-    /// The held notice, due or not.
+    /// Takes the commit notice that is held back, even if its delay is not over.
     pub(super) fn take(&mut self) -> Option<Request> {
         self.held.take()
     }
@@ -146,7 +153,7 @@ pub(super) mod tests {
         LogId::new(RaftLeaderId::new(1, 1), index)
     }
 
-    /// Announces that all entries up to `index` are committed.
+    /// A request without entries, which announces that all entries up to `index` are committed.
     pub(in crate::network) fn notice(index: u64) -> Request {
         Request { vote: Vote::new_committed(1, 1), prev_log_id: Some(id(index)), entries: Vec::new(), leader_commit: Some(id(index)) }
     }
@@ -160,7 +167,7 @@ pub(super) mod tests {
         entry(index, &Command::Batch(Batch { session: SessionId(1), seq: Seq(index), requests: Vec::new() }))
     }
 
-    /// How long the notice of a batch at `index` is held.
+    /// Offers a batch at `index` and then the notice of its commit. Returns how long that notice is held back.
     async fn delay(notices: &mut Notices, index: u64) -> Duration {
         let began = Instant::now();
         assert!(notices.offer(batch(index)).is_some() && notices.offer(notice(index)).is_none());

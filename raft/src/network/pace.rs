@@ -1,13 +1,15 @@
-//! Paces the log that a new member gets.
+//! Limits the rate at which the leader sends the Raft log to a new member.
 //!
 //! A new member applies the whole log. At full speed that takes one of its cores, and its disk, until it is done. Buyers notice that
-//! wherever it shares a machine, a disk or a link with other nodes. No commit waits for a member that neither votes nor sells, so it gets
-//! the log in small pieces at [`limits::CATCH_UP_BYTES_PER_SECOND`]. openraft takes the response to a piece as a partial success of its
-//! request. It ends its first probe at that response, so the rest of the probe is sent twice.
+//! wherever it shares a machine, a disk or a link with other nodes. No commit waits for a member that neither votes nor sells, so each
+//! append request to it is split into small *pieces*, which are sent at [`limits::CATCH_UP_BYTES_PER_SECOND`].
 //!
-//! **The pace never keeps a member behind.** Its lag must shrink evenly to nothing within [`limits::CATCH_UP_MS`]. While it is behind that
-//! schedule, because the log is long or grows fast, the pieces leave without pauses. The time runs from a leader's first piece, over all
-//! its streams: on a slow network, the probes for the end of the member's log take seconds of it.
+//! openraft takes the response to a piece as a partial success of its request. openraft begins with *probes*: requests that search for the
+//! end of the member's log. It ends its first probe at the response to the first piece, so the rest of that probe is sent twice.
+//!
+//! **The rate limit never keeps a member behind.** The member's lag must shrink evenly to zero within [`limits::CATCH_UP_MS`]. While the
+//! member is behind that schedule, because the log is long or grows fast, the pieces are sent without pauses. The time counts from a
+//! leader's first piece and continues over all its streams to the member. On a slow network, the probes take seconds of that time.
 //!
 //! **A voter is never paced**, and neither is a member that has had a session. A member that becomes one of these gets the rest at once.
 
@@ -31,7 +33,8 @@ use crate::types::{LogEntry, LogId, TypeConfig, log_index};
 type Request = AppendEntriesRequest<TypeConfig>;
 type Metrics = WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>;
 
-/// Knows which members neither vote nor have ever had a session; a cheap handle. There are none until it [follows](Self::follow) consensus.
+/// Tells which members are new: they do not vote and have never had a session. The leader sends the log to them at a limited rate. No
+/// member counts as new until [`follow`](Self::follow) has supplied openraft's metrics and the state. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Newcomers(Arc<OnceLock<(Metrics, Arc<RwLock<Inventory>>)>>);
 
@@ -67,7 +70,8 @@ impl Deadline {
     }
 }
 
-/// Splits the requests of `input` into paced pieces, for as long as `is_new` returns true.
+/// Splits the append requests of `input` into small pieces and pauses between them, for as long as `is_new` says that the receiver is a new
+/// member.
 pub(super) fn paced<S>(
     input: S,
     deadline: Deadline,
@@ -112,7 +116,8 @@ impl<S: Stream<Item = Request> + Unpin, F: Fn() -> bool> Pace<S, F> {
         Some(request)
     }
 
-    /// Whether a member that lacks `lag` committed entries is ahead of its schedule.
+    /// Whether a member that lacks `lag` committed entries is catching up faster than it must to meet its deadline. Only then does the
+    /// leader pause between pieces.
     fn is_ahead(&mut self, lag: u64) -> bool {
         let now = Instant::now();
         let (span, first_lag) = self.schedule.get_or_insert_with(|| (now..self.deadline.join(now), lag));
@@ -161,8 +166,8 @@ mod tests {
     const ENTRY_BYTES: usize = limits::CATCH_UP_PIECE_BYTES / 4;
     const ENTRIES_PER_SECOND: u64 = limits::CATCH_UP_BYTES_PER_SECOND / ENTRY_BYTES as u64;
 
-    /// Sends a log of `length` entries that grows by `growth` a second, until the member has all of it. Returns the entries of each
-    /// request, and the time on the paused clock.
+    /// Sends a log of `length` entries that grows by `growth` entries a second, until the member has all of it. Returns the number of
+    /// entries in each request, and the elapsed time on tokio's paused clock.
     async fn catch_up(length: u64, growth: u64, is_new: impl Fn() -> bool + Send + 'static) -> (Vec<usize>, Duration) {
         catch_up_by(Deadline::default(), length, growth, is_new).await
     }

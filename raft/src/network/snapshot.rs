@@ -54,7 +54,8 @@ pub(crate) async fn send(
     snapshots: Snapshots,
 ) -> Result<SnapshotResponse<TypeConfig>, SendError> {
     let (mut connection, _) = target.dialer.dial(target.to, target.address, Purpose::Snapshot).await.map_err(SendError::Unreachable)?;
-    // Register the transfer only after connecting, so that no log is kept for a node that is down.
+    // Registering the transfer keeps the Raft log from being purged. Do that only after connecting, so that no log is kept for a node that
+    // is down.
     let _transfer = target.transfers.begin(target.to, info.index);
     feed(&mut connection, &SnapshotPart::Begin { vote: VoteV1::from(vote), meta }).await?;
     let (parts, ready) = mpsc::channel(limits::SNAPSHOT_PARTS_AHEAD);

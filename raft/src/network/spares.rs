@@ -1,11 +1,12 @@
 //! Idle connections to peers, ready for use.
 //!
 //! A new connection costs four round trips with TLS, and the first one after a start also syncs a file on both nodes. A failover needs
-//! three in a row: for the votes, for the entries, and for the batches. So each voter keeps a spare of each kind to every other voter. A
-//! connection that has done its work returns here.
+//! three connections in a row: for the votes, for the log entries, and for forwarding batches of orders. So each voter keeps a *spare* (an
+//! idle connection) of each kind to every other voter. A connection that has done its work returns to this pool.
 //!
-//! In a contested election a node has several requests out to each peer, and one spare. So a request that must dial also takes the first
-//! connection that returns. Otherwise the winner's first heartbeat waits for a handshake, and its far voters start the next election.
+//! In a contested election a node has several requests in flight to each peer, but only one spare. So a request that has to dial also
+//! watches the pool, and takes a connection that returns there before the dial completes. Otherwise the winner's first heartbeat would wait
+//! for a handshake, and distant voters would start the next election.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -79,7 +80,7 @@ impl Spares {
         self.failed.lock().unwrap_or_else(PoisonError::into_inner).remove(&to)
     }
 
-    /// Keeps a connection on which no response is due.
+    /// Returns a connection to the pool, or closes it if the pool has enough of its kind. No response may be outstanding on it.
     pub(super) fn put(&self, to: u64, purpose: Purpose, connection: Connection) {
         let mut idle = self.lock();
         let open = idle.entry(to).or_default();
@@ -90,7 +91,7 @@ impl Spares {
         self.returned.notify_waiters();
     }
 
-    /// Closes the spares of a peer that has not answered. They may be dead as well, and each would take seconds to show it.
+    /// Closes the idle connections to a peer that has not answered. They may be dead as well, and each would take seconds to show it.
     pub(super) fn discard(&self, to: u64) {
         self.lock().remove(&to);
     }
@@ -109,7 +110,7 @@ impl Spares {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// While this node votes, keeps spares to the other voters. Closes those to former members.
+    /// While this node is a voter, keeps idle connections open to the other voters. Closes the idle connections to former members.
     pub(crate) async fn keep(self, consensus: Consensus, own: u64) {
         let (mut filling, mut busy) = (FuturesUnordered::new(), Vec::new());
         loop {

@@ -34,14 +34,16 @@ pub(crate) struct Transfer {
 }
 
 impl Transfers {
-    /// Begins to send a snapshot of the first `entries` entries.
+    /// Records that this node begins to send member `to` a snapshot of the first `entries` log entries. The log after them is then kept for
+    /// that member.
     pub(crate) fn begin(&self, to: u64, entries: u64) -> Transfer {
         self.receivers().insert(to, Receiver { has: entries, is_sending: true, moved: Instant::now() });
         Transfer { transfers: self.clone(), to }
     }
 
-    /// The number of entries that every receiver has; none if no member is catching up. `acknowledged` gives how many a member has
-    /// acknowledged to this leader, and `newest` is the number of entries in the newest snapshot.
+    /// The number of log entries that every receiver of a snapshot has: later entries must not be purged. `None` if no member is catching
+    /// up by a snapshot. `acknowledged` gives how many entries a member has acknowledged to this leader, and `newest` is the number of
+    /// entries in the newest snapshot.
     pub(crate) fn least(&self, acknowledged: impl Fn(u64) -> Option<u64>, newest: u64) -> Option<u64> {
         let mut receivers = self.receivers();
         receivers.retain(|member, receiver| {

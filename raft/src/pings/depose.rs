@@ -1,15 +1,18 @@
 //! Replaces a leader whose heartbeats arrive, but which cannot commit for the others.
 //!
 //! The followers decide, because the leader may not notice, and its messages may not get through. A voter *objects* to the leader if its
-//! link to it has been bad for six leases. A link that is only slow or thin counts while commits pause as well: a leader that is merely
-//! busy fills its links too, and so would the next one. A voter that objects asks the voters to which its links are good. If they make a
-//! majority and all object, it starts the election of a transfer, which waits for no lease.
+//! link to the leader has been bad for six periods of the leader's lease. A link that is only slow or short of bandwidth counts only while
+//! commits pause as well: a leader that is merely busy fills its links too, and so would the next one.
+//!
+//! A voter that objects asks the voters to which its links are good. If they make a majority and all object, it starts an election as if
+//! the leader had handed over to it. Such an election does not wait for the leader's lease to expire.
 //!
 //! With five voters, the majority may need a voter whose own link to the leader is good. That voter joins the objection if the leader says
 //! itself that it has no working links to a majority.
 //!
-//! A challenger whose log is too short loses. The new term still deposes the old leader, and an ordinary election follows. In that election
-//! the old leader starts last (`elections`). Timing decides only who leads: no read relies on a lease.
+//! If the objecting voter's log is too short, it loses that election. The new term still deposes the old leader, and an ordinary election
+//! follows, in which the old leader is the last to stand as a candidate (see `elections`). Timing decides only who leads: no read relies on
+//! a lease.
 
 use std::sync::PoisonError;
 
@@ -47,7 +50,7 @@ impl Watch {
         } else if now >= self.applied_at + 2 * timing.lease() {
             self.paused_at = Some(now);
         }
-        // The fault may be left over from before the election.
+        // Ignore the link's fault until this leader has led for a while, because the fault may date from before its election.
         let is_settled = self.vote.committed && now >= self.since + timing.lasting();
         match fault.filter(|_| is_settled) {
             None => false,
@@ -94,7 +97,7 @@ impl Pings {
         let (members, own, now) = (self.members(), self.own(), Instant::now());
         let near: Vec<u64> = members.voter_ids().filter(|voter| self.links.is_good(*voter, now)).collect();
         let with_this = |others: &[u64]| is_majority(members.membership(), |voter| voter == own || others.contains(&voter));
-        // Only a voter with good links to a majority may challenge. Otherwise it would be replaced next, and so on for ever.
+        // Only a voter with good links to a majority may try to replace the leader. Any other would be deposed in turn, and so on for ever.
         if !members.voter_ids().any(|voter| voter == own) || !with_this(&near) || !self.reaches_majority() {
             return false;
         }

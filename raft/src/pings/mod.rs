@@ -1,14 +1,14 @@
 //! Measures the links between members, and acts on the results.
 //!
 //! Each voter sends every other voter a small and a large ping once a second. A member without a vote pings only the leader. A ping has a
-//! connection of its own, and its response waits for neither consensus nor the disk. So its time is that of the link and of the wait for a
-//! processor. The price is 36 kB a second between two voters. Builds below [`Level::L11_CHANGES`] get no pings, and their links have no
-//! grade.
+//! connection of its own, and its response waits for neither consensus nor the disk. So its round trip measures only the link and the wait
+//! for a processor. The pings cost 36 kB a second between two voters. Builds below [`Level::L11_CHANGES`] get no pings, so the links to
+//! them are not rated as good or bad.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `depose` | replacing a leader whose links are bad |
-//! | `rollback` | refusing a disk that has lost what it had confirmed |
+//! | `rollback` | stopping a node whose disk has lost votes or entries that it had acknowledged |
 
 mod depose;
 mod rollback;
@@ -73,7 +73,7 @@ impl Pings {
         }
     }
 
-    /// The response to a ping of `peer`, with its padding.
+    /// Records that `peer` has pinged this node, and builds the response, which echoes the ping's `padding`.
     pub(crate) fn answer(&self, peer: u64, padding: bytes::Bytes) -> Pong {
         self.links.pinged(peer, Instant::now());
         self.pong(peer, padding)
@@ -93,7 +93,7 @@ impl Pings {
         }
     }
 
-    /// Sends one small ping now. None if the peer does not answer `within` that time, or knows no pings.
+    /// Sends one small ping now. Returns `None` if the peer does not answer `within` that time, or if its build does not support pings.
     pub(crate) async fn ask(&self, peer: u64, within: Duration) -> Option<Pong> {
         self.knows_pings(peer).filter(|knows| *knows)?;
         let (request, address) = (ControlRequest::Ping(bytes::Bytes::new()), self.address(peer));
@@ -157,7 +157,8 @@ impl Pings {
 
     /// Sends a small and a large ping, and grades the link. Stores the connection in `kept` only if no response is outstanding on it.
     async fn measure(&self, peer: u64, kept: &mut Option<Connection>) -> Result<(Grade, Option<Pong>), LinkFault> {
-        // Most firewalls let established connections through, so after a failed dial the test needs a new connection.
+        // After a failed dial to this peer, ping over a new connection. A firewall that blocks new connections usually lets established
+        // ones through, so the kept connection would hide the fault.
         let must_dial = self.spares.take_failure(peer);
         let mut connection = if let Some(connection) = kept.take().filter(|_| !must_dial) {
             connection
@@ -179,7 +180,8 @@ impl Pings {
         Ok((Grade::of(small, large, self.timing), Some(pong)))
     }
 
-    /// Runs a step and measures it. The link has the `fault` while the step is late, and if it fails.
+    /// Runs `step` (a dial or a ping), and returns its result and its duration. While the step is overdue, the link to `peer` is recorded
+    /// as having `fault`. If the step fails, `fault` is the error.
     async fn timed<T, E>(&self, peer: u64, fault: LinkFault, step: impl Future<Output = Result<T, E>>) -> Result<(T, Duration), LinkFault> {
         let (began, mut step) = (Instant::now(), pin!(step));
         let result = if let Ok(result) = timeout(self.timing.too_slow(), &mut step).await {

@@ -1,10 +1,12 @@
-//! Refuses a node that was rolled back to an image of its running machine.
+//! Stops a node whose machine was rolled back to an image that was taken while the node ran.
 //!
-//! Such a disk lists the right starts, so the handshake admits it. But it has forgotten votes and entries that the others count on. Each
-//! member therefore remembers the highest term and the last committed entry that every other one had on its disk, and tells it in each
-//! response to a ping. Neither value ever decreases on a healthy disk. A node that has less stops. A starting node first asks in an
-//! inquiry, before the peer records its start (`members::vetting`). The pings here cover older builds, and a machine that is rolled back
-//! together with its memory.
+//! The handshake admits such a node, because its disk lists the same starts of the node as the peers have seen. But the disk has forgotten
+//! votes and entries that the others count on. Each member therefore remembers the highest term and the last committed entry that every
+//! other member had on its disk, and reports them in each response to a ping. Neither value ever decreases on a healthy disk, so a node
+//! that finds lower values on its own disk stops.
+//!
+//! A starting node first makes this check in an inquiry, a connection on which the peer does not record the start (`members::vetting`). The
+//! pings here cover peers with older builds, and a machine that is rolled back together with its memory.
 //!
 //! The remembered values are not persisted. An image is recognised as long as one member that saw the later state is running: the leader
 //! knows of every commit, and the other members know of the commits up to their last ping.
@@ -33,7 +35,8 @@ impl Pings {
         join_all(self.spares.dialer.others().into_iter().map(check)).await;
     }
 
-    /// Remembers what the peer has on its disk. Stops this node if it lacks what the peer remembers.
+    /// Records the term and the index that the peer reports of its own disk. Stops this node if its disk has a lower term or index than the
+    /// peer remembers of it.
     pub(super) async fn check_disks(&self, peer: u64, pong: &Pong) {
         self.remember(peer, pong.own);
         let gate = &self.spares.dialer.gate;

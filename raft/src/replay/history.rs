@@ -12,7 +12,8 @@ use super::ledger::Ledger;
 pub enum History {
     /// The whole order log was compared, and the state agrees with these sums.
     Whole(Ledger),
-    /// The order log lacks entries in this range. A running node fetches pages that a snapshot skipped from a peer.
+    /// The order log lacks entries in this range, for example because the node installed a snapshot instead of applying them. A running
+    /// node fetches them from a peer.
     Missing {
         /// The first missing entry.
         from: LogIndex,
@@ -47,16 +48,16 @@ impl History {
 }
 
 /// The index that the order log must have reached. The Raft log purges an entry only when the order log is durable up to it, apart from
-/// recorded gaps. The same holds for a snapshot that this node made, but not for one from a peer. The two cannot be told apart, so the
-/// snapshot counts only in a cluster of one.
+/// recorded gaps. Likewise, a node makes a snapshot only when its order log has reached the snapshot's index. That does not hold for a
+/// snapshot from a peer, and the two kinds cannot be told apart. So `snapshot` is taken into account only in a single-node cluster.
 pub(super) fn certainly_reached(data: &DataDir, purged: LogIndex, snapshot: Option<LogIndex>) -> Result<LogIndex, OpenError> {
     let is_founder_alone = data.peek()?.is_some_and(|own| own.cluster.is_some_and(|roster| roster.members.keys().eq([&own.node])));
     let is_alone = is_founder_alone && data.members()?.is_none_or(|known| known.records.iter().count() == 1);
     Ok(snapshot.filter(|_| is_alone).map_or(purged, |snapshot| snapshot.max(purged)))
 }
 
-/// Gives the order log the erased set of the newest snapshot, and records that the entries between its end and that snapshot are missing,
-/// as a start does.
+/// Tells the order log which orders the newest snapshot has as erased. If the order log ends before that snapshot, records the entries in
+/// between as missing and returns `History::Behind`. A starting node does the same.
 pub(super) fn jump(orders: &OrderLog, snapshot: Option<&Inventory>) -> io::Result<Option<History>> {
     snapshot.map_or(Ok(()), |state| orders.erase_as_of(state.erased(), state.last_index()))?;
     let (reached, snapshot) = (orders.appended_index(), snapshot.map(Inventory::last_index));
@@ -78,8 +79,9 @@ pub(super) fn check(orders: &OrderLog, certainly_reached: LogIndex) -> Result<()
     orders.check().map_err(damaged)
 }
 
-/// Checks that the order log has every order that the state remembers, unless the order is in a range recorded as missing. Status and
-/// content must be equal, unless the order log may have later ones, in such a range or after the state's last entry.
+/// Checks that the order log has every order that the state remembers, unless the order is in a range recorded as missing. The order's
+/// status, buyer, lines and seats must also be the same in both. That comparison is skipped if the order log has a missing range or reaches
+/// beyond the state's last entry, because either may contain a later change of the order.
 pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Result<(), ReplayError> {
     let is_level = orders.missing().is_empty() && orders.reached_index().map_err(damaged)? <= Some(inventory.last_index());
     // The orders of one entry follow each other, so the pages of each entry are read once.
@@ -98,7 +100,8 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
             return Err(ReplayError::OrderLog(format!("{place} is missing from it")));
         };
         let recorded = stored.status.status;
-        // The state reports a hold as expired as soon as it is over. The order log has it as held until a sweep ends it.
+        // The state reports a hold as expired as soon as its deadline has passed. The order log has it as held until a later log entry ends
+        // the hold.
         let agrees = inventory.order(at).is_some_and(|now| match now.content {
             Some(_) => matches!(recorded, Status::Held { .. }),
             None => now.status.status == recorded,
@@ -116,8 +119,8 @@ pub(super) fn check_remembered(orders: &OrderLog, inventory: &Inventory) -> Resu
     Ok(())
 }
 
-/// Whether the order log has the events that an entry produces. They may be masked: a scrub or a peer may have known erasures that the
-/// replay has not reached.
+/// Whether the events `kept` in the order log equal those that replaying the entry has `produced`. Buyers' texts may be removed in `kept`:
+/// a scrub, or the peer that supplied the events, may have known erasures that the replay has not reached yet.
 pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
     let is_masked = |kept: &Event, produced: &Event| {
         let (own, previous) = match &produced.kind {

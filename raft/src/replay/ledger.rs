@@ -51,8 +51,8 @@ pub struct SkuLedger {
 }
 
 impl Ledger {
-    /// Reads the whole order log, and compares its seats with the state's maps. Blocks; uses memory for each SKU and each seat that is
-    /// taken, not for each order. The error is a sentence for the operator.
+    /// Adds up the whole order log, and compares the seats of its orders with the state's seat maps. Blocks. Uses memory for each SKU and
+    /// each seat that is taken, not for each order. The error is a sentence for the operator.
     pub(crate) fn read(orders: &OrderLog, inventory: &Inventory) -> Result<Self, String> {
         let text = |error: io::Error| error.to_string();
         let (mut ledger, mut from, mut changes) = (Self::default(), (LogIndex(0), 0_u16), orders.changes());
@@ -111,7 +111,8 @@ impl Ledger {
         Some(())
     }
 
-    /// Subtracts a returned part of an order, which was counted whole. None if it returns more than was counted.
+    /// Subtracts the `returned` units of a partial return, because `count` has added the whole order. Returns `None` if more units are
+    /// returned than were counted.
     fn subtract(&mut self, inventory: &Inventory, returned: &[Line], status: Status) -> Option<()> {
         for (id, back) in units_by_sku(inventory, returned) {
             if let Some(units) = self.skus.get_mut(&id)?.units(status) {
@@ -204,7 +205,7 @@ pub(super) mod tests {
     use super::*;
     use crate::testing::history;
 
-    /// The ledger of an order log with these events.
+    /// Writes the events of `history` to a new order log, and adds that log up.
     pub(in crate::replay) fn ledger_of(history: &[Applied], state: &Inventory) -> Result<Ledger, String> {
         let dir = tempfile::tempdir().unwrap();
         let orders = DataDir::open(&dir.path().join("data"), OpenMode::Create).unwrap().orders().unwrap();
@@ -242,7 +243,8 @@ pub(super) mod tests {
             let step = Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) };
             Box::new(Part { step, caller: "".into(), key: format!("{position}-{left}").into(), lines: lines(units) })
         };
-        // One order is confirmed, the other one held, and at last released.
+        // Return one unit of the confirmed order (position 0). Release the three units of the held order (position 1) one by one, so that
+        // it ends as released.
         let requests = vec![
             Request::CancelPart(part(0, 1, 2)),
             Request::ReleasePart(part(1, 1, 3)),

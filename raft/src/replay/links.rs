@@ -1,6 +1,7 @@
-//! The links between orders that have replaced each other, by the order log alone.
+//! Checks the links between replaced orders and their replacements, using only the order log.
 //!
-//! One step ends the old order and accepts the new one, so both halves of a link are in one entry, and no other link lies between them.
+//! One step ends the old order and accepts the new one. So the two events in which the orders name each other are in one log entry, and no
+//! event of another replacement lies between them.
 
 use holdfast_inventory::{EventKind, OrderRef, Status};
 

@@ -1,7 +1,8 @@
 //! Detects at startup whether the order log has lost history, and logs the loss.
 //!
-//! Dropped history becomes a missing range, which is fetched from a peer if one has it. An order log with holes is dropped entirely, unless
-//! its sums match the state. Entries without events have no page, so there is no way to tell which entries were in a hole.
+//! History that is lost becomes a missing range, which is fetched from a peer if one has it. An order log has *holes* if damage may have
+//! removed items from anywhere in its database. It is then discarded entirely, unless its sums match the state. Entries without events have
+//! no page, so there is no way to tell which entries were in a hole.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -12,10 +13,10 @@ use super::{Replay, replay_stores};
 use crate::stores::{Stores, last_purged};
 
 impl Stores {
-    /// Repairs the order log, so that everything it lacks is recorded as missing. `damage` is what was found in its file before it was
-    /// opened.
+    /// Repairs the order log, so that everything it lacks is recorded as missing. `damage` is the damage that was found in its database
+    /// file before it was opened.
     pub(crate) fn mend(mut self, data: &DataDir, damage: Option<OrderDamage>) -> Result<Self, OpenError> {
-        // An order log that could not be opened has already been set aside, and that has been logged.
+        // An order log that could not be opened has already been replaced by an empty one, and that has been logged.
         let was_reset = self.orders.was_reset();
         let has_holes = damage == Some(OrderDamage::Holes) && !was_reset && !self.adds_up();
         if has_holes {
@@ -42,7 +43,8 @@ impl Stores {
         Ok(self)
     }
 
-    /// Whether the order log passes every check of `verify --data`. Reads all of it. A damaged database can make its engine panic.
+    /// Whether the order log passes every check of `holdfast verify --data`. Reads all of it. A damaged database can make its engine panic,
+    /// which counts as a failed check.
     fn adds_up(&self) -> bool {
         tracing::warn!("the file of the order log is damaged: checking all history before this node starts");
         let state = self.loaded.as_ref().map(|loaded| loaded.value.clone());

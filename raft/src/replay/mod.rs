@@ -1,6 +1,6 @@
 //! Replays a stopped node's directory and checks that everything in it fits together.
 //!
-//! * The startup code opens it, so everything that a start refuses is found.
+//! * The directory is opened by the code that a starting node uses, so the replay finds every fault for which a start would fail.
 //! * The state checks itself: its assertions (unit conservation among them) run on every entry, and each entry extends its digest.
 //! * A log that still has its first entry is replayed from there. On the way it must produce the digest of the newest snapshot.
 //! * The order log must be readable and reach as far as the log was purged. It must have the events of each replayed entry, and each order
@@ -11,9 +11,10 @@
 //! A snapshot may be ahead of the order log: an operator copied it from a peer, or the node crashed after installing it. The order log then
 //! records the entries in between as missing, as it does at a start.
 //!
-//! Only applied entries are replayed: those that the log marks as committed, and those that the order log has events for. The mark is
-//! written with the next append, and the order log separately. So after a crash the order log may be ahead of the mark. It may even be
-//! ahead of the log, if this node's slow disk had not written entries that the other nodes had already committed.
+//! Only applied entries are replayed: those up to the commit index that the Raft log has stored, and those that the order log has events
+//! for. The commit index is written only with the next append, and the order log is written separately. So after a crash the order log may
+//! be ahead of the stored commit index. It may even be ahead of the Raft log, if this node's slow disk had not written entries that the
+//! other nodes had already committed.
 
 mod history;
 mod ledger;
@@ -74,7 +75,7 @@ pub enum ReplayError {
     /// The log has lost entries.
     #[error("the Raft log is empty, but this node had reached index {0}: {MEMBER_LOST}")]
     LogLost(LogIndex),
-    /// A start would be refused.
+    /// A node would refuse to start from this directory.
     #[error(transparent)]
     Start(#[from] StartError),
     /// Log, state and snapshot contradict each other.
@@ -87,13 +88,14 @@ pub enum ReplayError {
     },
 }
 
-/// Does all that a start does to the directory, and replays it. Writes to it what a start would write, so pass a copy. Blocks.
+/// Opens the data directory as a starting node would, replays its log and checks the result. Writes what a start would write, so pass a
+/// copy of the directory. Blocks.
 pub fn replay(data: &DataDir) -> Result<Replay, ReplayError> {
     let node = data.peek()?.ok_or_else(|| OpenError::NoData(data.path().to_owned()))?.node;
     let identity = Stores::begin(data, node)?;
     let has_holes = data.orders_have_holes()?;
     let stores = Stores::read(data)?;
-    // Report this error last, because the replay describes an inconsistency more precisely.
+    // If a start would refuse this directory, report that last, because the replay describes an inconsistency more precisely.
     let refused = stores.refuse(&identity, data);
     let replay = check_stores(data, stores)?;
     if has_holes && replay.history.ledger().is_none() {
@@ -115,8 +117,8 @@ fn check_stores(data: &DataDir, Stores { log, orders, snapshots, loaded }: Store
     replay_stores(&log, &orders, stored)
 }
 
-/// Replays the whole log if it was never purged, else the snapshot `stored` and the log after it. Writes to the order log the events that a
-/// crash lost, and the missing range before the snapshot.
+/// Replays the whole Raft log if it was never purged. Otherwise starts from the snapshot `stored`, and replays the log after it. Adds to
+/// the order log the events that a crash lost. If the order log ends before the snapshot, records the entries in between as missing.
 fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -> Result<Replay, ReplayError> {
     let (snapshot, purged) = (stored.as_ref().map(Inventory::last_index), last_purged(log));
     let end = applied_end(log, orders)?;
@@ -136,9 +138,9 @@ fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -
     Ok(Replay { inventory, first, entries, snapshot, passed_snapshot, history })
 }
 
-/// Replays the newest good snapshot and all entries after it, as this node would after it had won an election. A follower learns last that
-/// an entry is committed, so acknowledged orders may lie after its stored commit index. Accepts what a start accepts, because this disk may
-/// be the last one. Returns the state, its history, and its last entry.
+/// Replays the newest good snapshot and all entries after it, as this node would after it had won an election. A follower learns of a
+/// commit later than the leader, so acknowledged orders may lie after its stored commit index. Tolerates all damage that a starting node
+/// tolerates, because this may be the cluster's last surviving disk. Returns the state, the order log, and the id of the last entry.
 pub(crate) fn replay_to_end(data: &DataDir) -> Result<(Inventory, OrderLog, Option<LogId>), ReplayError> {
     let damage = data.suspect_orders()?;
     let stores = Stores::read(data)?.mend(data, damage)?;
@@ -206,8 +208,8 @@ struct Replaying {
 }
 
 impl Replaying {
-    /// Applies the entries in `range` (zero-based indexes of the Raft log). At the index of the snapshot `passing`, the digests must be
-    /// equal.
+    /// Applies the entries in `range` (zero-based indexes of the Raft log). `passing` is the state of a snapshot: when the replay reaches
+    /// its index, the digests of the two states must be equal.
     fn follow(
         &mut self,
         log: &LogStore,

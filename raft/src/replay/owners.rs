@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{EventKind, Inventory, Journey, OrderOptions, OrderRef, Seat, SeatMap, Seated, Seating, Sku, SkuId, Status};
 
-/// The owners of all seats.
+/// Which order has each seat, according to the events of the order log that were processed so far.
 #[derive(Debug, Default)]
 pub(super) struct Owners {
-    /// `None` for a SKU without a live map.
+    /// The seat map of each SKU, rebuilt from the events. `None` if the state has no map for the SKU, as for a removed or retired one.
     maps: BTreeMap<SkuId, Option<Map>>,
     /// The order of the last event, and its status after that event.
     last: Option<(OrderRef, Status)>,
@@ -23,7 +23,7 @@ struct Map {
     blocked: BTreeSet<Seat>,
 }
 
-/// A seat of a live order.
+/// The claim of a held or confirmed order on one seat, for one journey.
 #[derive(Clone, Copy, Debug)]
 struct Ticket {
     order: OrderRef,
@@ -70,7 +70,8 @@ impl Owners {
         self.maps.entry(sku).or_insert_with(|| Map::of(inventory, inventory.sku_or_removed(sku)?)).as_mut()
     }
 
-    /// Compares every live map with the state. Returns the number of tickets in live orders. The error is a sentence for the operator.
+    /// Compares the rebuilt seat maps with every map that the state has. Returns the number of seats in held and confirmed orders. The
+    /// error is a sentence for the operator.
     pub(super) fn compare(mut self, inventory: &Inventory) -> Result<u64, String> {
         let mut tickets = 0;
         for sku in inventory.skus() {
@@ -83,7 +84,7 @@ impl Owners {
 }
 
 impl Map {
-    /// An empty map, if this SKU itself has a live one.
+    /// An empty seat map for `sku`. `None` if the state has no map for it, or if it uses the map of another SKU.
     fn of(inventory: &Inventory, sku: &Sku) -> Option<Self> {
         let seating = inventory.seating(sku.id).filter(|seating| seating.map == sku.id)?;
         inventory.seat_map(sku.id, seating.route())?;

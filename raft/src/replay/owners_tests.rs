@@ -1,4 +1,4 @@
-//! Histories with seats, true and falsified, against the state.
+//! Tests that the seats in the order log are checked against the state: a correct history passes, and a falsified one is detected.
 
 use holdfast_inventory::*;
 
@@ -9,7 +9,7 @@ fn tickets(seller: &Seller) -> Result<u64, String> {
     ledger_of(&seller.events, &seller.state).and_then(|ledger| ledger.agrees_with(&seller.state).map(|()| ledger.tickets))
 }
 
-/// Replaces the seats in the annotation of the entry that is `back` entries before the end.
+/// Falsifies the history: applies `change` to the first seated line of the entry that is `back` entries before the last one.
 fn reseat(seller: &mut Seller, back: usize, change: impl Fn(&mut Seated)) {
     let entry = seller.events.iter_mut().nth_back(back).unwrap();
     let EventKind::Annotated { options, .. } = &mut entry.events[1].kind else { panic!("no seats in {entry:?}") };
@@ -59,7 +59,8 @@ fn the_seats_of_a_retired_sku_are_skipped() {
 #[test]
 fn each_wrong_seat_is_detected() {
     type Falsify = fn(&mut Seller);
-    // From the end: a release, a block, and the two orders.
+    // Each case falsifies one entry of the history below, and names the expected error. `reseat` counts the entries from the end: 0 is the
+    // release, 1 the block, 2 the second order, and 3 the first.
     let cases: [(&str, Falsify); 9] = [
         ("A-1 of train is given to an order while it is taken", |seller| reseat(seller, 2, |line| line.journey.from = 1)),
         ("number 99 of train is given for a journey or in a place", |seller| reseat(seller, 2, |line| line.seats[0] = Seat(99))),

@@ -1,4 +1,4 @@
-//! Directories after crashes, copies by operators, and damage.
+//! Tests of the replay on data directories after a crash, with files that an operator has copied in, and with damage.
 
 use holdfast_inventory::{Applied, DiskId, FirstMember, MemberRecords, NodeId};
 use holdfast_storage::{ClusterId, KnownMembers, OpenMode, Roster};
@@ -8,12 +8,14 @@ use crate::log::to_record;
 use crate::mirror::{LogIdV1, to_disk};
 use crate::testing;
 
-/// These directories belong to no cluster, which a start would refuse.
+/// Like the real `replay`, but without the checks of the node's identity. The test directories belong to no cluster, which a start would
+/// refuse.
 fn replay(data: &DataDir) -> Result<Replay, ReplayError> {
     check_stores(data, Stores::read(data)?)
 }
 
-/// A directory after a crash: the log marks an entry as committed with the append of the next one. The order log has `events`.
+/// A data directory as a crash leaves it, with `log` in the Raft log and `events` in the order log. The stored commit index is one entry
+/// behind, because it is written only with the next append.
 fn crashed(root: &tempfile::TempDir, log: &[LogEntry], events: &[Applied]) -> DataDir {
     let data = DataDir::open(&root.path().join("data"), OpenMode::Create).unwrap();
     data.start(NodeId(1)).unwrap();
@@ -34,7 +36,8 @@ fn crashed(root: &tempfile::TempDir, log: &[LogEntry], events: &[Applied]) -> Da
 fn an_order_log_ahead_of_the_committed_mark_is_sound() {
     let (_, log, events) = testing::history();
     let root = tempfile::tempdir().unwrap();
-    // The last entry confirms an order.
+    // The last of these entries confirms an order. The stored commit index does not cover it, but the order log does, so it must be
+    // replayed.
     let data = crashed(&root, &log[..7], &events[..7]);
     assert_eq!(committed_in(&data.log().unwrap()).unwrap(), Some(5), "the mark is one entry behind");
     let replay = replay(&data).unwrap();
@@ -87,7 +90,7 @@ fn add_snapshot(data: &DataDir, log: &[LogEntry], index: usize) {
 #[test]
 fn an_order_log_behind_the_snapshot_is_reported_as_behind_and_not_as_damaged() {
     let (_, log, events) = testing::history();
-    // The log reaches beyond the snapshot, up to it, and less far.
+    // Three cases: the Raft log ends after the snapshot, at the snapshot, and before it.
     for (entries, last) in [(8, 7), (6, 6), (3, 6)] {
         let root = tempfile::tempdir().unwrap();
         let data = crashed(&root, &log[..entries], &events[..3]);
@@ -133,7 +136,8 @@ fn in_a_cluster_of_one_an_order_log_behind_the_snapshot_is_damaged() {
     assert!(error.to_string().contains("reaches index 3, but had reached index 6"), "{error}");
 }
 
-/// The snapshot of such a cluster may have come from a member that joined, so it proves nothing about the order log.
+/// An order log that ends before the snapshot is not damaged if the cluster has grown beyond one node. The snapshot may have come from a
+/// member that joined, so it proves nothing about the order log.
 #[test]
 fn in_a_cluster_that_was_founded_alone_and_grew_it_is_not() {
     let root = tempfile::tempdir().unwrap();
@@ -154,7 +158,8 @@ fn a_gap_between_snapshots_and_log_gives_the_error_of_a_start() {
     assert!(error.to_string().contains("the log starts at entry 7"), "{error}");
 }
 
-/// A start that found holes and crashed before deciding on them leaves the marker file `orders.suspect`.
+/// After damage that may have removed items from anywhere in the order log (holes), the log is kept only if its sums match the state. The
+/// test creates the directory `orders.suspect`, which a start leaves behind if it finds holes and crashes before it has checked the sums.
 #[test]
 fn an_order_log_with_holes_is_set_aside_unless_it_adds_up() {
     for has_lost in [false, true] {
@@ -175,8 +180,9 @@ fn an_order_log_with_holes_is_set_aside_unless_it_adds_up() {
     }
 }
 
-/// A start that found a torn tail and crashed before deciding on it leaves the marker file `orders.suspect-cut`. The order log has a gap,
-/// so its sums would not match the state.
+/// If only the end of the order log's file is cut off, the log is kept without a check of its sums. This log has a gap, so it would fail
+/// that check. The test creates the directory `orders.suspect-cut`, which a start leaves behind if it finds a cut-off end and crashes
+/// before it has dealt with it.
 #[test]
 fn a_torn_tail_costs_no_history_after_an_unfinished_start() {
     let (_, log, events) = testing::history();

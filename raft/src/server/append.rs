@@ -9,7 +9,7 @@ use crate::machine::Consensus;
 use crate::types::TypeConfig;
 use crate::wire::{Append, Appended, Connection, WireError, pack, unpack};
 
-/// Serves until one of these:
+/// Passes the leader's append requests to openraft and sends the responses, until one of these happens:
 ///
 /// * the leader closes its half of the connection;
 /// * the node stops, and the requests that had arrived have their responses;

@@ -26,7 +26,8 @@ pub(crate) async fn serve(mut connection: Connection, peer: u64, running: &Runni
     }
 }
 
-/// Responds to the one ping that may follow an inquiry. The caller is not admitted, so its ping says nothing about a link.
+/// Responds to the one ping that may follow an inquiry, a handshake that only finds out which process answers at an address. The caller is
+/// not admitted as a member, so its ping is not recorded as a sign of a working link.
 pub(crate) async fn serve_inquiry(mut connection: Connection, peer: u64, running: &Running) -> Result<(), WireError> {
     match wire::within(Duration::from_millis(limits::CONTROL_RESPONSE_MS), wire::receive(&mut connection)).await? {
         ControlRequest::Ping(_) => wire::send(&mut connection, &ControlResponse::Pong(running.pings.pong(peer, Bytes::new()))).await,
@@ -40,7 +41,8 @@ async fn respond(request: ControlRequest, peer: u64, running: &Running) -> Optio
     match request {
         ControlRequest::Append(append) => heartbeat(append.into(), running).await.map(ControlResponse::Appended),
         ControlRequest::Vote(candidacy) => {
-            // A transfer overrides the lease of whichever leader this node follows.
+            // In the election of a leadership transfer, this node may vote although its leader's lease has not expired. The request does
+            // not name that leader, so use whichever leader this node follows.
             let from = if candidacy.transfer { Some(elections::read_core(consensus, |state| *state.vote_ref()).await?) } else { None };
             let response = consensus.vote(candidacy.into_request(from)).await.ok()?;
             Some(ControlResponse::Ballot((&response).into()))
@@ -55,7 +57,8 @@ async fn respond(request: ControlRequest, peer: u64, running: &Running) -> Optio
     }
 }
 
-/// A node with a stalled disk responds only when the disk works again, because a leader must not count on it.
+/// Passes a heartbeat to openraft. While this node's disk is stalled, the response is withheld, because the leader must not count on this
+/// node.
 async fn heartbeat(request: AppendEntriesRequest<TypeConfig>, Running { consensus, syncs, timing, .. }: &Running) -> Option<Appended> {
     let response = consensus.append_entries(request).await.ok()?;
     while syncs.stall().is_some() {
@@ -64,8 +67,8 @@ async fn heartbeat(request: AppendEntriesRequest<TypeConfig>, Running { consensu
     Some(Appended::from(&response))
 }
 
-/// Handles a leadership transfer. The chosen node takes over once its log is synced. openraft waits at most one lease for that, so this
-/// function retries.
+/// Handles a leadership transfer. The chosen node takes over once its log is synced to disk. openraft waits at most one lease period for
+/// that sync, so this function retries.
 async fn transfer(request: TransferLeaderRequest<TypeConfig>, Running { consensus, syncs, .. }: &Running) -> Option<ControlResponse> {
     let until = Instant::now() + Duration::from_millis(limits::CONTROL_RESPONSE_MS);
     loop {

@@ -27,7 +27,8 @@ use crate::{MemberError, Service, Timing, limits};
 
 /// Answers requests about the members, once the node runs.
 pub(crate) trait Members: Send + Sync {
-    /// Handles a request as the leader. Only `History` works on any node, because it concerns only that node.
+    /// Handles a membership request as the leader. `MemberRequest::History` also works on any other node, because it only asks for that
+    /// node's own order history.
     fn lead(&self, request: MemberRequest) -> BoxFuture<'static, MemberAnswer>;
 
     /// Has the leader give a new node its member record, or record the new addresses of a member that moved.
@@ -134,7 +135,8 @@ async fn serve_connection(stream: Stream, source: Source, host: &Arc<Host>) -> R
 async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> Result<(), WireError> {
     let (stopping, running) = (&host.stopping, host.running.get().ok_or(WireError::Closed));
     match peer.purpose {
-        // The caller has another disk than the member with its id, so what this node remembers of the member does not apply.
+        // An inquiry may ask what this node remembers of the caller's disk. This caller has a different disk than the member with its id,
+        // so those memories do not apply to it: close the connection.
         Purpose::Inquiry if host.gate.knows_other_disk(peer.node, peer.start.disk) => Ok(()),
         Purpose::Inquiry => stopping.run_until_cancelled(control::serve_inquiry(connection, peer.node, running?)).await.unwrap_or(Ok(())),
         Purpose::Join => {
@@ -147,7 +149,8 @@ async fn dispatch(mut connection: Connection, peer: Peer, host: &Arc<Host>) -> R
             let own = host.bootstrap.read().unwrap_or_else(PoisonError::into_inner).clone();
             wire::send(&mut connection, &own).await
         }
-        // These two handle `stopping` themselves, so that they stop between requests to openraft, never during one.
+        // `append::serve` and `control::serve` watch `stopping` themselves, so that they stop between requests to openraft, never during
+        // one.
         Purpose::Append => append::serve(connection, &running?.consensus, stopping).await,
         Purpose::Control => control::serve(connection, peer.node, running?, stopping).await,
         Purpose::Snapshot => {

@@ -51,7 +51,8 @@ async fn receive(connection: &mut Connection, snapshots: &Snapshots) -> Result<S
     let (complete, written) = tokio::join!(receive_parts(connection, parts), write_parts(receiver, ready));
     complete?;
     let mut receiver = written.map_err(ReceiveError::Disk)?;
-    // The file is durable before consensus gets it: a failure here costs only the snapshot, but one within the installation stops the node.
+    // Make the file durable before openraft gets it. A failure here only loses the snapshot, but a failure during openraft's installation
+    // would stop the node.
     blocking(move || receiver.complete().map(|()| receiver)).await.and_then(|complete| complete).map_err(ReceiveError::Disk)
 }
 
@@ -62,7 +63,8 @@ async fn write_parts(mut receiver: SnapshotReceiver, mut ready: mpsc::Receiver<B
     Ok(receiver)
 }
 
-/// Passes every part to the writer, and checks number and checksum at the end.
+/// Passes every received part of the snapshot to the writer. At the end, compares the number of chunks and their checksum with those that
+/// the sender reports.
 async fn receive_parts(connection: &mut Connection, parts: mpsc::Sender<Bytes>) -> Result<(), WireError> {
     let (mut count, mut hasher) = (0, crc32fast::Hasher::new());
     loop {

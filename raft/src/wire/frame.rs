@@ -26,7 +26,7 @@ const FRAME_VERSION: u8 = 1;
 /// Bytes of version, kind and checksum.
 const HEAD_BYTES: usize = 6;
 
-/// Where the checksum is in the head.
+/// The position of the checksum in a frame's head, after the version and the kind.
 const SUM: std::ops::Range<usize> = 2..HEAD_BYTES;
 
 /// Bytes of the length and its checksum, both little-endian.
@@ -50,7 +50,8 @@ pub(crate) struct Sequences {
     pub(crate) read: Sequence,
 }
 
-/// Masks the checksum in a frame's head, or removes the mask.
+/// Applies `mask` to the checksum in a frame's head with XOR. The mask depends on the frame's number in its `Sequence`. A second call
+/// removes it.
 fn mask_sum(frame: &mut [u8], mask: u32) {
     for (byte, mask) in frame.iter_mut().skip(SUM.start).zip(mask.to_le_bytes()) {
         *byte ^= mask;
@@ -160,7 +161,7 @@ pub(crate) fn pack<M: Message>(message: &M) -> Bytes {
     seal(M::KIND, &codec::encode(message))
 }
 
-/// The frame of an encoded body.
+/// Builds a frame from an encoded `body`, by putting the version, `kind` and the checksum before it.
 pub(crate) fn seal(kind: u8, body: &[u8]) -> Bytes {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(&[kind]);
@@ -214,7 +215,7 @@ pub(crate) async fn within<T, E: From<WireError>>(limit: Duration, work: impl Fu
     result.unwrap_or_else(|_| Err(WireError::Io(io::ErrorKind::TimedOut.into()).into()))
 }
 
-/// The bytes of a frame on the wire, before the hello is complete.
+/// The bytes of a frame on the wire as they are during the handshake: with the length in front, and with unmasked checksums.
 #[cfg(test)]
 pub(crate) fn framed(frame: Bytes) -> io::Result<BytesMut> {
     let mut bytes = BytesMut::new();
@@ -231,7 +232,8 @@ mod tests {
         FrameCodec { max_bytes: 100, sequences: None }
     }
 
-    /// One side of a connection that began with `hello`: the caller or the called node.
+    /// The codec of one side of a connection after the handshake: the called node's if `called` is set, else the caller's. `hello` stands
+    /// for the bytes of the handshake, which make the connection unique.
     fn side(hello: &[u8], called: bool) -> FrameCodec {
         let [requests, responses] = [b"req.", b"res."].map(|way| Sequence::new(&[hello, way].concat()));
         let sequences = if called { Sequences { sent: responses, read: requests } } else { Sequences { sent: requests, read: responses } };

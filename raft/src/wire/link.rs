@@ -20,7 +20,7 @@ use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 use super::records::Records;
 use crate::net::Stream;
 
-/// The latest start of each peer, since this node started.
+/// The latest incarnation of each peer that this process has seen, so that connections to earlier incarnations can be closed.
 #[derive(Debug, Default)]
 pub(crate) struct PeerStarts(Mutex<BTreeMap<u64, Start>>);
 
@@ -140,10 +140,11 @@ impl AsyncWrite for Link {
 }
 
 impl AsyncRead for Link {
-    /// Returns the bytes that have arrived before it reports the reset.
+    /// If the connection has been ended, first returns the bytes that have already arrived, and only then reports the reset.
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, into: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match self.poll_socket(cx, |socket, cx| socket.poll_read(cx, into)) {
-            // A dropped connection sends no `close_notify`. It needs none: frames have lengths, and an end never counts as a response.
+            // Treat an end without TLS's `close_notify` as a normal end, because a peer that drops its connection sends none. Truncation is
+            // still detected: frames have lengths, and the end of a connection never counts as a response.
             Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => Poll::Ready(Ok(())),
             read => read,
         }

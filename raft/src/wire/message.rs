@@ -89,7 +89,7 @@ impl From<Appended> for AppendResult<TypeConfig> {
 pub(crate) struct Candidacy {
     vote: VoteV1,
     pub(crate) last: Option<LogIdV1>,
-    /// Whether the election is part of a transfer, so that it waits for no lease.
+    /// Whether the election is part of a leadership transfer. Voters then do not wait for the old leader's lease to expire.
     pub(crate) transfer: bool,
 }
 
@@ -101,7 +101,8 @@ impl From<&VoteRequest<TypeConfig>> for Candidacy {
 }
 
 impl Candidacy {
-    /// The wire does not name the leader that a transfer comes from, so the receiver supplies it.
+    /// Converts this message to openraft's request. In a leadership transfer, the message does not name the old leader, so the receiver
+    /// supplies that leader's vote as `transfer_from`.
     pub(crate) fn into_request(self, transfer_from: Option<Vote>) -> VoteRequest<TypeConfig> {
         let mut request = VoteRequest::new(self.vote.into(), self.last.map(Into::into));
         request.leadership_transfer_from = transfer_from;
@@ -239,7 +240,7 @@ impl Message for SnapshotDone {
     const KIND: u8 = 15;
 }
 
-/// A call on the forward connection. Responses may come in any order.
+/// A call to another node, on a connection with `Purpose::Forward`. Responses may come in any order.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct CallRequest {
     /// Unique on this connection.
@@ -254,27 +255,27 @@ impl Message for CallRequest {
 /// The content of a [`CallRequest`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum CallBody {
-    /// For the [`Service`](crate::Service).
+    /// An encoded request for the receiving node's [`Service`](crate::Service).
     Service(Bytes),
     /// Reads pages of the order log.
     Pages {
         /// Index and position of the first event.
         from: (u64, u16),
-        /// The last index.
+        /// The index of the last log entry whose pages are wanted.
         through: u64,
-        /// Most bytes of the response.
+        /// The size limit of the response, in bytes.
         max_bytes: u32,
     },
     /// Asks about the members, or changes them. The response is an encoded [`MemberAnswer`].
     Members(MemberRequest),
 }
 
-/// A request about the members. All but the first are for the leader.
+/// A request about the members. Any node answers `History`. Only the leader answers the others.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum MemberRequest {
     /// How much of the history of orders the node has.
     History,
-    /// The member records, and what changes wait for.
+    /// Lists the member records, and what each unfinished membership change is waiting for.
     List,
     /// Changes a member record.
     Change {
@@ -370,7 +371,7 @@ impl Message for CallResponse {
 pub(crate) struct BootstrapInfo {
     /// The configured members.
     pub(crate) members: Vec<u64>,
-    /// Cluster id and disk of each member; none until the node has a roster.
+    /// The cluster id and the disk id of each founder. `None` while the node has no cluster yet.
     pub(crate) roster: Option<(u128, BTreeMap<u64, u128>)>,
 }
 

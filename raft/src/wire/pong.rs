@@ -15,11 +15,12 @@ use crate::{LinkFault, limits};
 pub(crate) struct Pong {
     /// The ping's padding, echoed back.
     pub(crate) padding: Bytes,
-    /// What the responding node has on its disk.
+    /// The term and the last committed entry that the responding node has on its disk.
     pub(crate) own: Confirmed,
-    /// What the responding node remembers the caller's disk to have held.
+    /// The highest term and committed entry that the responding node remembers of the caller's disk. A caller that has less was rolled
+    /// back.
     pub(crate) yours: Confirmed,
-    /// The lasting fault that the responding node's own pings to the caller show.
+    /// The fault of the link to the caller, if the responding node's own pings have shown one for some time.
     pub(crate) fault: Option<LinkFault>,
     /// The leader that the responding node wants replaced.
     pub(crate) objection: Option<VoteV1>,
@@ -39,7 +40,8 @@ pub(crate) struct Confirmed {
 }
 
 impl Confirmed {
-    /// The reason to stop, if a disk with this content lacks what a peer remembers of it.
+    /// Compares this term and index, which a node's disk has, with those that a peer has `remembered` of that disk. If either is lower, the
+    /// disk is an older copy, and the result is the reason to stop the node.
     pub(crate) fn lack(self, remembered: Self) -> Option<String> {
         (self.term < remembered.term || self.index < remembered.index).then(|| {
             format!(
@@ -51,7 +53,7 @@ impl Confirmed {
     }
 }
 
-/// Sends a ping with so many bytes of padding, and waits for its response.
+/// Sends a ping with `bytes` bytes of padding, and waits for its response.
 pub(crate) async fn ping(connection: &mut Connection, bytes: usize) -> Result<Pong, WireError> {
     within(Duration::from_millis(limits::CONTROL_RESPONSE_MS), async {
         send(connection, &ControlRequest::Ping(vec![0; bytes].into())).await?;

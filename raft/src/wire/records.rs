@@ -17,7 +17,7 @@ use tokio::time::{Sleep, sleep};
 
 use crate::limits;
 
-/// Type, version and length of a record.
+/// The size of a TLS record's header, which holds its type, version and length.
 const HEAD_BYTES: usize = 5;
 
 /// A socket that carries TLS records.
@@ -26,9 +26,9 @@ pub(super) struct Records<S> {
     buffer: Box<[u8]>,
     unread: Range<usize>,
     position: Position,
-    /// Longest wait for progress within a record.
+    /// How long the reader waits for progress in the middle of a TLS record before it fails.
     pub(super) patience: Duration,
-    /// Runs while the reader waits within a record.
+    /// The timer that runs while the reader waits for the rest of a TLS record.
     stall: Option<Pin<Box<Sleep>>>,
     /// Bytes that have arrived since `stall` began.
     arrived: usize,
@@ -44,7 +44,7 @@ struct Position {
 }
 
 impl Position {
-    /// Moves over `bytes`, and returns whether a record ended.
+    /// Advances the position past `bytes`, and returns whether a TLS record ended within them.
     fn pass(&mut self, mut bytes: &[u8]) -> bool {
         let mut has_ended = false;
         while let Some((&byte, rest)) = bytes.split_first() {

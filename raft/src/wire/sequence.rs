@@ -6,7 +6,7 @@
 //!
 //! The number is not sent. It goes into the checksums, together with a key that both sides derive from the handshake.
 
-/// The frames in one direction.
+/// The frame counter of one direction of a connection. It yields the mask that ties each frame's checksums to the frame's number.
 #[derive(Debug)]
 pub(crate) struct Sequence {
     /// A hasher that is seeded with bytes unique to this connection and direction.

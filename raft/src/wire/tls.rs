@@ -4,8 +4,8 @@
 //! (RFC 9266) into every HMAC of the hello. A relay that terminates TLS has a different value towards each side, so the HMACs fail. So the
 //! cluster secret is the only credential, and no certificate expires.
 //!
-//! There is one cipher suite, one group and one signature scheme, and no resumption. Every message of the TLS handshake then has a fixed
-//! length, and a simulation repeats its schedule although the bytes are random.
+//! There is one cipher suite, one key exchange group and one signature scheme, and no session resumption. Every message of the TLS
+//! handshake then has a fixed length, so a simulation test repeats the same order of events although the bytes are random.
 
 use std::io;
 use std::sync::Arc;
@@ -26,7 +26,8 @@ use super::records::Records;
 use crate::net::Stream;
 use crate::{chance, limits};
 
-/// The first byte of TLS. A plain connection begins with the length of its hello, which is between 23 and 255 bytes.
+/// The first byte of a TLS connection. A plain connection cannot begin with it: its first byte is the length of its `Hello` frame, which is
+/// between 23 and 255.
 const HANDSHAKE: u8 = 0x16;
 
 /// What precedes the 32 bytes of an Ed25519 key in PKCS #8 (RFC 8410).
@@ -77,7 +78,7 @@ impl Tls {
     /// Runs the client side of the TLS handshake. An older build without TLS closes the connection.
     pub(crate) async fn connect(&self, stream: Stream) -> io::Result<Connection> {
         let name = ServerName::try_from("holdfast").map_err(io::Error::other)?;
-        // Boxed, because the state of TLS would enlarge every future that dials.
+        // Boxed, because the large TLS state would otherwise be part of every future that dials a peer.
         let mut tls = Box::pin(self.connector.connect(name, Records::new(stream, &[]))).await.map_err(|error| failed(&error))?;
         let exporter = prepare(tls.get_mut().1)?;
         Ok(over(Link::encrypted(tls.into(), exporter)))
@@ -98,7 +99,8 @@ impl Tls {
     }
 }
 
-/// Lets a full buffer of frames leave in one system call, as it does without TLS. Returns the exporter value.
+/// Sets the size of TLS's send buffer, so that a full write buffer of frames is sent in one system call, as it is without TLS. Returns the
+/// exporter value, which identifies this TLS connection in the HMACs of Holdfast's handshake.
 fn prepare<Side>(tls: &mut ConnectionCommon<Side>) -> io::Result<Exporter> {
     tls.set_buffer_limit(Some(limits::WRITE_BUFFER_BYTES));
     tls.export_keying_material([0; 32], b"EXPORTER-Channel-Binding", None).map_err(io::Error::other)
