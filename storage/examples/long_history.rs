@@ -1,12 +1,14 @@
 //! Measures what a long history costs one node. With `--release`, on Linux:
 //!
-//! * `long_history write DIR ORDERS [AN_ENTRY [LEVEL]]` makes a data directory whose order log has so many real orders: with a UUID as buyer,
-//!   a reference and metadata. Each is paid some time later, and its buyer is forgotten. One in fifty is cancelled late. It prints the
-//!   processor time of writer and sealer, and the bytes of disk, for each order. It ends as if it were killed.
-//! * `long_history restart DIR ORDERS [AN_ENTRY]` opens that, and prints the time until one more order is durable. It ends in the same way.
-//! * `long_history read DIR ORDERS [AN_ENTRY]` opens that in a new process, and prints its memory and the times of look-ups.
-//! * `long_history upgrade DIR ORDERS [AN_ENTRY]` raises a store of level 11, waits until it is sealed, and drops its oldest tenth. Then it looks
-//!   up every order by id, by buyer and by reference.
+//! * `long_history write DIR ORDERS [AN_ENTRY [LEVEL]]` creates a data directory whose order log has `ORDERS` realistic orders, `AN_ENTRY`
+//!   in each log entry. Each has a UUID as buyer, a reference and metadata. Each is paid some time later, and its buyer is then forgotten.
+//!   One in fifty is cancelled late. The command prints, per order, the bytes of disk and the processor time of the threads that write and
+//!   seal the order log. It exits without closing the stores, as if it were killed.
+//! * `long_history restart DIR ORDERS [AN_ENTRY]` opens that directory, and prints the time until one more order is durable. It also exits
+//!   as if it were killed.
+//! * `long_history read DIR ORDERS [AN_ENTRY]` opens the directory in a new process, and prints its memory and the times of look-ups.
+//! * `long_history upgrade DIR ORDERS [AN_ENTRY]` raises a directory from level 11 to 12, waits until its history is sealed, and drops the
+//!   oldest tenth of the history. Then it looks up every order by id, by buyer and by reference.
 //! * `long_history extend DIR INDEX` adds empty entries up to that index, so that a restored node can take the order log as its own.
 
 use std::error::Error;
@@ -21,12 +23,12 @@ use holdfast_storage::{BuyerChain, DataDir, OpenMode, OrderLog, PageBlock, Query
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-/// An order is paid after so many more at most, which are a minute of a rush.
+/// Orders are paid about this many orders after their hold, shuffled within blocks of this size. That is one minute of a busy sale.
 const PAID_WITHIN: u64 = 300_000;
 const CANCEL_EVERY: u64 = 50;
 const LOOK_UPS: u64 = 2_000;
 
-/// The orders are numbered from 0.
+/// Generates a history of `orders` orders, numbered from 0, with `an_entry` new orders in each log entry.
 #[derive(Clone, Copy)]
 struct Shop {
     orders: u64,
@@ -64,7 +66,7 @@ fn of_reference(log: &OrderLog, number: u64) -> Result<Vec<OrderRef>> {
 }
 
 impl Shop {
-    /// Each entry begins with its new orders, of two events each.
+    /// The log position of the order with this number. Each entry begins with its new orders, and each of them takes two events.
     fn at(self, number: u64) -> OrderRef {
         OrderRef { index: LogIndex(1 + number / self.an_entry), position: u16::try_from(2 * (number % self.an_entry)).unwrap_or(u16::MAX) }
     }
@@ -80,7 +82,8 @@ impl Shop {
         ]
     }
 
-    /// What happens to older orders when the one of this number is accepted. Payments come in another order than their holds.
+    /// The events of older orders (payments, cancels, forgotten buyers) that go into the same entry as the new order `number`. Payments are
+    /// shuffled, so they do not arrive in the sequence of their holds.
     fn later(self, number: u64) -> Vec<EventKind> {
         let changed = |number, status| EventKind::Changed { order: self.at(number), status, content: None };
         let (mut kinds, exists) = (Vec::new(), |number: &u64| *number < self.orders);

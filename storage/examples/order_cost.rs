@@ -1,8 +1,8 @@
-//! Measures what a purchase costs a follower from its committed entry to its page, without Raft and the network.
+//! Measures what a purchase costs a follower, from its committed entry to its page in the order log, without Raft and the network. Run
 //! `order_cost DIR PURCHASES [OPEN_HOLDS…]`, with `--release`, on Linux.
 //!
-//! Prints nanoseconds of processor time: of the serial path, which decodes, applies and appends to the order log, and of the threads that write
-//! that log.
+//! Prints two processor times per purchase, in nanoseconds. The "serial path" is the one thread that decodes entries, applies them and
+//! appends to the order log. The "writers" are the threads that write the order log to disk.
 
 #[allow(unreachable_pub, reason = "it is shared with the tests")]
 #[path = "../tests/common/purchases.rs"]
@@ -15,7 +15,7 @@ use holdfast_inventory::{Entry, Level, LogIndex, NodeId, codec};
 use holdfast_storage::{DataDir, OpenMode};
 use purchases::Purchases;
 
-/// As in the program.
+/// The allocator that the `holdfast` program uses, so that the measured times match a real node's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

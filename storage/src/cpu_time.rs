@@ -41,7 +41,7 @@ impl CpuTime {
         Self { total_ns: AtomicU64::new(0), usual_ns: AtomicU64::new(CPU_SAMPLE_EVERY_NS), random: AtomicU64::new(0) }
     }
 
-    /// Begins a piece of work. None if it is not sampled.
+    /// Starts timing a piece of work, until the returned guard is dropped. Returns none if this piece is not picked as a sample.
     #[must_use]
     pub fn start(&self) -> Option<Timed<'_>> {
         let random = self.random.load(Relaxed).wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);

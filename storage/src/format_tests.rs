@@ -1,8 +1,8 @@
 //! The format on disk, byte for byte: this build writes what `tests/fixtures/directory-v4.txt` holds, and reads it.
 //!
-//! A change here is a change of format: it needs a new version of the directory, a new fixture, and a reader of this one. The fixture is
-//! what the first released build wrote: small files of version 4, Raft log 2, order log 1, snapshot files 1. Directories of earlier
-//! versions are refused.
+//! If these bytes change, the format has changed. That needs a new format version of the directory, a new fixture, and code that still
+//! reads the present format. The fixture is what the first released build wrote, with these format versions: small files 4, Raft log 2,
+//! order log 1, snapshot files 1. Directories of earlier versions are refused.
 
 use std::fmt::Write as _;
 use std::os::unix::fs::FileExt;
@@ -32,16 +32,16 @@ use crate::{ClusterId, DataDir, DataSync, Disk, DiskId, KnownMembers, LogRecord,
 use crate::{OwnStarts, PeerStart};
 
 const FIXTURE: &str = include_str!("../tests/fixtures/directory-v4.txt");
-/// The order log from level 11 on.
+/// The expected bytes of the order log's database from level 11 on, when it stores its items in packs.
 const PACKS: &str = include_str!("../tests/fixtures/packs.txt");
-/// The order log from level 12 on.
+/// The expected bytes of the order log's catalog and of one volume. These files exist from level 12 on.
 const VOLUMES: &str = include_str!("../tests/fixtures/volumes.txt");
 
 fn record(index: u64) -> LogRecord {
     LogRecord { index, head: Bytes::from_static(b"head"), payload: vec![index.to_le_bytes()[0]; 300].into() }
 }
 
-/// A segment of two groups with every kind of record.
+/// The bytes of a Raft log file (segment) with two writes (groups of records), which together have every kind of record.
 fn segment(dir: &Path) -> Vec<u8> {
     let segment = Segment::make(&dir.join("new"), 1, 0xfeed_beef, 4_096, &DataSync, &false.into()).unwrap();
     let mut first = Group::default();
@@ -102,7 +102,8 @@ fn events_of_operators() -> Vec<Event> {
     vec![Event { position: 0, kind: EventKind::Acted(Box::new(audit_entry)) }]
 }
 
-/// Enough marks of one region to be stored as a list.
+/// Entries of the order log's index from SKUs to pages (marks). There are so many for neighbouring log entries that they are stored as one
+/// list, and not one by one.
 fn many_marks() -> Marks {
     let skus = |of: u32| (0..70).map(|n| SkuId(of * n)).collect();
     [((LogIndex(64), 3), skus(1)), ((LogIndex(127), 300), skus(900))].into()
@@ -219,7 +220,9 @@ fn this_build_reads_the_committed_bytes() {
     }
 }
 
-/// One round, and then a full set: pages, keys of every letter, a run with its filter, and `MI`.
+/// Pins the order log's format of level 11. The test writes three entries and then packs all their index keys. So the database has pages,
+/// every kind of index key, a run (the packs of hashed keys) with its Bloom filter, and the item `MI`, which records the pages whose keys
+/// are all stored.
 #[test]
 fn this_build_writes_and_reads_the_committed_packs() {
     let open = |dir: &Path| {
@@ -245,7 +248,7 @@ fn this_build_writes_and_reads_the_committed_packs() {
     assert!(entries.into_iter().all(|(index, events)| log.events_of(LogIndex(index)).unwrap() == Some(events)));
 }
 
-/// The same entries in a volume after a gap, and the catalog that names it.
+/// Pins the order log's format of level 12: a volume with three entries that follow a gap, and the catalog that names the volume.
 #[test]
 fn this_build_writes_and_reads_the_committed_volume() {
     let (dir, form) = (tempfile::tempdir().unwrap(), Form::default());

@@ -1,6 +1,6 @@
 //! Fuzz targets: properties that must hold for arbitrary bytes from a disk or a peer. See `fuzz/` at the root of the repository.
 //!
-//! Bytes with a checksum get a correct one first. Otherwise only the checksums would be tested.
+//! If a format has a checksum, the target first gives the input a correct one. Otherwise only the checksums would be tested.
 
 #[path = "../../fuzz/target.rs"]
 mod target;
@@ -49,10 +49,11 @@ pub const TARGETS: &[Target] = &[
 const SALT: u32 = 7;
 const INDEX: LogIndex = LogIndex(5);
 
-/// The bytes are taken as records: a kind, a length, content. A group of them is refused, or gives changes; each entry in it is refused, or
-/// reads back as it is written.
+/// Fuzzes a group, the records that the Raft log writes at once. The input is split into records (kind, length, content), which are written
+/// as one group. Reading that group must not panic. Each log entry in it must be refused, or stay the same when it is written and read
+/// again.
 fn log_group(mut bytes: &[u8]) {
-    // Taken as a group, the bytes themselves are refused or damaged.
+    // First read the raw input as a group. It is expected to be refused or damaged, and must only cause no panic.
     if let Some(read) = GroupHeader::read(bytes, SALT) {
         drop(read.read_body(bytes));
     }
@@ -87,7 +88,7 @@ fn log_groups() -> Vec<Vec<u8>> {
     ]
 }
 
-/// A header is refused, or equals the one made from its salt and number.
+/// The header of a Raft log file must be refused, or equal the header that is built from its salt and its segment number.
 fn log_segment(bytes: &[u8]) {
     let Some(bytes) = bytes.first_chunk() else { return };
     drop(read_header(bytes, 3));
@@ -99,7 +100,7 @@ fn log_segment(bytes: &[u8]) {
     }
 }
 
-/// A page is refused, or its events give pages that read back as the same events.
+/// A page of the order log must be refused, or its events must stay the same when they are written to pages and read again.
 fn order_page(body: &[u8]) {
     let key = page_key((INDEX, 0));
     drop(Page::read_raw(&key, body));
@@ -124,7 +125,7 @@ fn order_pages() -> Vec<Vec<u8>> {
     vec![body]
 }
 
-/// A pack is refused, or its items give packs that read back as the same items.
+/// A pack of the order log must be refused, or its items must stay the same when they are packed and read again.
 fn order_pack(body: &[u8]) {
     let read = |packs: &[Put]| {
         let mut items = Vec::new();
@@ -148,7 +149,8 @@ fn order_pack(body: &[u8]) {
     assert_eq!(read(&cutter.full), Some(found));
 }
 
-/// The bytes are taken as the table of a volume with nine bytes of packs. It is refused, or its packs are exactly those bytes.
+/// Uses the input as the table of packs of a volume that has nine bytes of packs. The volume must be refused, or the packs that it returns
+/// must add up to exactly those nine bytes.
 fn order_volume(table: &[u8]) {
     let (dir, packs, filter) = (tempfile::tempdir().expect("a temporary directory"), b"somepacks", [0; 32]);
     let path = dir.path().join("volume");
@@ -161,7 +163,8 @@ fn order_volume(table: &[u8]) {
     }
 }
 
-/// A list of marks is refused, or reads back as it is written, even if its marks are split differently.
+/// A *mark* records that a page has an order of a SKU. A stored list of marks must be refused, or its marks must stay the same when they
+/// are written and read again, even if the writer splits them into other items.
 fn order_marks(body: &[u8]) {
     let key = mark_list_key((INDEX, 0), (INDEX, 3));
     let Ok(found) = marks::read(&key, &seal(&key, &[body])) else { return };
@@ -174,7 +177,7 @@ fn order_marks(body: &[u8]) {
     for (key, value) in marks::puts_of(&written) {
         match marks::read(&key, &value) {
             Ok(marks) => again.extend(marks),
-            // A single mark.
+            // The item is not a list but a single mark, whose SKU and page are in its key.
             Err(_) => drop(again.insert((sku_of(&key).expect("a key just made"), place_of(&key).expect("a key just made")))),
         }
     }
@@ -185,7 +188,7 @@ fn mark_lists() -> Vec<Vec<u8>> {
     vec![codec::encode(&(vec![(5_u8, 0_u16), (5, 3)], vec![(1_u32, 0_u8), (0, 1), (7, 1)]))]
 }
 
-/// Statuses of a group are refused, or read back as they are written.
+/// A stored item with the statuses of neighbouring orders must be refused, or they must stay the same when they are written and read again.
 fn order_status(body: &[u8]) {
     let read = |key: &[u8], value: &[u8]| {
         let mut found = ByOrder::new();
@@ -244,7 +247,8 @@ fn small_files() -> Vec<Vec<u8>> {
     ]
 }
 
-/// A file is refused, or its chunks are within their length limit and make up the whole file with their frames.
+/// A snapshot file must be refused, or meet two conditions: each chunk is within the length limit, and the chunks, their headers and the
+/// file's header and trailer add up to the file's length.
 fn snapshot_file(bytes: &[u8]) {
     for file in [bytes.to_vec(), with_checksums(bytes)] {
         let Ok(chunks) = SnapshotReader::begin(&file[..]) else { continue };
@@ -260,7 +264,8 @@ fn snapshot_file(bytes: &[u8]) {
     }
 }
 
-/// The same bytes with correct checksums of header, chunks and end, as far as the lengths allow.
+/// Treats `bytes` as a snapshot file, and corrects the checksums of its header, its chunks and its trailer, as far as the length fields
+/// point inside the file.
 fn with_checksums(bytes: &[u8]) -> Vec<u8> {
     let mut file = bytes.to_vec();
     let Some(meta) = u32_at(&file, 21) else { return file };

@@ -2,7 +2,7 @@
 //!
 //! Promises:
 //!
-//! * A completion with `Ok` means that the bytes survive a power cut.
+//! * When a write calls its completion callback with `Ok`, the written bytes survive a power cut.
 //! * Whatever is read back was checked: version, checksum, length.
 //! * A read of damaged history fails, and the store goes on: see [`is_damage`].
 //! * After a failed write or sync the store is *poisoned*: every later call fails, and nothing is retried. A write that does not return
@@ -11,8 +11,8 @@
 //! One thread writes each log, and each sync is an `fdatasync`. All calls block, except those documented to return at once; an async
 //! caller uses a blocking thread.
 //!
-//! *Architecture invariant:* only `orders/engine.rs` names `sled`. Nothing here knows Raft's types (heads, votes and entries are opaque
-//! bytes), the network, or a clock. The folders build on `disk`, `platform` and `limits`, and `directory` builds on the stores, not the
+//! *Architecture invariant:* only `orders/engine.rs` names `sled`. Nothing here knows the network, a clock, or Raft's types: entries, their
+//! headers and votes are opaque bytes. The stores depend on `disk`, `platform` and `limits`, and `directory` depends on the stores, not the
 //! other way round.
 //!
 //! Map:

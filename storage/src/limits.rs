@@ -1,24 +1,24 @@
 //! Every bound of the crate, by name.
 
-/// Serial work is sampled about once per this many nanoseconds of work, so that reading the clock adds almost no cost, even on a quiet
-/// node.
+/// To measure the processor time of work that only one thread can do, one piece of it is timed about once per this many nanoseconds of
+/// work. So reading the clock adds almost no cost, even on a quiet node.
 pub const CPU_SAMPLE_EVERY_NS: u64 = 4_000_000;
-/// On average, at least one in this many pieces of serial work is timed.
+/// When processor time is measured by sampling (see `CpuTime`), on average at least one in this many pieces of work is timed.
 pub const CPU_SAMPLE_PIECES: u64 = 256;
 
 /// Longest value in a sled database. sled stores larger ones in files that it never syncs.
 pub const MAX_VALUE_BYTES: usize = 4096;
 
-/// Longest log record, head and payload. Entries that a leader may propose are shorter.
+/// Longest record of the Raft log, counting its header (`head`) and its payload. Entries that a leader may propose are shorter.
 pub const MAX_RECORD_BYTES: usize = 16 << 20;
 
-/// Most bytes that one sync of the Raft log covers; a larger single job is written alone.
+/// Most bytes that one sync of the Raft log covers. A single append that is larger is not combined with others.
 pub const LOG_BATCH_BYTES: usize = 2 << 20;
 
 /// Appends to the Raft log block above this many unwritten bytes.
 pub const LOG_QUEUE_BYTES: usize = 64 << 20;
 
-/// Appends to the Raft log block above this many unwritten jobs.
+/// Appends to the Raft log block while this many jobs (appends, votes, truncations and so on) wait for the writer.
 pub const LOG_QUEUE_JOBS: usize = 4_096;
 
 /// Bytes of recent log records that are kept in memory for reading, in addition to the unwritten records.
@@ -27,22 +27,24 @@ pub const LOG_TAIL_BYTES: usize = 16 << 20;
 /// Memory counted for a log record besides its head and payload.
 pub const RECORD_OVERHEAD_BYTES: usize = 64;
 
-/// Size of a disk sector, which a disk writes completely or not at all. Each group of Raft log records begins at a multiple of this size.
+/// Size of a disk sector, which a disk writes completely or not at all. Each write of Raft log records begins at a multiple of this size.
 pub const LOG_SECTOR_BYTES: usize = 512;
 
-/// Size of a log's first segment. Each next one is twice as large, so that a new node starts without writing many zeros.
+/// Size of the Raft log's first file (segment). Files are filled with zeros in advance, so a small first one lets a new node start quickly.
+/// Each next file is twice as large.
 pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 
-/// Largest segment, unless one append is larger.
+/// Size of the largest file (segment) of the Raft log, unless one append is larger.
 pub const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
-/// A new segment is filled with zeros in pieces of this size, and each piece is synced, unless the log is already waiting for the segment.
+/// A new file of the Raft log is filled with zeros in pieces of this size. Each piece is synced, unless the log's writer is already waiting
+/// for the file.
 pub const LOG_ZEROS_BYTES: usize = 1 << 20;
 
-/// Purged segments of full size that are kept for reuse; others are removed.
+/// The number of full-size Raft log files that are kept for reuse after all their entries were purged. Other such files are removed.
 pub const LOG_SPARE_SEGMENTS: usize = 2;
 
-/// Requests that may wait for the thread that makes segments.
+/// The number of requests that may be queued for the thread that creates and recycles the Raft log's files.
 pub const LOG_SUPPLY_REQUESTS: usize = 8;
 
 /// Nice value of background threads: those of the order log, and the one that makes segments of the Raft log.
@@ -69,23 +71,23 @@ pub const ORDER_GATHER_BYTES: usize = 1 << 20;
 /// two cores serve 5 % more orders at 100 connections.
 pub const ORDER_GATHER_MS: u64 = 200;
 
-/// Bytes of one batch of the order log. sled takes longer for each key of a larger one.
+/// Bytes of one write batch to the order log's database. In a larger batch, sled takes longer for each key.
 pub const ORDER_BATCH_BYTES: usize = 64 << 10;
 
-/// Size to which a new pack (a database value that holds many items) is filled. Later items may add a fourteenth of this size, which stays
-/// within [`MAX_VALUE_BYTES`].
+/// Size to which a new pack (a database value that holds many items) is filled. Later items may grow the pack by a fourteenth of this size,
+/// and it then still stays within [`MAX_VALUE_BYTES`].
 pub const PACK_BYTES: usize = 3_800;
 
-/// Once this many bytes of new items are merged into one pack, the pack is split before more join it. All pieces of a split go into one
-/// batch, so this bounds the batch.
+/// Once this many bytes of new items are merged into one pack, the pack is split before more items are added. All pieces of a split go into
+/// one write batch of the database, so this bounds the size of that batch.
 pub const PACK_CUT_BYTES: usize = 256 << 10;
 
-/// This many sorted lists of keys of a similar length are merged into one. With a higher number, a key is copied less often and a look-up
-/// takes longer.
+/// The order log keeps its newest index keys in sorted lists in memory. This many lists of a similar length are merged into one. With a
+/// higher number, a key is copied less often and a look-up takes longer.
 pub const KEY_LISTS_MERGED: usize = 4;
 
-/// Bits of Bloom filter for each key of a forgotten buyer or of a reference. At this size, one look-up in 2,500 is a false positive and
-/// reads a pack needlessly.
+/// Bits of Bloom filter for each key in the order log's indexes of forgotten buyers and of order references. At this size, one look-up in
+/// 2,500 is a false positive and reads a pack needlessly.
 pub const FILTER_BITS_PER_KEY: usize = 20;
 
 /// When the order log makes packs and volumes, and of which size.
@@ -93,20 +95,23 @@ pub const FILTER_BITS_PER_KEY: usize = 20;
 pub struct Packing {
     /// Bytes to which a new pack is filled.
     pub pack_bytes: usize,
-    /// The writer delays a round until this many bytes are unwritten, because the last pack of a round is never filled up later.
+    /// The order log's writer stores many entries together, in one *round*. It delays a round until this many bytes are unwritten, because
+    /// the last pack of a round is never filled up later.
     pub round_bytes: usize,
-    /// Longest time for which a round is delayed to reach `round_bytes`. The Raft log keeps the entries durable meanwhile.
+    /// Longest time for which the writer delays writing to gather `round_bytes`. The Raft log keeps the entries durable meanwhile.
     pub round_ms: u64,
-    /// The open keys (index keys in memory, at 42 bytes each) are frozen for packing when there are this many. At most two such sets
-    /// exist.
+    /// New index keys of the order log stay in memory, at 42 bytes each. When there are this many, the set is closed to new keys (frozen)
+    /// and written into packs. At most two such sets exist.
     pub set_keys: usize,
-    /// The open keys are also frozen when their pages reach this many bytes, because a restart has to read those pages again.
+    /// The index keys in memory are also written into packs once the pages that they index reach this many bytes. A restart has to read
+    /// those pages again to rebuild the keys.
     pub set_page_bytes: usize,
-    /// The number of keys that the writer packs before it checks again whether a round is due.
+    /// The number of index keys that the writer puts into packs before it checks again whether new entries are due to be written.
     pub slice_keys: usize,
-    /// The open database is closed at this size on disk, and no volume has more bytes of pages.
+    /// At this size on disk, the database that is being written is closed, and a new one is begun. No volume has more bytes of pages than
+    /// this.
     pub volume_bytes: u64,
-    /// Most keys of a volume. They are sorted in memory, at 42 bytes each.
+    /// Most index keys in one volume. They are sorted in memory while the volume is written, at 42 bytes each.
     pub volume_keys: usize,
     /// Two neighbouring volumes are merged if together they have at most this many bytes.
     pub merged_bytes: u64,
@@ -151,7 +156,7 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
     }
 };
 
-/// While this many databases wait to be sealed, the open one grows instead of being closed.
+/// While this many closed databases of the order log wait to be sealed into volumes, the current one keeps growing instead of being closed.
 pub const CLOSED_DATABASES: usize = 2;
 
 /// The free space that sealing a database requires for its volumes, in percent of the database's size.
@@ -160,50 +165,52 @@ pub const SEALED_PERCENT: u64 = 75;
 /// Bytes of a volume that are written between two syncs.
 pub const VOLUME_SYNC_BYTES: usize = 4 << 20;
 
-/// Interval at which the sealer looks for work.
+/// Interval at which the sealer, the thread that moves history into volumes, looks for work.
 pub const SEAL_LOOK_MS: u64 = 1_000;
 
-/// Pause of the sealer after a step that failed.
+/// How long the sealer, the thread that moves history into volumes, waits after a step that failed.
 pub const SEAL_RETRY_MS: u64 = 10_000;
 
-/// The number of neighbouring positions in an entry that form a group, whose orders' statuses are stored together. A look-up reads all
-/// statuses of its group.
+/// The order log stores the statuses of orders in groups. A group is the orders at this many neighbouring positions of one entry. Looking
+/// up one order reads all statuses of its group.
 pub const STATUS_GROUP: u16 = 32;
 
-/// The number of plain status items that the writer merges with the stored ones before it writes them.
+/// Below level 11, the order log's writer merges new status items with the stored ones, and writes them, this many at a time.
 pub const STATUSES_AT_ONCE: usize = 1_024;
 
-/// The number of consecutive entries in a region. The SKU marks of a region (its index from SKUs to pages) are stored together if there
-/// are many.
+/// The order log's index from SKUs to pages is divided into *regions* of this many consecutive entries. If a region has many index entries
+/// (marks), they are stored together.
 pub const MARK_REGION: u64 = 64;
 
-/// A round of the order log's writer stores up to this many SKU marks of a region as single items. If there are more, it stores them as
-/// lists.
+/// A *mark* records that a page has an order of a SKU. If one write of the order log has at most this many marks for `MARK_REGION`
+/// neighbouring entries, each mark is stored as an item of its own. If it has more, they are stored as lists.
 pub const MAX_SINGLE_MARKS: usize = 128;
 
-/// Target size of a list of marks.
+/// Target size of a stored list of marks. A mark records that a page of the order log has an order of a SKU.
 pub const MARK_LIST_BYTES: usize = 3_800;
 
-/// Most pages in a list of marks: a mark names its page by one byte.
+/// Most pages that one list in the index from SKUs to pages may refer to, because the list identifies a page by one byte.
 pub const MARK_LIST_PAGES: usize = 256;
 
-/// Bytes assumed for each page and each mark while a list of marks is filled; most take less.
+/// Bytes assumed for each page and each entry (mark) while a list in the index from SKUs to pages is filled. Most take less.
 pub const MARK_BYTES: usize = 4;
 
 /// Most pages, or orders of one buyer, that one listing call reads.
 pub const LIST_SCAN: usize = 512;
 
-/// A listing call starts no further region once it has read this many lists of SKU marks. It always reads at least one region.
+/// Bounds the work of one call that lists orders by SKU. The call reads the index from SKUs to pages in regions of `MARK_REGION` entries,
+/// and starts no further region once it has read this many of the index's lists. It always reads at least one region.
 pub const LIST_SCAN_MARKS: usize = 512;
 
-/// Most pages that one call searches, from each end, for overwritten changes of an order's status. This is the number of full pages in the
-/// writer's largest round.
+/// If an order's status changes twice within one write of the order log, only the later status may be indexed. A call for the order's
+/// history then searches the pages for the earlier change: at most this many from each end. This is the number of full pages in the largest
+/// write.
 pub const ORDER_HISTORY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
 
 /// Most orders that one listing call returns.
 pub const LIST_MAX: usize = 1_000;
 
-/// Most bytes of a damaged order log that a start copies before it opens the log.
+/// Most bytes of a damaged order log that a starting node copies aside. It copies them before it opens the log, which changes the file.
 pub const ASIDE_COPY_BYTES: u64 = 256 << 20;
 
 /// Below level 12, the free space that a scrub needs for its copy of the order log, in percent of the original. The copy can be the larger
@@ -213,7 +220,7 @@ pub const SCRUB_COPY_PERCENT: u64 = 125;
 /// Free bytes that a scrub needs in addition to the space for its copy.
 pub const SCRUB_SPARE_BYTES: u64 = 64 << 20;
 
-/// Most ranges of missing pages; further ones are merged into wider ranges.
+/// Most gaps (ranges of missing pages) that the order log tracks. Further gaps are merged into wider ones.
 pub const MISSING_RANGES: usize = 64;
 
 /// Bytes that must stay free on the disk when a snapshot is received from a peer, because a node stops if its logs run out of space. This
@@ -238,11 +245,11 @@ pub const DIRECT_SYNC_BYTES: usize = 64 << 20;
 /// Bytes of a snapshot written through the page cache between two syncs.
 pub const SNAPSHOT_SYNC_BYTES: usize = 4 << 20;
 
-/// Most of its own starts that a disk remembers.
+/// A disk remembers at most this many starts of its node. The list distinguishes the disk from older copies of it.
 pub const STARTS_KEPT: usize = 4_096;
 
-/// A readmission raises a disk's next incarnation to a multiple of this number. No copy of a disk is started that often, so the readmitted
-/// disk overtakes every copy.
+/// When an operator readmits a disk that its peers refuse, the disk's next incarnation is raised to a multiple of this number. No copy of a
+/// disk is started that often, so the readmitted disk has a higher incarnation than every copy.
 pub const READMISSION_LEAP: u64 = 1_000_000;
 
 /// Longest body of a small durable file (identity, starts, peers).
@@ -265,20 +272,23 @@ pub const STALL_LIMIT_MS: u64 = 60_000;
 /// How often the watchdog checks a running write within [`STALL_LIMIT_MS`].
 pub const STALL_CHECKS: u32 = 30;
 
-/// The number of watchdog checks after which a stalled write is logged. This amounts to four seconds.
+/// The number of checks by the disk watchdog after which a stalled write is logged. With the default `STALL_LIMIT_MS` that is four seconds.
 pub const STALL_LOGGED_CHECKS: u32 = 2;
 
-/// The number of watchdog checks within which a small probe file must be synced to show that the disk works. This amounts to ten seconds.
+/// When a database write hangs, the watchdog syncs a small file to find out whether the disk still works. That sync may take this many of
+/// the watchdog's check intervals: ten seconds with the default `STALL_LIMIT_MS`.
 pub const STALL_PROBE_CHECKS: u32 = 5;
 
 /// Interval at which a thread that waits for a store's writer checks whether the store has failed. Polling is needed because a writer that
 /// hangs cannot wake the waiting threads.
 pub const POISON_CHECK_MS: u64 = 500;
 
-/// Bytes of Raft log between two samples of its running size. The samples estimate how many bytes of log follow an index.
+/// The Raft log notes an entry's index and the total size up to it once per this many bytes. From these samples it estimates how many bytes
+/// of log follow an index.
 pub const LOG_MARK_BYTES: u64 = 1 << 20;
 
-/// Longest vote, purge marker or committed mark.
+/// Most bytes of the vote, and of the marker of the last purged entry, that the Raft log stores beside its entries. The mark of the last
+/// committed entry is meant to stay within this too, but its length is not checked.
 pub const MAX_MARK_BYTES: usize = 3_072;
 
 /// Longest value read from the order log. A page with one oversized event may exceed [`MAX_VALUE_BYTES`].
@@ -287,5 +297,5 @@ pub const MAX_FRAMED_BYTES: usize = 1 << 20;
 /// Longest metadata of a snapshot.
 pub const SNAPSHOT_META_BYTES: usize = 64 << 10;
 
-/// Most pages that a reader of the options of events caches.
+/// Most pages that `Annotations` caches. It looks up the options, such as a reference or a payment id, that are attached to events.
 pub const ANNOTATED_PAGES: usize = 64;

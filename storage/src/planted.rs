@@ -9,67 +9,68 @@
 /// A deliberate bug that a test can switch on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Planted {
-    /// The writer does not sync groups of the Raft log.
+    /// The Raft log's writer does not sync what it writes.
     LogNotSynced,
     /// Records are reported durable before they are written.
     AcknowledgeBeforeSync,
     /// A vote is reported durable before it is written.
     VoteBeforeSync,
-    /// The first group of a segment repeats the previous vote after its own.
+    /// When a new vote is the first write to a Raft log file, the previous vote is written after it, and so replaces it at a restart.
     OldVoteBehindNewer,
-    /// Readers see a truncation, but it is not written.
+    /// Readers see a truncation of the Raft log, but it is not written to disk.
     TruncationNotWritten,
     /// The order log's database is flushed, but its file is not synced.
     OrdersNotSynced,
-    /// The order log reports durable what it has only passed to its database.
+    /// The order log reports entries as durable when it has only passed them to its database, without a sync.
     OrdersDurableUnflushed,
     /// A snapshot is renamed before its file is synced.
     SnapshotNotSynced,
-    /// A snapshot is reported before the directory with its name is synced.
+    /// A snapshot is reported as finished before its directory is synced, so a power cut can lose the file's name.
     SnapshotNameNotSynced,
-    /// The Raft log keeps its spare segments, with their old entries, when it is renewed.
+    /// When purged records are to be removed from the disk, the Raft log keeps its spare files, which still hold old entries.
     KeepSpareSegment,
     /// A scrub replaces the order log with its copy before the copy is synced.
     ExchangeBeforeSync,
-    /// Frozen keys are dropped before all are packed.
+    /// The order log drops a set of index keys from memory before all of them are written into packs.
     SetDroppedEarly,
-    /// A reader of several packs keeps one iterator of the engine.
+    /// A reader of several packs keeps one sled iterator instead of seeking anew, so it misses items when a pack is split meanwhile.
     StaleLeaf,
-    /// The plain statuses of a group are not read if it has packed ones.
+    /// If neighbouring orders have statuses in packs, their older statuses, stored without packs below level 11, are not read.
     PackHidesOldStatus,
-    /// The keys of a round are stored before its pages.
+    /// The order log stores index keys before the pages that they point to.
     KeysBeforePages,
-    /// `MI` is stored before the keys that it covers.
+    /// The order log's item `MI`, which records the pages whose index keys are all stored, is written before those keys.
     MarkBeforeKeys,
-    /// `MI` also covers the rounds since its keys were frozen.
+    /// The order log's item `MI` records pages as indexed although their index keys are still only in memory, because the pages were
+    /// written after the packing of keys began.
     MarkOfLaterRound,
-    /// A start derives no keys in the gaps of `MI`.
+    /// A start does not rebuild the index keys of pages that have filled gaps since the order log last stored its index keys.
     GapsNotDerived,
-    /// The last piece of a pack is stored before the others.
+    /// When a pack is split, its last piece is stored before the others, and not in the same atomic batch.
     CutInTwoBatches,
-    /// A round leaves out its last page.
+    /// A write of the order log leaves out its last page.
     SyncLeavesTail,
-    /// Packs are written before the directory's identity has their level.
+    /// Packs are written before the file `identity` records level 11, so an older build could open the directory and overlook them.
     PackBeforeIdentity,
     /// A scrub keeps the hash of an erased text if it is the key of a pack.
     ScrubKeepsPackKey,
-    /// A log with only packed pages counts as one that needs no scrub.
+    /// An order log whose pages are all in packs is taken for empty, and so is recorded as needing no scrub.
     PacksLookEmpty,
     /// The catalog names a volume that is not synced.
     VolumeNotSynced,
-    /// The spans of a closed database include its missing ranges.
+    /// When a database of the order log is closed, the ranges of history that it is recorded to hold include its gaps.
     SealCrossesGap,
-    /// The filter of a volume lacks the older orders that it changes.
+    /// The Bloom filter of a volume omits the older orders that events in the volume change, so look-ups miss those changes.
     FilterOmitsOlder,
-    /// A reader keeps the layers of its first look-up.
+    /// A reader of the order log keeps using the layers of its first look-up, and misses history that has moved to new layers since.
     ReaderKeepsLayers,
     /// A layer that has lost pages is dropped before they are fetched again.
     ReadersSkipDamage,
-    /// Pages that the sealer cannot read are not recorded as missing.
+    /// Pages that cannot be read while history is sealed into a volume are not recorded as missing.
     DamageTakenForEmpty,
     /// A scrub counts as done while replaced files still exist.
     ScrubbedBeforeRemoval,
-    /// A scrub reseals only the first volume.
+    /// A scrub rewrites only the first volume, so erased texts stay in the later ones.
     ScrubSkipsLaterVolumes,
     /// The result of a read is returned although history was dropped while the read ran.
     BeginReadTooEarly,

@@ -1,13 +1,15 @@
 //! The calls that only Linux has, and what other systems do instead: they use the page cache, and run all threads at one priority.
 //!
-//! Syncs need no branch: on macOS `sync_all` and `sync_data` of `std` are `F_FULLFSYNC`, which also empties the drive's cache.
+//! Syncs need no code for each system: on macOS `sync_all` and `sync_data` of `std` are `F_FULLFSYNC`, which also empties the drive's
+//! cache.
 
 #[cfg(all(target_os = "linux", not(holdfast_portable)))]
 pub(crate) use linux::{end_direct, lower_priority, open_direct};
 #[cfg(not(all(target_os = "linux", not(holdfast_portable))))]
 pub(crate) use portable::{end_direct, lower_priority, open_direct};
 
-/// Whether the error means that the file system can't bypass its cache, or not with this memory or this position in the file.
+/// Whether the error means that direct I/O is refused: the file system can't bypass its cache, or the buffer or the file offset is not
+/// aligned as it requires.
 pub(crate) fn is_not_direct(error: &std::io::Error) -> bool {
     matches!(error.kind(), std::io::ErrorKind::InvalidInput | std::io::ErrorKind::Unsupported)
 }
@@ -42,9 +44,9 @@ mod linux {
     /// Lowers the priority of the calling thread, and of all threads that it starts from now on. If the system refuses, the thread runs as
     /// before.
     ///
-    /// This is for the threads of the order log, sled's own among them, and the one that makes segments. On few cores the writer of the
-    /// Raft log would otherwise wait up to 0.4 ms for its core while sled works. If no processor time is left, the order log's memory fills
-    /// up to its limit, and only then does applying wait for it.
+    /// This is for the threads of the order log, sled's own among them, and the thread that creates the Raft log's files. On few cores the
+    /// writer of the Raft log would otherwise wait up to 0.4 ms for its core while sled works. If the lowered threads get no processor
+    /// time, the order log buffers its writes in memory. Applying entries waits for the order log only once that buffer is full.
     pub(crate) fn lower_priority() {
         // On Linux, `None` means the calling thread and not its process.
         if let Err(error) = setpriority_process(None, BACKGROUND_NICE) {
@@ -64,7 +66,7 @@ pub(crate) mod portable {
         Ok((options.open(path)?, false))
     }
 
-    /// Does nothing: no file is direct.
+    /// Would switch a file from direct I/O to the page cache. Does nothing here, because only Linux uses direct I/O.
     #[allow(clippy::unnecessary_wraps, reason = "the signature of the other one")]
     pub(crate) fn end_direct(_: &File) -> io::Result<()> {
         Ok(())
@@ -82,7 +84,8 @@ mod tests {
         rustix::process::getpriority_process(None).unwrap()
     }
 
-    /// The priorities of a thread that calls `lower`, of one that it starts, and of the caller.
+    /// Returns three priorities: of a new thread that calls `lower`, of a thread that the new one then starts, and of the test's own
+    /// thread.
     fn priorities_after(lower: fn()) -> [i32; 3] {
         let lowered = std::thread::spawn(move || {
             lower();

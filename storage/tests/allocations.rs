@@ -1,4 +1,4 @@
-//! Counts the allocations of a purchase on its way from a committed entry to the order log, which every node takes.
+//! Counts the heap allocations of a purchase from its committed entry to the order log. Every node runs this code for every purchase.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 

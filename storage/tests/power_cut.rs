@@ -61,7 +61,8 @@ fn child_that_writes_until_the_power_is_cut() {
         append_and_wait(&log, vec![record(next, payload_bytes(next))]);
         writeln!(std::io::stderr(), "acknowledged {next}").unwrap();
         orders.append(LogIndex(next), stamp(next), &sold(next)).unwrap();
-        // Syncing another file would also sync the file system's journal, and hide the planted bug.
+        // In the run that omits the Raft log's syncs, sync nothing else either. Syncing another file would also sync the file system's
+        // journal, and hide the missing sync.
         if next.is_multiple_of(50) && !no_sync {
             orders.sync_through(LogIndex(next)).unwrap();
             let mut writer = snapshots.writer(next, 1, b"").unwrap();
@@ -82,7 +83,7 @@ fn child_that_makes_one_snapshot() {
     let dir = open(Path::new(&root));
     plant(&bug.to_string_lossy());
     let mut writer = dir.snapshots().unwrap().writer(SNAPSHOT, 1, b"").unwrap();
-    // Most of it is written past the page cache, and its end through it.
+    // With these lengths most of the snapshot is written with direct I/O, and its end through the page cache.
     for length in [SNAPSHOT_CHUNK_BYTES, SNAPSHOT_CHUNK_BYTES - 7, 50_000] {
         writer.chunk(&vec![7; length]).unwrap();
     }
@@ -93,7 +94,7 @@ fn child_that_makes_one_snapshot() {
     }
 }
 
-/// Index of that snapshot.
+/// The log index of the snapshot that `child_that_makes_one_snapshot` writes.
 const SNAPSHOT: u64 = 9;
 
 /// Plants a bug of this name in this process.
@@ -271,7 +272,7 @@ fn a_power_cut_loses_nothing_that_was_acknowledged() {
     }
 }
 
-/// Shows that the cut is real: without the sync, the same test loses records.
+/// Shows that the simulated power cut really loses unsynced data: if the Raft log omits its syncs, acknowledged records are lost.
 #[test]
 fn without_the_sync_a_power_cut_loses_acknowledged_records() {
     let Some(disk) = CutDisk::make_or_say_so() else { return };
@@ -282,7 +283,7 @@ fn without_the_sync_a_power_cut_loses_acknowledged_records() {
     assert!(found.as_ref().map_or(true, |last| *last < said.acknowledged), "acknowledged {}, found {found:?}", said.acknowledged);
 }
 
-/// Whether a snapshot that was reported just before the power cut is there afterwards.
+/// Whether a snapshot that was reported as finished just before a power cut exists afterwards. `bug` names a bug to plant, or is empty.
 fn snapshot_outlives_a_cut(disk: &CutDisk, bug: &str) -> bool {
     let mut child = start(disk, "child_that_makes_one_snapshot", Some((ONE_SNAPSHOT, bug)));
     cut_after(disk, &mut child, 1, |child| child.kill().unwrap());
@@ -311,7 +312,7 @@ fn every_planted_bug_of_snapshots_loses_a_reported_one() {
     }
 }
 
-/// sled's flush sometimes waits for ever for a write that failed.
+/// A process whose disk is gone must exit by itself, although sled's flush sometimes waits for ever for a write that failed.
 #[test]
 fn a_process_whose_disk_is_gone_ends_by_itself() {
     let Some(disk) = CutDisk::make_or_say_so() else { return };
@@ -320,7 +321,7 @@ fn a_process_whose_disk_is_gone_ends_by_itself() {
         let id = child.id();
         let (left, leaving) = channel::<()>();
         let patience = std::thread::spawn(move || {
-            // Either the child has reported, or the channel is closed because it has ended.
+            // Kill the child if it does not exit in time. The test closes the channel once the child has exited.
             if leaving.recv_timeout(LEFT_WITHIN).is_err_and(|error| error == std::sync::mpsc::RecvTimeoutError::Timeout) {
                 run("kill", &["-KILL", &id.to_string()]).unwrap();
             }

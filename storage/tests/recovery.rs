@@ -17,8 +17,8 @@ use holdfast_storage::OpenError;
 
 const CHILD_DIR: &str = "STORAGE_TEST_CHILD_DIR";
 
-/// Excludes the other tests. A child process inherits the locks of this one until it executes another program. So a test that starts one,
-/// or closes and reopens a directory, must be alone.
+/// Keeps the other tests of this file from running while the guard lives. A child process inherits this process's file locks until it
+/// executes another program. So a test that starts a child, or closes and reopens a data directory, must run alone.
 fn alone() -> MutexGuard<'static, ()> {
     static TURN: Mutex<()> = Mutex::new(());
     TURN.lock().unwrap_or_else(PoisonError::into_inner)
@@ -77,7 +77,7 @@ fn after_a_kill_every_acknowledged_record_and_synced_order_is_there() {
     for round in 1..=4 {
         let acknowledged = append_and_kill(root.path(), round * 60);
         let dir = started(root.path());
-        // The later rounds write packs.
+        // Raise the level in the second pass, so that the later kills hit an order log that writes packs.
         dir.raise_level(if round < 2 { Level::L0_FIRST_RELEASE } else { Level::NEWEST }).unwrap();
         let log = dir.log().unwrap();
         let last = log.bounds().last.unwrap().0;
@@ -98,7 +98,7 @@ fn after_a_kill_every_acknowledged_record_and_synced_order_is_there() {
     }
 }
 
-/// Cuts the last segment in steps. Everything in it was acknowledged, so a shortened log must not open.
+/// Shortens the Raft log's file step by step. All its records were acknowledged, so the log must refuse to open once one is cut off.
 #[test]
 fn a_torn_tail_of_acknowledged_records_refuses_to_open() {
     let _alone = alone();

@@ -1,5 +1,6 @@
-//! The order log over many rounds of orders that come, end and are forgotten by the state. History stays, so disk use grows, in late rounds
-//! no faster than in early ones. Once the caches are full, memory grows only by sled's table of pages, a small part of that.
+//! A soak test of the order log's use of disk and memory. Each *round* writes many orders that are accepted, end, and are forgotten by the
+//! state. History stays, so disk use grows, but it must grow no faster in late rounds than in early ones. Once the caches are full, memory
+//! may grow only by sled's table of pages, which is a small fraction of the growth on disk.
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used, clippy::cast_possible_truncation, reason = "a test may panic, and its numbers are small")]
 
@@ -12,28 +13,28 @@ use common::history::{accepted, at, changed, forgotten, order, stamp};
 use holdfast_inventory::{Event, Level, LogIndex, NodeId, Status};
 use holdfast_storage::{DataDir, OpenMode, OrderLog, Query};
 
-/// Requests a longer run.
+/// The environment variable that makes the test run for at least that many minutes.
 const MINUTES: &str = "HOLDFAST_SOAK_MINUTES";
 
-/// Fewest rounds.
+/// The test writes and measures at least this many rounds, each of `ENTRIES` log entries.
 const ROUNDS: u64 = 24;
 
-/// Rounds until the caches are full: the database is then about three times as large as they are.
+/// The number of rounds until sled's caches are full. The database is then about three times as large as the caches.
 const PLATEAU: u64 = 9;
 
 const ENTRIES: u64 = 250;
 const PER_ENTRY: u16 = 200;
 
-/// Allowed growth of memory after that, for what an allocator does not give back.
+/// How much memory may still grow once the caches are full, to allow for freed memory that the allocator does not give back.
 const MEMORY_ROOM_BYTES: u64 = 32 << 20;
 
-/// Further growth of memory may be one part in this many of the database's growth.
+/// Beyond `MEMORY_ROOM_BYTES`, memory may grow by the database's growth on disk divided by this number.
 const MEMORY_GROWTH: u64 = 8;
 
-/// Disk use of a late round, compared with the average up to the plateau.
+/// Late rounds may take at most this many times as much disk space, on average, as the first `PLATEAU` rounds.
 const DISK_GROWTH: f64 = 1.3;
 
-/// Disk use of an order, with its end and its marks.
+/// Most disk space for one order, including the event that ends it and its entries in the index by SKU.
 const DISK_BYTES_PER_ORDER: u64 = 400;
 
 /// Disk and memory after a round.
@@ -66,7 +67,8 @@ fn disk_grows_by_the_history_alone_and_memory_by_a_small_part_of_it() {
     }
 }
 
-/// Writes the entries of a round. Its orders end in the next round, in all possible ways, and then the state forgets some of their buyers.
+/// Writes the log entries of one round. The orders of each entry end in the next entry, in all possible ways, and the state then forgets
+/// one of their buyers.
 fn write(log: &OrderLog, round: u64) {
     let first = round * ENTRIES + 1;
     for index in first..first + ENTRIES {
@@ -101,7 +103,7 @@ fn read(log: &OrderLog, round: u64) {
 fn judge(sizes: &[Size]) -> Result<(), String> {
     let now = sizes[sizes.len() - 1];
     let per_order = now.disk / (sizes.len() as u64 * ENTRIES * u64::from(PER_ENTRY));
-    // Before that, the database's first files are larger than their content.
+    // Check the bytes per order only after `PLATEAU` rounds. Earlier, the database's files are larger than their content.
     if sizes.len() as u64 >= PLATEAU && per_order > DISK_BYTES_PER_ORDER {
         return Err(format!("{per_order} bytes of disk per order: {sizes:?}"));
     }
@@ -110,7 +112,8 @@ fn judge(sizes: &[Size]) -> Result<(), String> {
     if now.memory > plateau.memory + room {
         return Err(format!("memory grows with the database: {sizes:?}"));
     }
-    // The database grows by several segments at once, and then not for a round. So as many late rounds are compared as early ones.
+    // The database's file grows in jumps, and may not grow at all in one round. So compare averages only once there are as many late rounds
+    // as early ones.
     if (sizes.len() as u64) < 2 * PLATEAU {
         return Ok(());
     }

@@ -1,7 +1,7 @@
-//! Whatever was reported durable is there after a power cut at that very moment, on a disk that keeps nothing else.
+//! Tests that whatever a store reports as durable survives a power cut at that very moment, on a disk that keeps only synced data.
 //!
-//! With the feature `planted-bugs` the same is tested with one bug at a time planted in the stores. Each must be caught by the promise that
-//! it breaks. `power_cut.rs` tests this on a real file system.
+//! With the feature `planted-bugs` the same checks run with one bug at a time planted in the stores. Each bug must fail the check of the
+//! promise that it breaks. `power_cut.rs` tests power cuts on a real file system.
 #![allow(clippy::unwrap_used, clippy::cast_possible_truncation, reason = "a test may panic, and its numbers are small")]
 
 mod common;
@@ -18,7 +18,7 @@ use holdfast_inventory::{Level, LogIndex, NodeId};
 use holdfast_storage::{Completion, DataDir, DataSync, Disk, LogStore, OpenMode};
 use tempfile::TempDir;
 
-/// Segments so small that a few groups fill one.
+/// The size of the Raft log's files in these tests: so small that a few writes fill one.
 const SEGMENT_BYTES: u64 = 8 << 10;
 
 /// A data directory on a disk whose power can be cut, and the copies that the cuts left.
@@ -47,14 +47,14 @@ impl Rig {
         self.root.path().join(format!("cut-{}", self.cuts))
     }
 
-    /// Cuts the power. Gives the directory that is left.
+    /// Simulates a power cut, and opens a copy of the data directory as the cut would leave it.
     fn cut(&mut self) -> DataDir {
         let to = self.next_cut();
         self.disk.cut(self.data.path(), &to);
         DataDir::open(&to, OpenMode::Existing).unwrap()
     }
 
-    /// Cuts the power at the moment when `write` is reported durable. Gives the log that is left.
+    /// Simulates a power cut at the moment when `write` is reported durable, and opens a copy of the Raft log as the cut would leave it.
     fn log_cut_when_durable(&mut self, write: impl FnOnce(Completion)) -> LogStore {
         let (to, (sender, done)) = (self.next_cut(), channel());
         let (disk, from, copy) = (self.disk.clone(), self.data.path().to_owned(), to.clone());
@@ -71,7 +71,8 @@ fn log_of(data: &DataDir, syncer: Arc<dyn holdfast_storage::Syncer>) -> LogStore
     data.log_sized(syncer, SEGMENT_BYTES, SEGMENT_BYTES).unwrap()
 }
 
-/// Also records that replace truncated ones, and those that stay after a purge.
+/// Checks that Raft log records survive a power cut once they are reported durable. This includes records that replace truncated ones, and
+/// those that stay after a purge.
 fn records_that_are_durable_are_there() {
     let mut rig = Rig::new();
     let log = rig.log();
@@ -89,7 +90,8 @@ fn records_that_are_durable_are_there() {
     assert_eq!(left.read(16, u64::MAX, usize::MAX).unwrap().len(), 7);
 }
 
-/// Also a vote at the beginning of a new segment, which repeats what the log must remember.
+/// Checks that the newest vote survives a power cut once it is reported durable. This includes a vote that is the first write to a new log
+/// file, where it follows a copy of the previous vote.
 fn a_vote_that_is_durable_is_the_one_that_counts() {
     let mut rig = Rig::new();
     let log = rig.log();
@@ -100,7 +102,7 @@ fn a_vote_that_is_durable_is_the_one_that_counts() {
     }
 }
 
-/// History up to the order log's durable index: the Raft log may be purged up to there.
+/// Checks that history up to the order log's durable index survives a power cut. It must, because the Raft log may be purged up to there.
 fn orders_that_are_durable_are_there() {
     let mut rig = Rig::new();
     let orders = rig.data.orders().unwrap();

@@ -16,20 +16,21 @@ const CLEANING_KIND: u8 = 6;
 pub struct CleaningNote {
     /// Raft log and snapshots have no text that was erased up to this entry.
     pub log: LogIndex,
-    /// The index and timestamp of the first erasure after `log`.
+    /// The index and timestamp of the first erasure after the entry `log`. Its texts may still be in the Raft log and the snapshots.
     pub log_due: Option<(LogIndex, Stamp)>,
     /// The index and timestamp of the first erasure for which the order log had not been scrubbed when this note was written.
     pub orders_due: Option<(LogIndex, Stamp)>,
 }
 
 impl DataDir {
-    /// Reads the cleaning note. An unreadable note is treated as empty, which only costs one more cleaning.
+    /// Reads the file `cleaning`, which records how far erased texts have been removed from this node's files. An unreadable file is
+    /// treated as empty, which only makes the node repeat the removal once.
     pub fn cleaning(&self) -> CleaningNote {
         let body = self.cleaning_file().read_versioned().ok().flatten();
         body.and_then(|(_, body)| codec::decode(&body).ok()).unwrap_or_default()
     }
 
-    /// Replaces the note, synced before this returns.
+    /// Replaces the file `cleaning`, which records the progress in removing erased texts. The file is synced before this returns.
     pub fn set_cleaning(&self, note: &CleaningNote) -> Result<(), OpenError> {
         let file = self.cleaning_file();
         file.write_versioned(VERSION_WITH_LEVEL, &codec::encode(note)).map_err(OpenError::io(file.path()))

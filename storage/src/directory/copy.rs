@@ -10,8 +10,8 @@ use crate::{DataDir, OpenError, OpenMode};
 
 impl DataDir {
     /// Copies the directory of a stopped node from `from` to `to`, which must not exist yet, and opens the copy. The original does not
-    /// change, and no other process can open it meanwhile. Refuses a directory without a node's data. Takes as much room as the original,
-    /// unless the file system shares blocks. Blocks.
+    /// change, and no other process can open it meanwhile. Refuses a directory without a node's data. The copy takes as much disk space as
+    /// the original, unless the file system shares blocks between them. The call blocks until the copy is complete.
     pub fn copy(from: &Path, to: &Path) -> Result<DataDir, OpenError> {
         if !from.is_dir() {
             return Err(OpenError::Absent(from.to_owned()));

@@ -23,7 +23,7 @@ use crate::{Disk, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, OwnSt
 
 const IDENTITY_KIND: u8 = 1;
 const PEERS_KIND: u8 = 2;
-/// Sizes of the Raft log's files. They are small in a simulation, whose short logs must still fill several.
+/// Sizes of the Raft log's files. They are small in a simulation, so that even its short logs fill several files.
 const SEGMENTS: SegmentBytes = if cfg!(feature = "simulation") {
     SegmentBytes { first: 16 << 10, most: 64 << 10 }
 } else {
@@ -158,12 +158,12 @@ impl DataDir {
         self.open_log(SEGMENTS, &self.disk)
     }
 
-    /// Opens the Raft log with another syncer, which a test can make fail.
+    /// Opens the Raft log so that it syncs its files through `syncer`. A test passes a `syncer` that fails.
     pub fn log_with(&self, syncer: Arc<dyn Syncer>) -> Result<LogStore, OpenError> {
         self.log_sized(syncer, SEGMENTS.first, SEGMENTS.most)
     }
 
-    /// Opens the Raft log with segments of another size: `first` bytes for the first one, `most` for the largest.
+    /// Opens the Raft log with other file sizes: `first` bytes for its first file (segment), `most` for the largest.
     pub fn log_sized(&self, syncer: Arc<dyn Syncer>, first: u64, most: u64) -> Result<LogStore, OpenError> {
         self.open_log(SegmentBytes { first, most }, &Disk { syncer, ..self.disk.clone() })
     }
@@ -191,8 +191,9 @@ impl DataDir {
         self.snapshots_read(|_| Ok(())).map(|(snapshots, _)| snapshots)
     }
 
-    /// Opens the snapshots and passes the newest good one to `read`. If the snapshot turns out to be damaged, which `read` may also report
-    /// as [`io::ErrorKind::InvalidData`], the value is dropped and the one before is read. Any other error is returned.
+    /// Opens the snapshots and passes the newest good one to `read`. If that snapshot turns out to be damaged, the result of `read` is
+    /// dropped and the previous snapshot is read. `read` may report damage itself, as [`io::ErrorKind::InvalidData`]. Any other error is
+    /// returned.
     pub fn snapshots_read<T>(
         &self,
         read: impl FnMut(&mut SnapshotReader) -> io::Result<T>,
@@ -224,7 +225,8 @@ impl DataDir {
         }
     }
 
-    /// The identity is written before any part is created. So parts without an identity mean that it was lost.
+    /// Fails if `log/`, `orders/` or `snapshots/` exists without the file `identity`. That file is written first, so it must have been
+    /// lost.
     fn refuse_parts_without_identity(&self) -> Result<(), OpenError> {
         let identity = self.path.join("identity");
         if !files::exists(&identity) && PARTS.iter().any(|part| files::exists(&self.path.join(part))) {
@@ -243,7 +245,7 @@ impl DataDir {
         Ok(())
     }
 
-    /// Fails if a part is missing that every member has since its first start.
+    /// Fails if this is a member's directory and lacks `log/`, `orders/` or `snapshots/`. A node creates all three at its first start.
     pub(crate) fn refuse_missing_part(&self) -> Result<(), OpenError> {
         match PARTS.iter().map(|part| self.path.join(part)).find(|part| !files::exists(part)) {
             Some(part) if self.is_member()? => Err(OpenError::PartGone(part)),

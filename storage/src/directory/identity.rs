@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::OwnStarts;
 
-/// Id of a cluster: the hash of its first roster.
+/// Id of a cluster: the hash of its first roster, which is the list of its founders and their disks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClusterId(pub u128);
 

@@ -22,7 +22,7 @@ pub struct KnownMembers {
     pub at: LogIndex,
     /// The member records as of that entry.
     pub records: MemberRecords,
-    /// The peer addresses from Raft's membership, used for founders whose address has never changed.
+    /// The addresses at which nodes reach each other, as Raft's membership has them. Used for founders whose address has never changed.
     pub peers: BTreeMap<NodeId, String>,
     /// This node's addresses, as the other members know them.
     pub own: Addresses,

@@ -1,4 +1,4 @@
-//! The starts of this disk. They distinguish the disk from older copies of it.
+//! The list of the times that a node was started on this disk. The list distinguishes the disk from older copies of it.
 //!
 //! A peer remembers the latest start that it has seen. If that start is not listed here, this directory is a copy from before that start:
 //! the disk was used elsewhere since, and made promises there that this copy does not know. Counting starts would not be enough, because a
@@ -26,12 +26,13 @@ struct StartV1 {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnStarts(Vec<StartV1>);
 
-/// Whether this is the first start after a readmission.
+/// Whether `start` is the first start after a readmission, by which an operator makes the peers accept a disk that they had refused.
 pub fn is_readmission(start: Incarnation) -> bool {
     start.0 > 0 && start.0.is_multiple_of(READMISSION_LEAP)
 }
 
-/// The incarnation to store so that the next start counts as a readmission.
+/// The incarnation to store so that the next start gets a multiple of `READMISSION_LEAP`, which marks the disk as readmitted by an
+/// operator.
 fn before_readmission(last: Incarnation) -> Incarnation {
     Incarnation((last.0 + 1).next_multiple_of(READMISSION_LEAP) - 1)
 }
@@ -44,13 +45,13 @@ impl OwnStarts {
         self.0.drain(..forgotten);
     }
 
-    /// All starts except the latest. A single start is kept, because an empty list would claim every start as its own.
+    /// The list without its latest start. A list of only one start stays as it is, because `has` accepts every start if the list is empty.
     fn without_latest(&self) -> Self {
         Self(self.0.iter().copied().take(self.0.len().saturating_sub(1).max(1)).collect())
     }
 
-    /// Whether this disk had that start. Any start before the oldest kept one counts as its own: a peer that was away for that long must
-    /// not lock this node out.
+    /// Whether the start with this incarnation and nonce happened on this disk, and not on a copy. A start that is older than the whole
+    /// list is assumed to be this disk's, so that a peer that was away for that long does not lock this node out.
     pub fn has(&self, incarnation: Incarnation, nonce: u64) -> bool {
         self.0.first().is_none_or(|oldest| incarnation < oldest.incarnation) || self.0.contains(&StartV1 { incarnation, nonce })
     }
@@ -69,8 +70,9 @@ impl DataDir {
         Ok(starts)
     }
 
-    /// Removes the current start from the disk's list. Call it only if no peer has recorded this start. Without this, an older copy of a
-    /// disk that restarts and is refused again and again would push out of its list the starts that reveal it as a copy.
+    /// Removes the current start from the disk's list of starts. Call it only if no peer has recorded this start. The list has a limited
+    /// length. Without this call, an older copy of a disk that is restarted and refused again and again would fill the list with new
+    /// starts, and lose the old ones that reveal it as a copy.
     pub fn forget_start(&self, identity: &Identity) -> Result<(), OpenError> {
         self.write_starts(&identity.starts.without_latest())
     }

@@ -59,7 +59,7 @@ pub struct Peers {
     /// This lock is never held during a write, so that readers do not wait for the disk. That matters because two followers often connect
     /// for the first time during an election, when disks are slow.
     known: Mutex<Known>,
-    /// Held while a start is checked and made durable, so that two hellos of one member are checked one after the other.
+    /// Held while a peer's start is checked and made durable, so that two handshakes of one member are checked one after the other.
     recording: Mutex<()>,
 }
 
@@ -108,13 +108,14 @@ impl Peers {
         self.lock().starts.get(&node).copied()
     }
 
-    /// Checks a start as [`admit`](Self::admit) does, but records nothing. Returns whether it is recorded already.
+    /// Checks a peer's start as [`admit`](Self::admit) does, but records nothing. Returns whether this start is recorded already.
     pub fn check(&self, node: NodeId, start: PeerStart) -> Result<bool, AdmitError> {
         self.lock().validate_start(node, start)
     }
 
-    /// Checks the start that a peer names in its hello. `Ok` means that the peer may talk, and that no earlier start of that member is
-    /// admitted from now on, not even after a power cut here: a new start is synced before this returns.
+    /// Checks the start of its process that a peer reports in its handshake. `Ok` means that the peer may connect, and that every earlier
+    /// start of that member is refused from now on. This holds even after a power cut of this node, because a new start is synced before
+    /// this returns.
     ///
     /// Blocks for that sync. Returns at once when a peer only reconnects.
     pub fn admit(&self, node: NodeId, disk: DiskId, incarnation: Incarnation, nonce: u64) -> Result<(), AdmitError> {
@@ -125,7 +126,7 @@ impl Peers {
         let _recording = self.recording.lock().unwrap_or_else(PoisonError::into_inner);
         let mut starts = {
             let known = self.lock();
-            // Another hello of that member may have been admitted meanwhile.
+            // Check again: another handshake of that member may have been admitted while this thread waited for the lock.
             if known.validate_start(node, now)? {
                 return Ok(());
             }
@@ -144,7 +145,7 @@ impl Peers {
 }
 
 impl Known {
-    /// Whether `disk` is, or may be, the disk of `node`. Always false until this node has a roster.
+    /// Whether `disk` is, or may be, the disk of `node`. Always false until this node knows the founders of its cluster (the roster).
     fn is_disk_of(&self, node: NodeId, disk: DiskId) -> bool {
         match self.members.get(&node) {
             Some(known) => *known == disk,
@@ -236,7 +237,8 @@ mod tests {
         assert!(matches!(peers.admit(NODE, DISK, Incarnation(1), 1), Err(AdmitError::Removed { .. })));
     }
 
-    /// The file is written through a pipe that nobody reads yet. Opening it blocks, as on a disk that hangs.
+    /// Readers of the peers' starts must not wait for the disk. To simulate a disk that hangs, the test replaces the temporary file with a
+    /// named pipe, whose opening blocks until somebody reads it.
     #[cfg(target_os = "linux")]
     #[test]
     fn reading_a_latest_start_does_not_wait_for_another_to_be_recorded() {
@@ -263,7 +265,7 @@ mod tests {
         assert_eq!(starts, None, "a start that is not durable is not known");
 
         let read = std::fs::File::open(pipe).unwrap();
-        // A pipe can't be synced.
+        // Recording the start fails, because a pipe can't be synced.
         assert!(!recording.join().unwrap());
         drop(read);
         assert_eq!(peers.latest_start(NODE), None);

@@ -1,6 +1,7 @@
 //! Which cluster this one replaces, and which one has replaced it.
 //!
-//! The file exists only after a restore that named a cluster, in the new one and in the old one. Older builds do not read it.
+//! The file `succession` exists only after a restore that named the cluster to replace. The nodes of both the new and the old cluster can
+//! have it. Older builds do not read it.
 
 use holdfast_inventory::codec;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,8 @@
 //! Points at which a test may crash a node: between a write and its sync, before a rename, after an apply.
 //!
-//! Without the feature `abort-points` a point does nothing. With it, a test names a file to the node, and writes into it a point's name and
-//! how often the node may still pass it. The process then ends at that point by `abort`, which flushes and unwinds nothing.
+//! Without the feature `abort-points` a point does nothing. With the feature, a test gives the node the path of a control file. To *arm* a
+//! point, the test writes into that file the point's name and how often the node may still pass it. The process then ends at that point by
+//! `abort`, which flushes and unwinds nothing.
 
 macro_rules! points {
     ($($point:ident => $name:literal,)+) => {
@@ -56,11 +57,11 @@ mod switch {
 
     use super::Point;
 
-    /// Interval at which the file is read.
+    /// Interval at which the node reads the file in which a test names the crash point.
     const READ_EVERY: Duration = Duration::from_millis(10);
 
     static IS_ARMED: AtomicBool = AtomicBool::new(false);
-    /// The armed point, and how often it may still be passed.
+    /// The name of the crash point that a test has selected (armed), and how often the node may still pass it before it crashes there.
     static ARMED: Mutex<Option<(String, u64)>> = Mutex::new(None);
 
     /// Starts a thread that polls `file` and arms the crash point named in it. The file holds `<point> <times>`, or nothing.
@@ -81,7 +82,7 @@ mod switch {
         Ok(())
     }
 
-    /// Ends the process if this point is armed and has been passed often enough.
+    /// Aborts the process if a test has selected this crash point, and the node has already passed it as often as the test allows.
     pub fn point(point: Point) {
         if !IS_ARMED.load(Ordering::Acquire) {
             return;

@@ -1,4 +1,4 @@
-//! The signal that wakes the thread that writes a store; in a simulation, the task.
+//! The condition variable that wakes a store's writer thread. In a simulation the writer is a task, and a replacement wakes that task.
 
 #[cfg(not(feature = "simulation"))]
 pub(crate) type Bell = std::sync::Condvar;

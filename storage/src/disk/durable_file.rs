@@ -14,7 +14,7 @@ use crate::OpenError;
 use crate::limits::DURABLE_FILE_BYTES;
 
 const MAGIC: [u8; 2] = *b"HF";
-/// Version of a directory that 0.1.0 can open.
+/// The format version of a data directory that release 0.1.0 can open.
 pub(crate) const VERSION: u8 = 4;
 /// Version of the file `identity` once the cluster has raised its [`Level`](holdfast_inventory::Level): this version makes release 0.1.0
 /// refuse the directory.
@@ -37,13 +37,14 @@ impl DurableFile {
         &self.path
     }
 
-    /// The body; none if the file does not exist.
+    /// Reads and checks the file, and returns its content without the header. Returns none if the file does not exist.
     pub(crate) fn read(&self) -> Result<Option<Vec<u8>>, OpenError> {
         let versioned = self.read_versioned()?;
         versioned.map(|(version, body)| if version == VERSION { Ok(body) } else { Err(self.unread(version)) }).transpose()
     }
 
-    /// The version and the body; none if the file does not exist.
+    /// Reads and checks the file, and returns its format version and its content without the header. Returns none if the file does not
+    /// exist.
     pub(crate) fn read_versioned(&self) -> Result<Option<(u8, Vec<u8>)>, OpenError> {
         let bytes = match files::read(&self.path) {
             Ok(bytes) => bytes,
@@ -58,7 +59,7 @@ impl DurableFile {
         self.write_versioned(VERSION, body)
     }
 
-    /// Like [`write`](Self::write), in another version.
+    /// Like [`write`](Self::write), but puts the given format version into the file's header.
     pub(crate) fn write_versioned(&self, version: u8, body: &[u8]) -> io::Result<()> {
         let bytes = self.seal(version, body)?;
         let next = self.path.with_extension("tmp");
@@ -86,7 +87,7 @@ impl DurableFile {
         OpenError::Version { path: self.path.clone(), version }
     }
 
-    /// The version and the body in bytes that [`seal`](Self::seal) made.
+    /// Checks the header and checksum of a file's bytes, as [`seal`](Self::seal) made them. Returns the format version and the body.
     pub(crate) fn check(&self, bytes: &[u8]) -> Result<(u8, Vec<u8>), OpenError> {
         let damaged = |reason: &str| OpenError::Damaged { path: self.path.clone(), reason: reason.to_owned() };
         let Some((header, body)) = bytes.split_first_chunk::<HEADER_BYTES>() else {
@@ -133,7 +134,7 @@ mod tests {
         file.write(b"one").unwrap();
         file.write(b"second").unwrap();
         assert_eq!(file.read().unwrap().unwrap(), b"second");
-        // A power cut during a write leaves a torn file under the other name.
+        // A power cut during a write leaves an incomplete temporary file. It must not affect what is read.
         std::fs::write(dir.path().join("small.tmp"), b"HF").unwrap();
         assert_eq!(file.read().unwrap().unwrap(), b"second");
     }

@@ -1,6 +1,6 @@
 //! The file system that the stores use: the operating system's, or in a simulation disks in memory.
 //!
-//! Both implement the Unix traits of `std`.
+//! The real and the simulated types both implement the traits of `std::os::unix::fs`, so the same code works with either.
 
 use std::io;
 use std::path::Path;
@@ -63,13 +63,13 @@ pub(crate) fn create_direct(path: &Path) -> io::Result<(File, bool)> {
     Ok((OpenOptions::new().create(true).write(true).truncate(true).open(path)?, false))
 }
 
-/// As [`create_direct`].
+/// Opens a file for reading. The returned flag for direct I/O is always false, because a simulated disk has no cache to bypass.
 #[cfg(feature = "simulation")]
 pub(crate) fn open_direct(path: &Path) -> io::Result<(File, bool)> {
     Ok((File::open(path)?, false))
 }
 
-/// Does nothing: no file was direct.
+/// Would switch a file from direct I/O to the page cache. Does nothing here, because a simulated file never uses direct I/O.
 #[cfg(feature = "simulation")]
 pub(crate) fn end_direct(_: &File) -> io::Result<()> {
     Ok(())

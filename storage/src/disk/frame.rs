@@ -1,4 +1,4 @@
-//! The frame of each value in the order log: a version, and a checksum over key and body.
+//! The *frame* is the header of each value in the order log: a version, and a checksum over the value's database key and its body.
 //!
 //! The checksum includes the key, so that a value found under a wrong key counts as damaged.
 
@@ -9,10 +9,10 @@ use crate::limits::MAX_FRAMED_BYTES;
 /// Version of everything that [`seal`] writes.
 pub(crate) const FRAME_VERSION: u8 = 1;
 
-/// Bytes before the body.
+/// Length of the frame, the header before a value's body: one byte of version and four of checksum.
 pub(crate) const FRAME_BYTES: usize = 5;
 
-/// The value to store under `key`: a frame, and `parts` one after the other.
+/// Builds the value to store under `key`: a frame (version and checksum), followed by `parts` one after the other.
 pub(crate) fn seal(key: &[u8], parts: &[&[u8]]) -> Vec<u8> {
     let mut value = Vec::with_capacity(FRAME_BYTES + parts.iter().map(|part| part.len()).sum::<usize>());
     value.extend_from_slice(&[0; FRAME_BYTES]);
@@ -23,14 +23,14 @@ pub(crate) fn seal(key: &[u8], parts: &[&[u8]]) -> Vec<u8> {
     value
 }
 
-/// Fills in the frame, for which the first [`FRAME_BYTES`] of the value were reserved.
+/// Writes the version and the checksum into the first [`FRAME_BYTES`] of `value`, which the caller has reserved for them.
 pub(crate) fn close(key: &[u8], value: &mut [u8]) {
     let (frame, body) = value.split_at_mut(FRAME_BYTES);
     frame[0] = FRAME_VERSION;
     frame[1..].copy_from_slice(&checksum(key, body).to_le_bytes());
 }
 
-/// Verifies the frame of a value that was read under `key`, and returns the body.
+/// Verifies the version and the checksum of a value that was read under `key`, and returns the bytes after them.
 pub(crate) fn unseal<'a>(key: &[u8], value: &'a [u8]) -> io::Result<&'a [u8]> {
     let Some((header, body)) = value.split_first_chunk::<FRAME_BYTES>() else {
         return Err(damaged("a value is shorter than its frame"));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-/// Called with the reason when a store is poisoned.
+/// A callback that gets the reason when a store fails permanently (is poisoned).
 pub(crate) type Alarm = Box<dyn FnOnce(&str) + Send>;
 
 /// The failure of a store, and the alarms to call for it.
@@ -17,7 +17,7 @@ pub(crate) struct Poison {
 }
 
 impl Poison {
-    /// For a working store at `path`.
+    /// Creates the failure record of the store at `path`, with no failure yet.
     pub(crate) fn new(path: &Path) -> Self {
         Self { path: path.to_owned(), reason: OnceLock::new(), alarms: Mutex::default() }
     }
@@ -54,7 +54,7 @@ impl Poison {
         self.reason().map_or(Ok(()), |reason| Err(io::Error::other(reason.to_owned())))
     }
 
-    /// Calls `alarm` when the store fails, or at once if it has.
+    /// Calls `alarm` when the store fails, or at once if it has already failed.
     pub(crate) fn on_raise(&self, alarm: Alarm) {
         let mut alarms = self.alarms.lock().unwrap_or_else(PoisonError::into_inner);
         match self.reason() {

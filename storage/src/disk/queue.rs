@@ -1,4 +1,5 @@
-//! A bounded queue from many threads to one writer, which takes all it can at once: items that arrive during a sync form the next group.
+//! A bounded queue from many threads to one writer. The writer takes many items at once, so the items that arrive during one sync of the
+//! disk are written together with the next.
 
 use std::collections::VecDeque;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -16,8 +17,8 @@ pub(crate) enum Drained<T> {
     Closed,
 }
 
-/// A queue that is bounded by total weight and by count, provided that callers wait for room before they push. One item may exceed the
-/// bound.
+/// A queue that is bounded by the number of its items and by their total weight (for the Raft log, their bytes). The bounds hold only if
+/// callers wait for room before they push. One item may exceed the bound.
 pub(crate) struct BoundedQueue<T> {
     inner: Mutex<Inner<T>>,
     /// Signalled when an item arrives, or when the queue is closed.
@@ -68,7 +69,8 @@ impl<T> BoundedQueue<T> {
         Ok(())
     }
 
-    /// Takes items up to `max_weight`, but at least one. Waits for the first if `wait`. A closed queue still gives out its last items.
+    /// Removes and returns items up to a total weight of `max_weight`, but at least one. If the queue is empty and `wait` is set, blocks
+    /// until an item arrives. A closed queue still returns its remaining items.
     pub(crate) fn drain(&self, max_weight: usize, wait: bool) -> Drained<T> {
         let mut inner = self.lock();
         while inner.items.is_empty() {

@@ -13,7 +13,7 @@ pub trait Syncer: Send + Sync + 'static {
     fn sync(&self, file: &File) -> io::Result<()>;
 }
 
-/// `fdatasync`, which a node uses.
+/// The `Syncer` of a real node: it calls `fdatasync`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct DataSync;
 
@@ -28,7 +28,7 @@ impl Syncer for DataSync {
 pub struct Disk {
     /// Makes writes durable.
     pub syncer: Arc<dyn Syncer>,
-    /// A write or sync that takes longer than this poisons its store.
+    /// A write or sync that takes longer than this counts as failed, and its store refuses all further calls (it is poisoned).
     pub stall_limit: Duration,
 }
 

@@ -1,9 +1,10 @@
-//! Poisons a store whose disk hangs, or whose database lost its own write error.
+//! Marks a store as failed (poisons it) if its disk hangs, or if its database had a write error that it did not report to the writer.
 //!
-//! A write or sync that hangs reports nothing: its thread stops, and so does every thread that waits for that thread. So a second thread
-//! checks the first one a fixed number of times within the limit. It poisons the store if it finds the same write running at each check.
-//! It counts checks and not time, so that a pause of the whole process does not count against the disk. A watched write may consist of
-//! many batches, and on busy cores the whole write can take arbitrarily long. So each batch that returns counts as progress.
+//! A write or sync that hangs reports nothing: its thread stops, and so does every thread that waits for that thread. So a second thread,
+//! the watchdog, checks the writer a fixed number of times within the time limit for a write. It poisons the store if it finds the same
+//! write running at each check. It counts checks and not time, so that a pause of the whole process does not count against the disk. A
+//! watched write may consist of many batches, and on busy cores the whole write can take arbitrarily long. So each batch that returns
+//! counts as progress.
 //!
 //! A database can also hang by itself. So before the watchdog blames the disk, it syncs a small file of its own.
 
@@ -27,7 +28,7 @@ pub const DATABASE_HANGS: &str = "the database hangs, although its disk works";
 pub(crate) struct Progress {
     /// The number of batches completed so far. An increase shows that a long write is still making progress.
     pub(crate) batches: u64,
-    /// How much longer than the limit a write may take on a sound disk.
+    /// Extra time that a write may take on a healthy disk, in addition to the watchdog's time limit.
     pub(crate) grace: Duration,
 }
 
@@ -47,7 +48,8 @@ pub(crate) struct Watchdog {
 pub(crate) struct Watched<'a>(&'a AtomicU64);
 
 impl Watchdog {
-    /// Poisons the store once a write has taken `limit`, or when `progress` fails.
+    /// Starts the watchdog's thread. It marks the store as failed once a write has made no progress for `limit`, or when `progress` returns
+    /// an error.
     pub(crate) fn start(
         limit: Duration,
         poison: &Arc<Poison>,
@@ -56,7 +58,7 @@ impl Watchdog {
     ) -> io::Result<Self> {
         let writes = Arc::new(AtomicU64::new(0));
         if cfg!(feature = "simulation") {
-            // Simulated disks never hang, and checks are counted in real time.
+            // A simulation needs no watchdog thread: its disks never hang, and the thread would run in real time instead of simulated time.
             return Ok(Self { writes });
         }
         let (watched, poison) = (Arc::downgrade(&writes), Arc::clone(poison));
@@ -132,7 +134,7 @@ mod tests {
     use super::*;
 
     const LIMIT: Duration = Duration::from_millis(300);
-    /// Far longer than the limit: whatever must happen has happened by then.
+    /// How long a test waits for something that must happen. It is far longer than the watchdog's `LIMIT`.
     const PATIENCE: Duration = Duration::from_secs(20);
 
     fn watched(limit: Duration, batches: impl Fn() -> io::Result<u64> + Send + 'static) -> (Watchdog, Receiver<String>) {

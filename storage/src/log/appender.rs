@@ -1,7 +1,8 @@
-//! Appends groups to the current segment, each with one write and one sync, and opens the next segment when one is full.
+//! Appends groups of records to the Raft log's current file (segment), each group with one write and one sync. Opens the next segment when
+//! one is full.
 //!
-//! The next segment is made while the current one fills up. Its first group begins with all that the log must remember besides its entries,
-//! so that older segments can be removed once their entries are purged. A group larger than a segment makes its segment longer.
+//! The next segment is made while the current one fills up. Its first group repeats the vote, the committed mark and the purge marker, so
+//! that older segments can be removed once their entries are purged. A group larger than a segment makes its segment longer.
 
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -26,7 +27,7 @@ pub(crate) struct Appender<'a> {
     supply: Supply,
     seen: LogSeen,
     current: Option<Current>,
-    /// Number of the last group.
+    /// The sequence number of the last group of records that was written.
     sequence: u64,
     is_made: bool,
 }
@@ -59,10 +60,10 @@ impl<'a> Appender<'a> {
         Ok(Self { core, supply, seen, current, sequence: position.sequence, is_made: position.is_made })
     }
 
-    /// Writes a group, syncs it, and applies its changes to the image.
+    /// Writes a group of records, syncs it, and applies its changes to the `LogImage`, the in-memory index of the log on disk.
     ///
-    /// Order: write, sync, note the sync in the file `seen`, update the image. Only then are completions called, so they report durable
-    /// bytes.
+    /// Order: write, sync, note the sync in the file `seen`, update the index. The completion callbacks are called only afterwards, so they
+    /// report durable bytes.
     pub(crate) fn append(&mut self, group: Group) -> io::Result<()> {
         let (segment, offset, group) = self.place(group)?;
         let sequence = self.sequence + 1;
@@ -96,9 +97,9 @@ impl<'a> Appender<'a> {
         self.supply.ask(number + 1, self.core.segment_bytes.first)
     }
 
-    /// Leaves the current segment, and writes the beginning of the next.
+    /// Continues the log in a new segment, even if the current one has room, and writes the new segment's opening records.
     pub(crate) fn begin_segment(&mut self) -> io::Result<()> {
-        // Only the last segment of a log may be without a group.
+        // Recovery accepts an empty segment only at the end of the log, so write a group into this one before leaving it.
         if self.current.as_ref().is_none_or(Current::is_fresh) {
             self.append(Group::default())?;
         }
@@ -112,8 +113,8 @@ impl<'a> Appender<'a> {
         self.supply.reuse(done)
     }
 
-    /// Reserves room for a group, and returns its segment and offset. The first group of a segment gets the segment's opening records
-    /// prepended.
+    /// Reserves room for a group of records, and returns its segment and offset. If it is the first group of a segment, the records that
+    /// open a segment (see `LogImage::beginning`) are put before its own.
     fn place(&mut self, group: Group) -> io::Result<(Arc<Segment>, u64, Group)> {
         let mut current = match self.current.take() {
             Some(current) => current,
@@ -152,7 +153,7 @@ impl<'a> Appender<'a> {
         Current::open(segment, HEADER)
     }
 
-    /// Records that a log was created, so that a later start never mistakes a lost log for a new one. Must precede the first group.
+    /// Writes the file `log.made`, so that a later start never mistakes a lost log for a new one. Must precede the first write of records.
     fn mark_made(&mut self) -> io::Result<()> {
         if !self.is_made {
             created_file(&self.core.dir).write(&[])?;
@@ -172,7 +173,7 @@ impl<'a> Appender<'a> {
     }
 }
 
-/// Positions within a segment are below 4 GiB: a segment has at most its full size, or the length of one group.
+/// Converts an offset in a segment. Offsets are below 4 GiB, because a segment exceeds its size limit only to hold one larger write.
 fn position_u32(position: u64) -> io::Result<u32> {
     u32::try_from(position).map_err(io::Error::other)
 }

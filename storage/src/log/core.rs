@@ -20,7 +20,8 @@ use crate::limits::{LOG_QUEUE_BYTES, LOG_QUEUE_JOBS};
 
 /// One job for the writer.
 pub(crate) enum Job {
-    /// `committed` is set if the committed mark is new. Every entry up to it is in this job or an earlier one.
+    /// Appends entries. `committed` is the mark of the last committed entry, and is set only if that mark has changed. Every entry up to
+    /// the mark is in this job or an earlier one.
     Append {
         records: Vec<LogRecord>,
         generation: u64,
@@ -69,12 +70,12 @@ impl LogCore {
         Self { dir, segment_bytes, syncer, queue, poison, watchdog, tail, image, _lock: lock }
     }
 
-    /// The log as readers see it.
+    /// Locks the log as readers see it: its bounds and its recent records, including those that are not written yet.
     pub(crate) fn tail(&self) -> MutexGuard<'_, LogTail> {
         self.tail.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The log on disk.
+    /// Locks the in-memory index of what the log's files hold.
     pub(crate) fn image(&self) -> MutexGuard<'_, LogImage> {
         self.image.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -93,6 +94,6 @@ pub(crate) struct LogFiles {
 pub(crate) struct Resume {
     pub(crate) position: Position,
     pub(crate) seen: LogSeen,
-    /// A segment that was made ahead and is still empty.
+    /// The next log file, if an earlier process created it in advance and it is still empty.
     pub(crate) ready: Option<Segment>,
 }

@@ -20,7 +20,7 @@ use crate::{Disk, LogBounds, LogRecord, LogStore, OpenError, Syncer};
 const SECTOR: usize = 512;
 const SIZES: SegmentBytes = SegmentBytes { first: 4_096, most: 4_096 };
 
-/// These tests need only the page cache.
+/// Skips every sync. These tests simulate damage by editing the files, so nothing has to reach the disk.
 struct NoSync;
 
 impl Syncer for NoSync {
@@ -71,7 +71,7 @@ fn vote(log: &LogStore, vote: &'static [u8]) {
     done.recv().unwrap().unwrap();
 }
 
-/// A log whose files have all been segments before, with entries 80..=90 left, a vote and both marks.
+/// A log whose files are all reused, so they hold old bytes. It has the entries 80..=90, a vote, a committed mark and a purge marker.
 fn worn() -> tempfile::TempDir {
     let root = tempfile::tempdir().unwrap();
     std::fs::create_dir(root.path().join("log")).unwrap();
@@ -80,7 +80,7 @@ fn worn() -> tempfile::TempDir {
         append(&log, vec![record(index, 300)]);
         if index % 20 == 19 {
             log.purge(index, Bytes::from_static(b"marker")).unwrap();
-            // A group of its own: it is written before the next append.
+            // Closing the log writes the purge on its own, before the next append.
             drop(log);
             log = open(root.path());
         }
@@ -114,7 +114,7 @@ fn restore(root: &Path, state: &Files) {
     }
 }
 
-/// Segments in ascending order with the end of their groups; 512 if there are none.
+/// The log's files in ascending order, each with the offset at which its records end: 512, the header's size, if it has none.
 fn segments(root: &Path) -> Vec<(PathBuf, usize)> {
     let numbers: std::collections::BTreeSet<u32> = files(root).keys().filter_map(|path| number_of(path)).collect();
     let end_of = |number| {
@@ -138,12 +138,12 @@ fn a_worn_log_is_what_these_tests_are_about() {
     assert_eq!((found.vote, found.committed), (Some(Bytes::from_static(b"vote")), Some(Bytes::from_static(b"committed"))));
 }
 
-/// A log to which a group of five sectors was added that was never acknowledged.
+/// A log whose last write (a group of records, five sectors long) was never acknowledged, so recovery may drop it.
 struct Unacknowledged {
     root: tempfile::TempDir,
     before: Files,
     after: Files,
-    /// The segment with the group, and the group's begin and end without padding.
+    /// The file that holds the unacknowledged write. `start` and `end` are the offsets of that write, without its padding.
     path: PathBuf,
     start: usize,
     end: usize,
@@ -165,7 +165,8 @@ impl Unacknowledged {
         Self { root, before, after, path, start, end, expected, whole }
     }
 
-    /// Checks what a start finds if the segment has these bytes.
+    /// Puts `bytes` into the last segment, and checks that recovery finds the unacknowledged write if it is complete, and drops it
+    /// otherwise.
     fn check(&self, bytes: &[u8], state: &str) {
         std::fs::write(&self.path, bytes).unwrap();
         let is_whole = bytes[..self.end] == self.after[&self.path][..self.end];
@@ -201,7 +202,7 @@ fn sectors_of_a_torn_tail_in_any_order_never_come_back() {
             torn[range.clone()].copy_from_slice(&log.after[&log.path][range]);
         }
         log.check(&torn, &format!("sectors {written:05b}"));
-        // Shorter groups are written over it.
+        // Shorter appends overwrite the torn write. Its remaining sectors must never be read as records.
         let mut records = log.expected.records.clone();
         for index in 91..94 {
             append(&open(root), vec![record(index, 10)]);
@@ -236,7 +237,8 @@ fn a_flipped_bit_anywhere_is_damage_or_changes_nothing() {
     }
 }
 
-/// After a power cut the file `seen` may be gone. Then only the very last group can be taken for a torn one.
+/// The file `seen` names the last synced write, and a power cut may lose it. Recovery must then still detect damage in every write but the
+/// last, which alone may be mistaken for a torn one.
 #[test]
 fn a_flipped_bit_before_the_last_group_is_damage_also_without_the_note() {
     let root = worn();
@@ -286,7 +288,8 @@ fn a_segment_in_the_place_of_another_is_damage() {
     assert!(is_damage(&found(root.path())));
 }
 
-/// Adds files to a state, checks what a start finds, then appends until two more segments were opened.
+/// Restores the files of `state`, adds those of `beside`, and checks that recovery finds `expected`. Then checks that the log still works,
+/// by appending until two more segments were opened.
 fn check_and_go_on(root: &Path, state: &Files, expected: &Found, beside: &[(PathBuf, Vec<u8>)]) {
     restore(root, state);
     for (path, bytes) in beside {
@@ -295,7 +298,8 @@ fn check_and_go_on(root: &Path, state: &Files, expected: &Found, beside: &[(Path
     let names: Vec<_> = beside.iter().map(|(path, _)| path.display()).collect();
     assert!(found(root).unwrap() == *expected, "beside {names:?}");
     let mut records = expected.records.clone();
-    // First a record that may fit where the last did not, each after a start of its own; then more than a segment.
+    // The log is reopened for each list of sizes: twice for a tiny record, which may fit in the current segment although the last record
+    // did not, and then for more records than a segment holds.
     for sizes in [&[1][..], &[1], &[600; 16]] {
         let log = open(root);
         for size in sizes {
@@ -325,7 +329,7 @@ fn a_crash_between_any_two_steps_of_making_a_segment_costs_nothing() {
         for length in [0, 1, SECTOR, 4_096] {
             check_and_go_on(root.path(), &state, &expected, &[(log.join("next.unfinished"), vec![0; length])]);
         }
-        // A spare file that has its new header and not its name, or neither.
+        // A crash during the reuse of a spare file: it is not renamed yet, and has either its new header or still its old one.
         for spare in ready.iter().chain([&used]) {
             check_and_go_on(root.path(), &state, &expected, &[(log.join("0000000001.spare"), spare.clone())]);
         }

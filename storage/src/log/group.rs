@@ -7,9 +7,9 @@
 //! An incomplete (torn) group is ignored, because it was never acknowledged. Each group is synced before the next is written. So the
 //! *header* of a later group, which is within one sector, proves that every earlier group was synced.
 //!
-//! Groups begin at sectors of 512 bytes and not at blocks of 4 KiB, which would make a lone order eight times as long on disk. The page
-//! cache writes whole blocks anyway: sectors with acknowledged bytes are written again, but never with other bytes. If a device destroys a
-//! sector while it writes the same bytes to it again, this disk alone can't recover.
+//! Groups are aligned to sectors of 512 bytes. Alignment to blocks of 4 KiB would make a group with a single order eight times as long on
+//! disk. The page cache writes whole blocks anyway, so sectors with acknowledged bytes are written again, but always with the same bytes.
+//! If a device destroys a sector during such a rewrite, the log can't be recovered from this disk alone.
 
 use std::io;
 
@@ -19,7 +19,7 @@ use super::record::LogRecord;
 use crate::disk::frame::damaged;
 use crate::limits::{LOG_SECTOR_BYTES, MAX_RECORD_BYTES};
 
-/// Bytes before a group's records.
+/// Length of the header of a group, the records that the Raft log writes and syncs at once.
 pub(crate) const GROUP_HEADER_BYTES: usize = 20;
 const RECORD_HEADER_BYTES: usize = 8;
 /// Bytes before an entry's head: the record's kind, the entry's index, and the length of the head.
@@ -32,25 +32,25 @@ const PURGE: u8 = 4;
 const VOTE: u8 = 5;
 const COMMITTED: u8 = 6;
 
-/// A change that a record makes.
+/// The change to the Raft log that one stored record makes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Edit {
-    /// The first record of a segment, with the index of the next entry. The vote, the committed mark and the purge marker follow it, so
-    /// that older segments can be removed.
+    /// The first record of each log file (segment), with the index of the next entry. Copies of the vote, the committed mark and the purge
+    /// marker follow it, so that older segments can be removed.
     Begin { next: Option<u64> },
-    /// A log entry at `offset` of its group, `bytes` long with its header.
+    /// A log entry. Its record begins `offset` bytes into its group, and is `bytes` long including the record's header.
     Entry { index: u64, offset: u32, bytes: u32 },
-    /// Removes every entry from `next` on; if none, all that are not purged.
+    /// Removes every entry from the index `next` on. If `next` is none, removes all entries that are not purged.
     Truncate { next: Option<u64> },
     /// Removes the entries up to and including `upto`.
     Purge { upto: u64, marker: Bytes },
     /// Replaces the vote.
     Vote(Bytes),
-    /// Replaces the committed mark.
+    /// Replaces the committed mark: the caller's opaque note of the last committed entry.
     Committed(Bytes),
 }
 
-/// A group that is being gathered.
+/// A group that is being built in memory: records that will be written and synced together.
 pub(crate) struct Group {
     bytes: Vec<u8>,
     edits: Vec<Edit>,
@@ -131,7 +131,7 @@ impl Group {
     }
 }
 
-/// The header of a group, which may be torn.
+/// The intact header of a group of records. The records after it may still be incomplete (torn) after a crash.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct GroupHeader {
     pub(crate) sequence: u64,
@@ -153,7 +153,7 @@ impl GroupHeader {
         })
     }
 
-    /// The changes in the group that begins with `bytes`; none if it is torn.
+    /// Decodes the group of records at the start of `bytes`. Returns none if it is incomplete or fails its checksum, as after a torn write.
     pub(crate) fn read_body(&self, bytes: &[u8]) -> Option<io::Result<Vec<Edit>>> {
         let body = bytes.get(GROUP_HEADER_BYTES..GROUP_HEADER_BYTES + self.body_bytes)?;
         (crc32fast::hash(body) == self.body_checksum).then(|| read_edits(body))
@@ -261,7 +261,7 @@ fn too_short() -> io::Error {
     damaged("a record is shorter than its length says")
 }
 
-/// Converts a length within a group. A group holds at most a batch and one more record, which the limits keep far below 4 GiB.
+/// Converts a length within a group of records. A group holds at most `LOG_BATCH_BYTES` and one more record, far less than 4 GiB.
 fn length_u32(length: usize) -> u32 {
     u32::try_from(length).unwrap_or(u32::MAX)
 }

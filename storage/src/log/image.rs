@@ -30,15 +30,16 @@ impl EntryLocation {
     }
 }
 
-/// The log as its segments hold it.
+/// An in-memory index of what the Raft log's files (segments) hold.
 #[derive(Debug, Default)]
 pub(crate) struct LogImage {
     pub(crate) vote: Option<Bytes>,
     pub(crate) committed: Option<Bytes>,
     pub(crate) purged: Option<(u64, Bytes)>,
-    /// The only index that may come next; any index if none.
+    /// The index that the next entry must have. If none, any index is allowed.
     next: Option<u64>,
-    /// Set if entries before this index were in segments that are gone. These entries must turn out to be purged.
+    /// Set if the entries before this index were in log files that no longer exist. A later purge record must cover these entries, or else
+    /// the log is damaged.
     absent_before: Option<u64>,
     /// The file locations of the entries before `next`, in ascending order.
     places: VecDeque<EntryLocation>,
@@ -94,7 +95,7 @@ impl LogImage {
         self.settle_absent();
     }
 
-    /// Clears `absent_before` once those entries are purged.
+    /// Stops counting the entries of removed log files as missing (`absent_before`), once a purge covers them all.
     fn settle_absent(&mut self) {
         let first_kept = self.purged.as_ref().map_or(0, |(upto, _)| upto.saturating_add(1));
         self.absent_before = self.absent_before.filter(|end| *end > first_kept);
@@ -113,7 +114,8 @@ impl LogImage {
         }
     }
 
-    /// The records that open a new segment. They repeat the vote and the marks, so that all older segments can be removed later.
+    /// The records that open a new segment. They repeat the vote, the committed mark and the purge marker, so that all older segments can
+    /// be removed later.
     pub(crate) fn beginning(&self) -> Group {
         let mut group = Group::default();
         group.add_edit(Edit::Begin { next: self.next });

@@ -9,11 +9,14 @@
 //! | `recovery`, `seen` | opening: a torn end or damage; the last group that was synced |
 //!
 //! The log has its own file format instead of using a database, because a database commits in several writes, wakes its own threads for
-//! each, and copies records again when others are purged. Here a group of records is one write into a file of zeros made beforehand, and
-//! one sync. Truncation, purge, vote and committed mark are records too. A new segment begins with all that the log must remember, so old
-//! segments are removed, or reused, as whole files.
+//! each, and copies records again when others are purged. Here a *group* of records takes one write and one sync. It goes into a *segment*,
+//! a file that was filled with zeros beforehand.
 //!
-//! In return, recovery is our own code: `damage_tests` tries every state that a crash can leave.
+//! Besides entries, there are records for a truncation (removing the newest entries), a purge (removing the oldest), the vote, and the
+//! *committed mark*, which is the caller's note of the last committed entry. A new segment begins with copies of the vote, the committed
+//! mark and the last purge, so old segments can be removed, or reused, as whole files.
+//!
+//! The price of a custom format is that recovery is our own code. `damage_tests` tries it on every state that a crash can leave.
 
 pub(crate) mod appender;
 pub(crate) mod core;

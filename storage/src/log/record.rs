@@ -4,7 +4,7 @@ use std::io;
 
 use bytes::Bytes;
 
-/// Called once, from the writer's thread, when a write survives a power cut or has failed. It must return quickly.
+/// The callback of a write. The writer's thread calls it once, when the write is durable or has failed. It must return quickly.
 pub type Completion = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// One log entry, opaque. `head` is small (the entry's term); `payload` is what was proposed.
@@ -31,11 +31,11 @@ pub struct LogBounds {
 /// files that are reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Renewal {
-    /// Removes the spare segments, and from now on removes each purged segment instead of reusing it. A new file is prepared for the next
-    /// step, so that no append waits for it.
+    /// The first step. Removes the old log files that were kept for reuse, and from now on removes each purged file instead of reusing it.
+    /// Also prepares the new file for `BeginSegment`, so that no append waits for it.
     StopReuse,
-    /// Continues in a new file. A purge of all records up to here then removes all older files.
+    /// The second step. Continues the log in a new file. A purge of all records up to here then removes all older files.
     BeginSegment,
-    /// Reuses files again. Completes when the segments that were purged before are removed, durably.
+    /// The last step. Allows old log files to be reused again. Completes when the files that were purged before it are durably removed.
     Reuse,
 }

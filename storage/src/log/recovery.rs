@@ -1,4 +1,4 @@
-//! Opening the log: every group is read and checked, and recent entries stay in memory.
+//! Opens the Raft log. Every group (the records of one write and sync) is read and checked, and recent entries stay in memory.
 //!
 //! A group that does not read back is either the torn end of the log, which was never acknowledged, or damage. It is damage in three
 //! cases: a later group follows it; the next segment continues with another sequence; or the file `seen` says that more was acknowledged
@@ -33,7 +33,7 @@ pub(crate) struct Recovered {
     pub(crate) image: LogImage,
     pub(crate) position: Position,
     pub(crate) seen: LogSeen,
-    /// A segment that was made ahead and is still empty.
+    /// The next log file, if an earlier process created it in advance and it is still empty.
     pub(crate) ready: Option<Segment>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct Recovered {
 pub(crate) struct Position {
     /// The offset at which the last group ends in its segment, and at which the next group is written.
     pub(crate) end: u64,
-    /// Number of the last group.
+    /// The sequence number of the last group of records in the log.
     pub(crate) sequence: u64,
     pub(crate) is_made: bool,
     /// The last group's segment, start offset and end offset.
@@ -106,7 +106,7 @@ fn segment_numbers(dir: &Path) -> io::Result<Vec<u32>> {
     Ok(numbers)
 }
 
-/// Refuses a directory without segments if it had a log.
+/// Called if `dir` has no log files. Fails if it holds a log of format version 1, or if a log was once created here and so has been lost.
 fn refuse_lost(dir: &Path, is_made: bool) -> Result<(), OpenError> {
     let old = dir.join("db");
     if files::exists(&old) {
@@ -162,8 +162,8 @@ impl Scan {
         if !is_last || (is_first && segment.number != 1) {
             return Err(damaged(&format!("segment {} is empty", segment.number)));
         }
-        // A torn group whose header is intact must be written over at its own offset. Written elsewhere, the next group would use its
-        // sequence again.
+        // If the segment begins with an incomplete group whose header is intact, the next group must overwrite it. Otherwise two valid
+        // headers would have the same sequence number.
         let is_torn = bytes.get(LOG_SECTOR_BYTES..).is_some_and(|rest| GroupHeader::read(rest, segment.salt).is_some());
         if is_first || is_torn {
             self.image.segments.push_back(Arc::new(segment));

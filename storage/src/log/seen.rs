@@ -1,4 +1,5 @@
-//! The file `seen`: the last group that was synced. Recovery uses it to distinguish a torn end of the log from damage.
+//! The file `seen` holds the sequence number of the last group of Raft log records that was synced. Recovery uses it to distinguish an
+//! incomplete last write, which is harmless, from damage.
 //!
 //! After each sync the writer notes the group's sequence here. The note itself is not synced, so it costs only a copy into the page cache.
 //! After a power cut it may be too low, but never too high.
@@ -20,19 +21,19 @@ pub(crate) struct LogSeen {
 }
 
 impl LogSeen {
-    /// The note in `dir`. Reads and writes nothing yet.
+    /// A handle for the file `seen` in `dir`. Reads and writes nothing yet.
     pub(crate) fn new(dir: &Path) -> Self {
         Self { path: dir.join("seen"), file: None }
     }
 
-    /// The last sequence noted; 0 if none.
+    /// The sequence number of the last group of records that is known to be synced; 0 if the file is missing or damaged.
     pub(crate) fn last(&self) -> u64 {
         let Ok(note) = files::read(&self.path) else { return 0 };
         let Some((sequence, checksum)) = note.split_first_chunk::<8>() else { return 0 };
         if *checksum == crc32fast::hash(sequence).to_le_bytes() { u64::from_le_bytes(*sequence) } else { 0 }
     }
 
-    /// Notes that a group is durable. Call it only after the group's sync.
+    /// Records that the group of log records with this sequence number is durable. Call it only after the group's sync.
     pub(crate) fn raise(&mut self, sequence: u64) -> io::Result<()> {
         let sequence = sequence.to_le_bytes();
         let mut note = [0; NOTE_BYTES];

@@ -1,11 +1,12 @@
-//! One file of the Raft log. It is created complete, filled with zeros, so that a sync changes no metadata of the file system.
+//! A *segment* is one file of the Raft log. It is created at its full size and filled with zeros, so that a later sync changes no metadata
+//! of the file system.
 //!
 //! Layout of the header, one sector: `HFLS`, version, number, salt and CRC-32 of all before it (u32 LE each), zeros. Groups follow from
 //! [`LOG_SECTOR_BYTES`] on. Each time a file becomes a segment it gets a new random salt, which is part of every group's checksum. So
 //! neither the old content of a reused file nor bytes that a buyer sent can look like a group.
 //!
 //! Zeros are written and not only allocated, because the first write to an allocated extent costs a commit of the file system's journal. A
-//! file becomes a segment by its name, after its header and zeros are synced.
+//! file counts as a segment only once it is renamed to a segment's name, which happens after its header and zeros are synced.
 
 use std::io;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
@@ -34,7 +35,7 @@ pub(crate) struct Segment {
     pub(crate) file: File,
 }
 
-/// Sizes of segments.
+/// The sizes of the Raft log's files. They double from `first` bytes up to `most`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SegmentBytes {
     pub(crate) first: u64,

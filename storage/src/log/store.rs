@@ -37,8 +37,8 @@ struct Handle {
 }
 
 impl LogStore {
-    /// Opens the log in `dir`. Only the last group is written again, with the same bytes, to make sure that it is durable; nothing else
-    /// changes before the first call that writes.
+    /// Opens the log in `dir`. The log's last write is repeated with the same bytes and synced, to make sure that it is durable. Nothing
+    /// else changes on disk before the first call that writes.
     pub(crate) fn open(dir: &Path, sizes: SegmentBytes, disk: &Disk, lock: Arc<DirLock>) -> Result<Self, OpenError> {
         let Recovered { tail, image, position, seen, ready } = recover(dir)?;
         sync_recovered(dir, &position, &image, &*disk.syncer).map_err(OpenError::io(dir))?;
@@ -81,8 +81,8 @@ impl LogStore {
         while !core.queue.wait_for_room(Duration::from_millis(POISON_CHECK_MS)) && core.poison.reason().is_none() {}
     }
 
-    /// Removes every record after `last_kept`; if none, all that are not purged. Takes effect in order with appends, and is durable before
-    /// any later append. Blocks on the disk if the record at `last_kept` is no longer in memory.
+    /// Removes every record after `last_kept`. If that is none, removes all records that are not purged. Takes effect in order with
+    /// appends, and is durable before any later append. Blocks on the disk if the record at `last_kept` is no longer in memory.
     pub fn truncate_after(&self, last_kept: Option<u64>) -> io::Result<()> {
         let core = &self.handle.core;
         let _order = self.handle.order.lock().unwrap_or_else(PoisonError::into_inner);
@@ -134,7 +134,7 @@ impl LogStore {
         self.queue(0, Job::Vote { vote, done });
     }
 
-    /// Calls `done` when all earlier jobs are durable, or have failed.
+    /// Calls `done` when all writes that were requested before this call are durable, or have failed.
     pub fn barrier(&self, done: Completion) {
         let core = &self.handle.core;
         let _order = self.handle.order.lock().unwrap_or_else(PoisonError::into_inner);
@@ -144,8 +144,8 @@ impl LogStore {
         }
     }
 
-    /// Takes one step of removing purged records from the files, in order with the other jobs, and calls `done` after it. If the log fails
-    /// meanwhile, `done` may be dropped.
+    /// Takes one step of physically removing purged records from the files (see `Renewal`). The step runs after the writes that are already
+    /// queued, and then `done` is called. If the log fails meanwhile, `done` may be dropped without a call.
     pub fn renew(&self, step: Renewal, done: Completion) {
         let _order = self.handle.order.lock().unwrap_or_else(PoisonError::into_inner);
         match self.handle.core.poison.check() {
@@ -154,7 +154,8 @@ impl LogStore {
         }
     }
 
-    /// Replaces the committed mark. It is readable at once, and written with the next append, without a sync of its own.
+    /// Replaces the committed mark, the caller's note of the last committed entry. The new mark is readable at once. It is written with the
+    /// next append, without a sync of its own.
     pub fn save_committed(&self, committed: Bytes) {
         let mut tail = self.handle.core.tail();
         tail.committed = Some(committed);
@@ -166,7 +167,7 @@ impl LogStore {
         self.handle.core.tail().vote.clone()
     }
 
-    /// The committed mark. After a crash it may be an older one.
+    /// The note of the last committed entry that was last passed to `save_committed`. After a crash it may be an older one.
     pub fn committed(&self) -> Option<Bytes> {
         self.handle.core.tail().committed.clone()
     }
@@ -211,7 +212,7 @@ impl LogStore {
         self.handle.core.poison.reason().map(str::to_owned)
     }
 
-    /// Calls `alarm` with the reason when the store fails, or at once if it has. The node must stop then.
+    /// Calls `alarm` with the reason when the store fails, or at once if it has already failed. The node must stop then.
     pub fn on_poison(&self, alarm: Box<dyn FnOnce(&str) + Send>) {
         self.handle.core.poison.on_raise(alarm);
     }

@@ -1,9 +1,9 @@
-//! A thread that makes the log's next segment before it is needed and recycles old ones, so that appends seldom wait for zeros, renames
-//! or directory syncs.
+//! A thread that creates the Raft log's next file (segment) before it is needed, and recycles old ones. So appends seldom wait for a file
+//! to be filled with zeros, for renames or for directory syncs.
 //!
-//! A recycled segment first loses its name. This is done durably and in ascending order, so that no crash leaves a gap. Then its file is
-//! reused for another segment. A bounded number of files is kept for that. Their old entries stay in them, so a
-//! [renewal](super::record::Renewal) suspends the reuse.
+//! To recycle a segment, the thread first renames it to a *spare* file. This is done durably and in ascending order, so that no crash
+//! leaves a gap among the segments. Later the file is reused for another segment. A bounded number of spare files is kept. Their old
+//! entries stay in them, so reuse is suspended during a [renewal](super::record::Renewal), which removes purged records from the disk.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -44,13 +44,14 @@ pub(crate) type Serve = Box<dyn FnMut(Request) -> io::Result<()> + Send>;
 pub(crate) struct Supply {
     serve: Serve,
     made: Receiver<Segment>,
-    /// The `is_awaited` flag of the pending request, while a requested segment has not been taken yet.
+    /// Present while a requested segment has not been taken yet. The writer sets the flag when it waits for that segment, so that the other
+    /// thread skips its intermediate syncs.
     asked: Option<Arc<AtomicBool>>,
     ready: Option<Segment>,
 }
 
 impl Supply {
-    /// `ready` is a segment that an earlier process made ahead.
+    /// `ready` is an empty segment that an earlier process created in advance. It is used as the next one.
     pub(crate) fn new(ready: Option<Segment>, serve: Serve, made: Receiver<Segment>) -> Self {
         Self { serve, made, asked: None, ready }
     }
@@ -75,7 +76,7 @@ impl Supply {
         Ok(segment)
     }
 
-    /// Returns segments without entries for reuse, the lowest first.
+    /// Hands segments that no longer hold any entry to the thread that recycles or removes them. They must be in ascending order.
     pub(crate) fn recycle(&mut self, segments: Vec<Arc<Segment>>) -> io::Result<()> {
         (self.serve)(Request::Recycle(segments))
     }
@@ -87,7 +88,7 @@ impl Supply {
         (self.serve)(Request::StopReuse(ahead))
     }
 
-    /// Calls `done` when all earlier requests are served.
+    /// Allows old files to be reused again. Calls `done` when all earlier requests are served.
     pub(crate) fn reuse(&mut self, done: Completion) -> io::Result<()> {
         (self.serve)(Request::Reuse(done))
     }
@@ -228,7 +229,7 @@ mod tests {
     const PIECES: u64 = 8;
     const BYTES: u64 = PIECES * LOG_ZEROS_BYTES as u64;
 
-    /// Counts syncs. If it has a flag, no sync ends before that is set.
+    /// Counts syncs. If it was given a flag, each sync blocks until the flag is set, which happens when the writer waits for the segment.
     struct SlowDisk(AtomicU64, Option<Arc<AtomicBool>>);
 
     impl Syncer for SlowDisk {
@@ -243,7 +244,7 @@ mod tests {
         }
     }
 
-    /// The syncs of one new segment, while the writer does `meanwhile`.
+    /// Counts the syncs that it takes to make one new segment, while `meanwhile` plays the part of the log's writer.
     fn syncs(is_slow: bool, meanwhile: impl FnOnce(Supply)) -> u64 {
         let (dir, (mut supply, work)) = (tempfile::tempdir().unwrap(), supply(None));
         supply.ask(1, BYTES).unwrap();

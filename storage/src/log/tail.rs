@@ -20,7 +20,8 @@ pub(crate) struct LogTail {
     bytes: usize,
     /// Last record on disk. Records up to it may be dropped from memory.
     written: Option<u64>,
-    /// Counts truncations. What the writer reports about records of an earlier generation is ignored.
+    /// The number of truncations so far. Each append carries the value at its time. If the writer reports records as written with an older
+    /// value, the report is ignored, because a truncation may have replaced those records.
     generation: u64,
     bounds: LogBounds,
     /// Samples of the log's running size, ascending: an index, and the total bytes of all records up to that index.
@@ -29,7 +30,7 @@ pub(crate) struct LogTail {
     purged_bytes: u64,
     pub(crate) vote: Option<Bytes>,
     pub(crate) committed: Option<Bytes>,
-    /// Whether the committed mark has changed since it was last passed to the writer.
+    /// Whether `committed`, the note of the last committed entry, has changed since it was last passed to the writer.
     pub(crate) committed_is_new: bool,
 }
 
@@ -42,7 +43,7 @@ impl LogTail {
         &self.bounds
     }
 
-    /// The committed mark, if it is new since the last call.
+    /// Returns the note of the last committed entry if it has changed since the last call, so that the writer stores it.
     pub(crate) fn take_new_committed(&mut self) -> Option<Bytes> {
         std::mem::take(&mut self.committed_is_new).then(|| self.committed.clone()).flatten()
     }
@@ -51,7 +52,7 @@ impl LogTail {
         self.generation
     }
 
-    /// The only index that may be appended next; none if the log was always empty and any may.
+    /// The index that the next appended record must have. None if the log has always been empty, and then any index is allowed.
     pub(crate) fn next_index(&self) -> Option<u64> {
         let last = self.bounds.last.as_ref().or(self.bounds.purged.as_ref());
         last.map(|(index, _)| index + 1)
@@ -65,7 +66,7 @@ impl LogTail {
         self.records.push_back(record);
     }
 
-    /// Counts a record that is on disk and is not loaded into memory.
+    /// Adds a record's bytes to the log's running size, without keeping the record in memory.
     pub(crate) fn pass(&mut self, index: u64, bytes: usize) {
         self.total_bytes += bytes as u64;
         if self.marks.back().is_none_or(|(_, total)| self.total_bytes - total >= LOG_MARK_BYTES) {
@@ -73,7 +74,8 @@ impl LogTail {
         }
     }
 
-    /// Notes that every record up to `index` of that generation is on disk.
+    /// Notes that every record up to `index` is on disk, and so may leave memory. The note is ignored if the log was truncated since these
+    /// records were appended, which an outdated `generation` shows.
     pub(crate) fn mark_written(&mut self, generation: u64, index: u64) {
         if generation == self.generation {
             self.written = Some(index);
@@ -96,7 +98,7 @@ impl LogTail {
         }
     }
 
-    /// Removes the records after `last_kept`, given with its head; if none, all that are not purged.
+    /// Removes the records after `last_kept`, which is the index and the head of the new last record. If it is none, removes all records.
     pub(crate) fn truncate_after(&mut self, last_kept: Option<(u64, Bytes)>) {
         let keep = last_kept.as_ref().map(|(index, _)| *index);
         while let Some(record) = self.records.pop_back_if(|record| keep.is_none_or(|keep| record.index > keep)) {

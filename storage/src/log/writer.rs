@@ -68,12 +68,12 @@ fn run(core: &LogCore, resume: Resume) -> io::Result<()> {
     })
 }
 
-/// Turns jobs into groups of the log.
+/// Collects queued jobs into a group of records, and writes each group with one write and one sync.
 pub(crate) struct Writer<'a> {
     core: &'a LogCore,
     appender: Appender<'a>,
     group: Group,
-    /// Generation and index of the group's last entry.
+    /// The group's last entry: the log's count of truncations when it was appended (its generation), and its index.
     written: Option<(u64, u64)>,
     /// Completions to call after the sync.
     waiting: Vec<Completion>,
@@ -99,7 +99,7 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Takes every job, even after a failure, so that each completion is called.
+    /// Adds the jobs to the group that is written next. Goes through all jobs even after a failure, so that each job's callback is called.
     fn take_all(&mut self, jobs: Vec<Job>) -> io::Result<()> {
         let mut result = self.core.poison.check();
         for job in jobs {
@@ -139,7 +139,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Takes a step of a renewal. The earlier jobs are written first, so that a purge among them removes its segments before the step.
+    /// Takes one step of physically removing purged records from the files. The earlier jobs are written first, so that a purge among them
+    /// removes its segments before the step.
     fn renew(&mut self, step: Renewal, done: Completion) -> io::Result<()> {
         let flushed = self.flush();
         let _watched = self.core.watchdog.watch();
@@ -158,8 +159,8 @@ impl<'a> Writer<'a> {
         if planted::is(hasty) { done(Ok(())) } else { self.waiting.push(done) }
     }
 
-    /// Adds entries to the group, followed by the committed mark. The mark must come last, because a node cannot start from a log that
-    /// ends before its committed mark.
+    /// Adds entries to the next write, followed by the mark of the last committed entry. The mark must come last, because a node cannot
+    /// start from a log that ends before its committed mark.
     fn add(&mut self, records: &[LogRecord], generation: u64, committed: Option<Bytes>) -> io::Result<()> {
         for record in records {
             if self.group.padded_bytes() >= LOG_BATCH_BYTES as u64 {
@@ -188,7 +189,7 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
-    /// Writes the last committed mark, so that a node that was stopped cleanly continues from there.
+    /// Writes the newest mark of the last committed entry when the log is closed, so that a cleanly stopped node continues from that entry.
     pub(crate) fn finish(&mut self) {
         if self.core.poison.reason().is_some() {
             return;
@@ -203,7 +204,7 @@ impl<'a> Writer<'a> {
     }
 }
 
-/// A copy of an error for the next completion of the same sync.
+/// Copies an error, because `io::Error` cannot be cloned and every callback that waits for a failed sync needs one.
 fn copy_of(error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), error.to_string())
 }

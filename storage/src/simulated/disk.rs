@@ -1,9 +1,9 @@
 //! A disk in memory, with what a process sees of it and what survives a power cut.
 //!
 //! Bytes reach the disk in whole sectors, and only when their file is synced. Until then chance decides for each sector whether it survives
-//! a power cut. Changes of names reach the disk in order, and only when their directory is synced; until then some of the first ones
-//! survive. A killed process loses neither. After a failed sync the sectors count as clean: the page cache has them, but a later sync does
-//! not write them.
+//! a power cut. Changes of names (creations, renames, removals) reach the disk in order, and only when their directory is synced. Until
+//! then a power cut keeps a random number of the oldest ones. A killed process loses neither bytes nor names. After a failed sync the
+//! sectors count as clean: the page cache has them, but a later sync does not write them.
 
 mod image;
 
@@ -22,7 +22,7 @@ use crate::limits::LOG_SECTOR_BYTES;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Entry {
     Dir,
-    /// The number of a file.
+    /// A file, identified by a number as by an inode.
     File(u64),
 }
 
@@ -35,7 +35,7 @@ pub enum Broken {
     PowerCut,
 }
 
-/// A file's bytes, as processes see them and as they are stored.
+/// A file's bytes: `seen` as processes read them, and `stored` as they survive a power cut. `dirty` lists the unsynced sectors.
 #[derive(Default)]
 struct Content {
     seen: Vec<u8>,
@@ -81,14 +81,14 @@ impl Content {
     }
 }
 
-/// A change of a name that is not stored yet.
+/// A creation, rename or removal in the directory `dir` that is not durable yet, because the directory has not been synced.
 struct Renamed {
     dir: PathBuf,
     name: PathBuf,
     now: Now,
 }
 
-/// What has become of a name.
+/// What a path refers to after a creation, rename or removal.
 enum Now {
     Names(Option<Entry>),
     /// The name was a directory, which was moved to this path with all its content, or removed if there is no path.
@@ -113,7 +113,7 @@ impl Renamed {
     }
 }
 
-/// One disk.
+/// A simulated disk in memory. It tracks both what a process sees and what would survive a power cut.
 pub(crate) struct MemoryDisk {
     names: BTreeMap<PathBuf, Entry>,
     stored_names: BTreeMap<PathBuf, Entry>,
@@ -125,13 +125,13 @@ pub(crate) struct MemoryDisk {
     /// Whether a process uses the disk. A killed process may still run for a moment, and must change nothing.
     is_used: bool,
     random: SmallRng,
-    /// Set to break at the next sync of a file.
+    /// If set, the node is killed or loses power at the next sync of a file.
     breaks: Option<Broken>,
-    /// Set to break at the sync of the next vote.
+    /// If set, the node is killed or loses power at the sync of its next Raft vote.
     breaks_at_vote: Option<Broken>,
-    /// Set to break at a sync of a file or a directory, after this many other syncs.
+    /// If set, the node is killed or loses power at a sync of a file or a directory, after this many other syncs.
     breaks_after: Option<(u32, Broken)>,
-    /// How the disk broke, once it has broken at a sync.
+    /// The planned kill or power cut that has happened at a sync, until `take_broke` reports it.
     broke: Option<Broken>,
     failing_syncs: u32,
     syncs: u64,
@@ -207,13 +207,13 @@ impl MemoryDisk {
 
     /// The paths of the files that have these bytes.
     pub(crate) fn files_with(&self, bytes: &[u8]) -> Vec<PathBuf> {
-        // The first byte alone rules out nearly every offset, and a segment has a million.
+        // Compare the first byte first, for speed: it rules out nearly every offset, and a Raft log file has a million offsets.
         let is_in = |all: &[u8]| (0..all.len()).any(|at| all[at] == bytes[0] && all[at..].starts_with(bytes));
         let has_them = |file: u64| is_in(self.bytes(file));
         self.names.iter().filter(|(_, entry)| entry.file().is_some_and(has_them)).map(|(path, _)| path.clone()).collect()
     }
 
-    /// Announces that a vote is written next.
+    /// Tells the disk that the next write holds a Raft vote, so that a fault planned by `break_at_next_vote` happens at the next sync.
     pub(crate) fn expect_vote(&mut self) {
         self.breaks = self.breaks_at_vote.take().or(self.breaks);
     }
@@ -222,7 +222,7 @@ impl MemoryDisk {
         self.failing_syncs = count;
     }
 
-    /// How the disk broke at a sync since the last call, if it did.
+    /// Returns the planned kill or power cut that has happened at a sync since the last call, if any.
     pub(crate) fn take_broke(&mut self) -> Option<Broken> {
         self.broke.take()
     }
@@ -334,7 +334,7 @@ impl MemoryDisk {
         content.dirty.clear();
     }
 
-    /// Counts a sync that begins. Breaks as `due` says, or if the planned number of syncs is over.
+    /// Counts a sync that begins. Kills the process or cuts the power if `due` is set, or if the countdown of `breaks_after` has run out.
     fn begin_sync(&mut self, due: Option<Broken>) -> io::Result<()> {
         let counted = self.breaks_after.take_if(|(left, _)| *left == 0).map(|(_, how)| how);
         if let Some((left, _)) = &mut self.breaks_after {
@@ -354,7 +354,7 @@ impl MemoryDisk {
         self.begin_sync(due)?;
         let content = self.files.entry(file).or_default();
         if self.failing_syncs > 0 {
-            // A node goes on without a snapshot that it could not write. So the fault lasts until it hits a file that the node needs.
+            // A node survives the failed sync of an unfinished snapshot (`.part`). So that does not count as one of the planned failures.
             let is_part = |path: &Path| path.extension().is_some_and(|extension| extension == "part");
             let is_spare = self.names.iter().any(|(path, entry)| matches!(entry, Entry::File(id) if *id == file) && is_part(path));
             self.failing_syncs -= u32::from(!is_spare);

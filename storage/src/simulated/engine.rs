@@ -1,7 +1,7 @@
 //! Replaces sled: a map in memory, and a file of its batches, which survive a crash in order.
 //!
-//! Layout of the file: for each batch its length and its CRC-32 (u32 LE each), then for each put the lengths of key and value (u32 LE each)
-//! and both.
+//! Layout of the file: for each batch its length and its CRC-32 (u32 LE each). Then, for each put in the batch, the key and the value, each
+//! preceded by its length (u32 LE).
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,7 +14,7 @@ use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{DirBuilder, File, OpenOptions, read};
 use crate::disk::watchdog::Progress;
 
-/// Bytes from the engine.
+/// A key or a value of the simulated database.
 pub(crate) type Slice = Vec<u8>;
 
 type Map = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -69,7 +69,7 @@ impl Batch {
     }
 }
 
-/// All lengths here are far below 4 GiB.
+/// Encodes the length of `bytes` as a little-endian `u32`. All lengths here are far below 4 GiB.
 fn length(bytes: &[u8]) -> [u8; 4] {
     u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes()
 }
@@ -134,7 +134,7 @@ impl Engine {
     }
 }
 
-/// The keys that were not visited yet. Each step looks at the map anew.
+/// An iterator over the database keys in `from..to`. Each step narrows the range and searches the map anew, so it sees later writes.
 struct Range {
     state: Arc<Mutex<State>>,
     from: Vec<u8>,
@@ -163,7 +163,7 @@ impl DoubleEndedIterator for Range {
     }
 }
 
-/// The map that the complete batches add up to, and the end of the last one.
+/// Replays the complete batches in the database's file. Returns the resulting map, and the offset at which the last complete batch ends.
 fn recover(bytes: &[u8]) -> (Map, u64) {
     let (mut map, mut rest) = (Map::new(), bytes);
     while let Some((batch, after)) = next_batch(rest) {

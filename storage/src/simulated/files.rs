@@ -51,7 +51,7 @@ impl File {
         with_disk(path, |disk| Ok(Self { path: path.to_owned(), entry: disk.entry(path)?, process: disk.process(), cursor: 0 }))
     }
 
-    /// As `sync_all`.
+    /// Makes the bytes of a file, or the names in a directory, durable. On a simulated disk this is the same as `sync_all`.
     pub fn sync_data(&self) -> io::Result<()> {
         self.with(|disk, entry| match entry {
             Entry::File(file) => disk.sync_file(file),
@@ -59,7 +59,7 @@ impl File {
         })
     }
 
-    /// Stores the bytes of a file, or the names in a directory.
+    /// Makes the bytes of a file, or the names in a directory, survive a simulated power cut.
     pub fn sync_all(&self) -> io::Result<()> {
         self.sync_data()
     }
@@ -75,7 +75,7 @@ impl File {
         Ok(())
     }
 
-    /// Does nothing.
+    /// Does nothing, because a simulated disk has no file locks.
     #[allow(clippy::unnecessary_wraps, clippy::unused_self, reason = "the signature of std")]
     pub fn unlock(&self) -> io::Result<()> {
         Ok(())
@@ -159,7 +159,7 @@ pub(crate) struct OpenOptions {
 }
 
 impl OpenOptions {
-    /// Sets no option.
+    /// Options that neither create nor truncate the file.
     pub(crate) fn new() -> Self {
         Self::default()
     }
@@ -219,12 +219,12 @@ pub(crate) struct DirBuilder {
 }
 
 impl DirBuilder {
-    /// Creates one directory, which must not exist.
+    /// A builder that creates one directory, and fails if it already exists.
     pub(crate) fn new() -> Self {
         Self::default()
     }
 
-    /// Whether the directory may exist.
+    /// If set, `create` succeeds when the directory already exists.
     pub(crate) fn recursive(&mut self, recursive: bool) -> &mut Self {
         self.recursive = recursive;
         self
@@ -310,7 +310,7 @@ pub(crate) fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
     with_disk(path.as_ref(), |disk| disk.move_dir(path.as_ref(), None))
 }
 
-/// Does nothing: there is only one user.
+/// Only checks that the path exists. A simulated disk has one user, and so no permissions.
 pub(crate) fn set_permissions(path: impl AsRef<Path>, _: Permissions) -> io::Result<()> {
     with_disk(path.as_ref(), |disk| disk.entry(path.as_ref()).map(drop))
 }

@@ -1,9 +1,9 @@
 //! Disks in memory, and the stores' writers as tasks, for simulations of whole nodes in one thread. No build of the product includes this
 //! module.
 //!
-//! Everything above the operating system's files is the product's own: segments, groups, recovery, snapshots, identity, pages. Only sled
-//! is replaced, by a log of its batches. A disk and the stores on it belong to the thread that made them. The first component of a path
-//! names the disk.
+//! All code above the operating system's files is the product's own: the Raft log and its recovery, snapshots, the disk's identity, the
+//! order log. Only sled is replaced, by a file of its write batches. A disk and the stores on it belong to the thread that made them. The
+//! first component of a path names the disk.
 
 mod disk;
 pub(crate) mod engine;
@@ -84,12 +84,12 @@ impl SimulatedDisk {
         files::at(&self.root, MemoryDisk::use_again);
     }
 
-    /// Breaks the disk at the next sync of a file, before anything is synced.
+    /// Kills the process or cuts the power, as `how` says, at the next sync of a file, before anything is synced.
     pub fn break_at_next_sync(&self, how: Broken) {
         files::at(&self.root, |disk| disk.break_at_next_sync(how));
     }
 
-    /// Lets `count` syncs of files or directories succeed, and breaks the disk at the next one.
+    /// Lets `count` syncs of files or directories succeed. At the next one, kills the process or cuts the power, as `how` says.
     pub fn break_after_syncs(&self, count: u32, how: Broken) {
         files::at(&self.root, |disk| disk.break_after_syncs(count, how));
     }
@@ -99,12 +99,12 @@ impl SimulatedDisk {
         files::at(&self.root, |disk| disk.files_with(bytes)).unwrap_or_default()
     }
 
-    /// Breaks the disk at the sync of the next vote.
+    /// Kills the process or cuts the power, as `how` says, at the sync of the node's next Raft vote.
     pub fn break_at_next_vote(&self, how: Broken) {
         files::at(&self.root, |disk| disk.break_at_next_vote(how));
     }
 
-    /// How the disk broke at a sync since the last call, if it did.
+    /// Returns the planned kill or power cut that has happened at a sync since the last call, if any.
     pub fn take_broke(&self) -> Option<Broken> {
         files::at(&self.root, MemoryDisk::take_broke).flatten()
     }

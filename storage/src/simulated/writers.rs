@@ -1,6 +1,6 @@
 //! The stores' writers as tasks of the simulated node, instead of threads.
 //!
-//! A sync takes simulated time before it is done. Jobs that arrive meanwhile form the next group, as with threads.
+//! A sync takes simulated time before it is done. Jobs that arrive meanwhile are written together with the next sync, as with threads.
 
 use std::io;
 use std::sync::{Arc, Condvar, LockResult, MutexGuard, WaitTimeoutResult};
@@ -98,7 +98,7 @@ async fn write_log(core: &LogCore, resume: Resume) -> io::Result<()> {
     Ok(())
 }
 
-/// Applies the planted bug to a job.
+/// If a planted bug says so, reports an append or a vote as durable now, before it is written. Otherwise returns the job unchanged.
 fn spoil(job: Job) -> Job {
     match job {
         Job::Append { records, generation, committed, done } if planted::is(Planted::EntriesUnsynced) => {
@@ -113,7 +113,8 @@ fn spoil(job: Job) -> Job {
     }
 }
 
-/// Starts the writer of an order log, which also takes the sealer's steps. There is no thread to join.
+/// Starts the writer of an order log as a task. It also seals history into volumes, which has its own thread in a real node. There is no
+/// thread to join.
 #[allow(clippy::unnecessary_wraps, reason = "the signature of the other one")]
 pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinHandle<()>>> {
     let core = Arc::clone(core);
@@ -136,7 +137,8 @@ pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinH
     Ok(Vec::new())
 }
 
-/// Writes the unwritten items, and syncs them if a caller waits for that. Called where a thread would wait for the writer.
+/// Writes the order log's unwritten items, and syncs them if a caller waits for that. A simulation has only one thread, so it calls this
+/// wherever a real node would block until the writer's thread has done so.
 pub(crate) fn round(core: &OrderCore) {
     core.poison_on_failure(write_round(core)).ok();
 }

@@ -26,7 +26,8 @@ impl DirectFile {
         loop {
             match call(&mut self.file) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                // The disk has larger blocks, or only part of a block is left. The page cache has no such alignment rules.
+                // Direct I/O was refused: the disk's blocks are larger than assumed, or only part of a block is left to transfer. The page
+                // cache has no such alignment rules.
                 Err(error) if is_not_direct(&error) && self.is_direct => self.go_through_cache()?,
                 done => return done,
             }
@@ -116,7 +117,7 @@ impl DirectWriter {
 pub struct DirectReader {
     from: DirectFile,
     buffer: Buffer,
-    /// Bytes of the buffer that were returned.
+    /// How many bytes of the buffer `read` has already returned to the caller.
     taken: usize,
 }
 
@@ -159,7 +160,7 @@ struct Buffer {
 impl Buffer {
     fn new() -> Self {
         let memory = vec![0; DIRECT_BUFFER_BYTES + DIRECT_BLOCK_BYTES];
-        // If the offset is unknown, direct writes from here are refused, and the cache is used.
+        // `align_offset` may fail to find an aligned address. Direct writes from this buffer are then refused, and the page cache is used.
         let start = memory.as_ptr().align_offset(DIRECT_BLOCK_BYTES).min(DIRECT_BLOCK_BYTES);
         Self { memory, start, filled: 0 }
     }
@@ -171,7 +172,7 @@ impl Buffer {
         Ok(())
     }
 
-    /// Copies as many bytes as fit. Gives the rest back.
+    /// Copies as many of `bytes` as fit into the buffer, and returns the rest.
     fn take<'a>(&mut self, bytes: &'a [u8]) -> &'a [u8] {
         let (taken, rest) = bytes.split_at(bytes.len().min(DIRECT_BUFFER_BYTES - self.filled));
         let begin = self.start + self.filled;
@@ -231,7 +232,8 @@ mod tests {
         }
     }
 
-    /// The refusal is injected: some file systems take direct writes of any memory, and some none at all.
+    /// A write that the file system refuses as direct I/O must be repeated through the page cache. The test injects the error, because some
+    /// file systems accept direct writes from any memory, and some accept none at all.
     #[test]
     fn what_is_refused_goes_through_the_cache() {
         let dir = tempfile::tempdir().unwrap();
@@ -245,7 +247,7 @@ mod tests {
         }
     }
 
-    /// Most file systems refuse direct I/O from unaligned memory.
+    /// Most file systems refuse direct I/O from unaligned memory. Writing and reading must still work then, through the page cache.
     #[test]
     fn memory_that_begins_within_a_block_is_written_and_read() {
         let dir = tempfile::tempdir().unwrap();

@@ -28,7 +28,7 @@ pub struct Snapshots {
 #[derive(Debug)]
 struct Inner {
     dir: PathBuf,
-    /// Names of the files that were set aside at the opening.
+    /// Names of the damaged snapshot files that `Snapshots::open` found and renamed to `*.damaged`.
     damaged: Vec<String>,
     /// The list of snapshots. This lock is never held while the directory is changed, so that a thread that only lists the snapshots does
     /// not wait for the disk.
@@ -92,7 +92,8 @@ impl Snapshots {
         Ok((Self { inner: Arc::new(Inner { dir: dir.to_owned(), damaged, state, naming: Mutex::default() }) }, loaded))
     }
 
-    /// Checks every file but the newest, which the opening checked. Returns the name of the first damaged one.
+    /// Verifies every snapshot file but the newest, which was verified when the snapshots were opened. Returns the name of the first
+    /// damaged one.
     pub fn find_damaged_older(&self) -> io::Result<Option<String>> {
         let older = self.state().good.iter().rev().skip(1).cloned().collect::<Vec<_>>();
         for info in older {
@@ -107,7 +108,7 @@ impl Snapshots {
         Ok(None)
     }
 
-    /// Names of the damaged files that the opening set aside.
+    /// Names of the snapshot files that were found damaged, and renamed to `*.damaged`, when the snapshots were opened.
     pub fn damaged(&self) -> &[String] {
         &self.inner.damaged
     }
@@ -154,7 +155,7 @@ impl Snapshots {
         Ok(info)
     }
 
-    /// Makes the removal of the snapshots that are no longer kept durable. Blocks.
+    /// Syncs the directory, so that removed snapshots cannot come back after a power cut. Blocks on the disk.
     pub fn sync_removals(&self) -> io::Result<()> {
         let _naming = self.inner.naming.lock().unwrap_or_else(PoisonError::into_inner);
         sync_dir(&self.inner.dir)

@@ -8,11 +8,11 @@
 //! | `direct` | reading and writing with direct I/O |
 //!
 //! A snapshot consists of chunks, each with a checksum, and a checksum of the whole file. It is written under another name, synced and
-//! renamed; then its directory is synced. Equal logs give equal bytes. A damaged snapshot is set aside, and the one before it is used,
-//! with the log since then. `raft/src/trim.rs` decides when one is made.
+//! renamed; then its directory is synced. Nodes that have applied the same log write the same bytes. A damaged snapshot is set aside, and
+//! the node loads the previous one and replays the log from there. `raft/src/trim.rs` decides when a snapshot is made.
 //!
-//! With millions of orders a snapshot has hundreds of megabytes and is written whole. Orders are slower for these seconds where nodes
-//! share a disk and cores.
+//! With millions of orders a snapshot has hundreds of megabytes, and it is always written whole. That takes seconds, during which orders
+//! are slower if several nodes share a disk and cores.
 
 pub(crate) mod direct;
 pub(crate) mod files;

@@ -1,6 +1,6 @@
 //! Reading a snapshot file, chunk by chunk. Its layout is described in `writer.rs`.
 //!
-//! A start builds the state while it checks the file, so it reads the file once.
+//! A starting node builds its state from the chunks while it verifies them, so it reads the file only once.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -144,7 +144,8 @@ impl<R: Read> Iterator for SnapshotReader<R> {
 pub(crate) fn read_whole<T>(path: &Path, read: impl FnOnce(&mut SnapshotReader) -> io::Result<T>) -> io::Result<Loaded<T>> {
     let mut reader = SnapshotReader::open(path)?;
     let value = read(&mut reader);
-    // Damage found here explains an error of `read`, so it is reported first.
+    // Verify the rest of the file before looking at the result of `read`. If the file is damaged, that is the error to report, because it
+    // explains why `read` failed.
     for chunk in &mut reader {
         chunk?;
     }

@@ -144,7 +144,7 @@ impl SnapshotWriter {
         self.put(&chunks.to_le_bytes())?;
         let checksum = self.checksum.clone().finalize();
         self.put(&checksum.to_le_bytes())?;
-        // The file is not read back here: each start and each transfer reads and checks it.
+        // The file is not read back here. It is read and checked whenever a node starts from it or it is sent to a peer.
         let info = self.info;
         self.part.publish(|_| Ok(Loaded { info, value: () })).map(|made| made.info)
     }

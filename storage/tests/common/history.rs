@@ -48,7 +48,8 @@ pub fn noted(order: OrderRef, reference: &str) -> Event {
     Event { position: order.position + 1, kind }
 }
 
-/// A confirmed order has only these lines left. Nobody reads here what went back.
+/// The event of a partial return that leaves a confirmed order with the lines `left`, as pairs of SKU and units. The returned lines stay
+/// empty, because no test here reads them.
 pub fn reduced(position: u16, order: OrderRef, left: &[(u32, u32)]) -> Event {
     let left = left.iter().map(|(sku, units)| Line { sku: SkuId(*sku), units: *units }).collect();
     Event { position, kind: EventKind::Reduced { order, returned: Lines::new(), left, status: Status::Confirmed, content: None } }
@@ -61,7 +62,8 @@ pub fn sold(index: u64) -> Vec<Event> {
     accepted.chain(confirmed).collect()
 }
 
-/// Whether a log that reaches entry `last` has what [`sold`] did in entry `index`.
+/// Whether `log` has the three orders that [`sold`] accepts in entry `index`. If `index` is before `last`, the log's last entry, they must
+/// also be confirmed by the next entry.
 pub fn is_sold(log: &OrderLog, index: u64, last: u64) -> bool {
     (0..3).all(|position| {
         let stored = log.order(at(index, position)).unwrap();
@@ -69,7 +71,7 @@ pub fn is_sold(log: &OrderLog, index: u64, last: u64) -> bool {
     })
 }
 
-/// An operator closed a SKU.
+/// An audit event: the operator `who` closed a SKU.
 pub fn acted(position: u16, who: &str) -> Event {
     let audit_entry = AuditEntry { who: Who::new(who), action: AuditAction::new("sku close", "tee", ""), result: AuditResult::Done };
     Event { position, kind: EventKind::Acted(Box::new(audit_entry)) }

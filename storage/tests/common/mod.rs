@@ -20,13 +20,13 @@ pub fn started(root: &Path) -> DataDir {
     dir
 }
 
-/// A record whose bytes follow from its index.
+/// A Raft log record whose payload is computed from its index, so that a test can rebuild it for a comparison.
 pub fn record(index: u64, bytes: usize) -> LogRecord {
     let payload = (0..bytes).map(|n| (index as usize * 31 + n * 7) as u8).collect::<Vec<_>>();
     LogRecord { index, head: Bytes::from(index.to_le_bytes().to_vec()), payload: payload.into() }
 }
 
-/// Calls `write` and waits for its completion.
+/// Calls `write` with a completion callback, and blocks until that callback gets the result.
 pub fn wait(write: impl FnOnce(Completion)) -> io::Result<()> {
     let (sender, done) = channel();
     write(Box::new(move |result| sender.send(result).expect("someone waits")));

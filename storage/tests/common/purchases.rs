@@ -9,20 +9,20 @@ use holdfast_inventory::{
     SkuId, SkuName, Stamp, Transition, codec,
 };
 
-/// Requests in an entry, as with some hundred buyers.
+/// Requests in one log entry. A node builds batches of this size when some hundred buyers order at once.
 const BATCH: usize = 256;
 const STAMP: u64 = 1_764_000_000_000;
 
-/// Entries, with the state before them.
+/// Encoded log entries of purchases, and the state to apply them to.
 pub struct Purchases {
-    /// Has the open holds.
+    /// The state before the first entry. It already has the holds that wait for their payments.
     pub state: Inventory,
-    /// As many holds as confirms, each of a random open hold.
+    /// The encoded entries. Each has as many new holds as confirms, and each confirm is for a randomly chosen open hold.
     pub entries: Vec<Bytes>,
 }
 
 impl Purchases {
-    /// So many purchases, while `open` other holds wait for their payments.
+    /// Builds the entries of `count` purchases, during which `open` other holds wait for their payments.
     pub fn new(count: usize, open: usize) -> Self {
         let (mut shop, mut state) = (Shop::default(), Inventory::new());
         state.apply(LogIndex(1), &Entry::Members(Cow::Owned(vec![NodeId(1)])));

@@ -1,7 +1,7 @@
 //! A disk that remembers what was synced, so that a test can cut its power at any moment.
 //!
 //! It models the worst that a power cut may do to the data of files: each file has exactly the content of its last sync. It does not model
-//! what a file system does with names: for that see `power_cut.rs`, which uses a real one.
+//! the loss of creations, renames and removals. `power_cut.rs` covers those, on a real file system.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -39,14 +39,15 @@ impl SyncedDisk {
         }
     }
 
-    /// Creates at `to` what a power cut now would leave of `from`. Files that no store syncs through this disk are small ones that are
-    /// synced before they get their name. The exception is the file `seen`, which may be lost.
+    /// Creates at `to` what a power cut now would leave of the directory `from`. A file that was never synced through this disk is copied
+    /// as it is: the stores sync such small files themselves, before they rename them into place. The exception is the Raft log's file
+    /// `seen`, which is never synced and so is left out.
     pub fn cut(&self, from: &Path, to: &Path) {
         std::fs::create_dir(to).unwrap();
         for entry in std::fs::read_dir(from).unwrap() {
             let entry = entry.unwrap();
             let (path, target) = (entry.path(), to.join(entry.file_name()));
-            // A file that is missing or renamed by now was an empty segment, made ahead.
+            // Skip a file that was removed or renamed since the listing. It was an empty Raft log file that was being prepared.
             let Ok(about) = entry.metadata() else { continue };
             if about.is_dir() {
                 self.cut(&path, &target);

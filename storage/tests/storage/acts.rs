@@ -5,7 +5,7 @@ use holdfast_storage::OrderLog;
 
 use crate::common::history::{acted, open, sold, stamp};
 
-/// Every tenth entry is an act. Its event has another position each time.
+/// The events of entry `index`. Every tenth entry has an operator's audit entry (an act), at a position that varies between entries.
 fn entry(index: u64) -> Vec<Event> {
     let mut events = sold(index);
     if index.is_multiple_of(10) {
@@ -19,7 +19,8 @@ fn append(log: &OrderLog, entries: std::ops::RangeInclusive<u64>) {
     entries.for_each(|index| log.append(LogIndex(index), stamp(index), &entry(index)).unwrap());
 }
 
-/// Pages until there is nothing older. The last item is none if history is missing there.
+/// Lists all audit entries, `limit` at a time and newest first, and returns their log indexes. The last item is none if the listing stopped
+/// at a gap in the history.
 fn all(log: &OrderLog, limit: usize) -> Vec<Option<u64>> {
     let (mut all, mut before) = (Vec::new(), None);
     loop {

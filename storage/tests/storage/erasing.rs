@@ -1,4 +1,5 @@
-//! Erased orders: no read has their texts, a scrub removes them from the order log's files, and a renewal from those of the Raft log.
+//! Tests of erased orders. No read returns their texts. A scrub removes the texts from the order log's files, and the steps of `Renewal`
+//! remove them from the Raft log's files.
 
 use std::fs::File;
 use std::io;
@@ -19,7 +20,8 @@ const ANN: &str = "ann-secret";
 const ANN_HASH: u128 = 0x0123_4567_89ab_cdef_0123_4567_89ab_cdef;
 const LAST: LogIndex = LogIndex(6);
 
-/// Ann's first order is paid, and the state forgets her. Her second one is cancelled. A third comes after the erasure.
+/// Writes the history from which the tests erase the buyer Ann. Her first order is paid, and the state forgets her. Her second order is
+/// released. Bob and Cy have one order each, which must stay readable.
 fn write_history(log: &OrderLog) {
     let paid = Event { position: 1, kind: EventKind::annotated(at(1, 0), OrderOption::Payment("pay-secret".into()).into()) };
     let bob = [accepted(order(at(1, 2), "bob", &[1], None)), noted(at(1, 2), "bob's")];
@@ -47,7 +49,7 @@ fn ann(head: OrderRef) -> BuyerChain {
     BuyerChain { hash: BuyerHash(ANN_HASH), name: ANN.into(), head: Some(head) }
 }
 
-/// All that the log tells of that history, as text.
+/// The results of every kind of read of the history from `write_history`, as one text that a test can search or compare.
 fn reads(log: &OrderLog) -> String {
     let by_reference = |text: &str| log.list(&Query { reference: Some(text.into()), limit: 9, ..Query::default() }).unwrap();
     let of_orders = [at(1, 0), at(1, 2), at(4, 0)].map(|order| (log.order(order).unwrap(), log.order_history(order).unwrap()));
@@ -65,9 +67,9 @@ fn files_with(top: &Path, bytes: &[u8]) -> Vec<PathBuf> {
     Vec::from_iter(has_them.then(|| top.to_owned()))
 }
 
-/// Whether the files have the texts, the hash of the reference, and the hash of the name.
+/// Whether any file under `root` still has each trace of the erased buyer: her texts, the hash of her reference, the hash of her name.
 fn traces(root: &Path) -> [bool; 3] {
-    // The engine leaves out what neighbouring keys have in common, so only the ends of hashes are searched.
+    // The database omits the prefix that neighbouring keys share, so search only for the ends of the hashes.
     let (reference, name) = (reference_hash("ref-secret").to_be_bytes(), ANN_HASH.to_be_bytes());
     [SECRET.as_bytes(), &reference[2..], &name[2..]].map(|bytes| !files_with(root, bytes).is_empty())
 }
@@ -180,7 +182,8 @@ fn an_order_log_that_was_made_in_the_middle_of_an_exchange_does_not_replace_both
     assert!(error.contains("a scrub was interrupted") && both.iter().all(|path| path.exists()), "{error}");
 }
 
-/// Loses power at the first sync of any file but the one with this inode. That file loses all its bytes.
+/// Simulates a power cut while a scrub syncs its copy of the order log. Syncs of the original file, which has this inode, succeed. A sync
+/// of any other file empties that file and fails.
 struct CutAtCopy(u64);
 
 impl Syncer for CutAtCopy {
@@ -207,7 +210,8 @@ fn a_power_cut_at_the_sync_of_the_copy_loses_no_page() {
     assert_eq!(log.scrubbed_index(), LogIndex(0));
 }
 
-/// Old records fill segments that become spare, one that is made ahead, and the current one.
+/// After the steps of `Renewal`, no file of the Raft log may contain a purged record. The test leaves old records in all three places where
+/// they can survive: spare files kept for reuse, a reused file prepared as the next one, and the current file.
 #[test]
 fn a_renewed_log_has_no_byte_of_its_purged_records() {
     for last in [60, 63, 66] {
@@ -237,7 +241,8 @@ fn a_renewed_log_has_no_byte_of_its_purged_records() {
     }
 }
 
-/// The confirm arrives from a peer in the writer's round that has the cancel, so its status is overwritten.
+/// An order's history must show its confirm even if the index of statuses lacks it. Here the confirm is fetched from a peer and stored in
+/// the same write as the much later cancel, whose status overwrites it.
 #[test]
 fn the_history_of_an_order_that_is_cancelled_a_year_later_is_complete() {
     let (root, of_peer) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

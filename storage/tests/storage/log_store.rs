@@ -13,7 +13,7 @@ use holdfast_storage::{DataSync, LogStore, OpenError, Syncer};
 
 use crate::common::{append_and_wait, record, started, wait};
 
-/// Nothing here takes this long.
+/// A timeout that no step of these tests reaches unless it hangs.
 const DEADLINE: Duration = Duration::from_secs(30);
 
 fn reopen(root: &std::path::Path, log: LogStore) -> LogStore {
@@ -114,7 +114,7 @@ fn old_records_leave_memory_and_are_read_from_disk() {
     assert_eq!(log.bounds().last, Some((20, record(20, 0).head)), "its head was read from disk");
 }
 
-/// Counts syncs, fails from a given one on, and can be held back.
+/// A `Syncer` that counts its calls, fails from call number `fail_from` on, and blocks while a test holds it with `hold`.
 #[derive(Default)]
 struct TestSync {
     calls: AtomicUsize,
@@ -159,7 +159,8 @@ fn what_gathers_during_a_sync_is_one_group() {
     assert!(syncer.calls.load(Ordering::SeqCst) <= 3, "100 appends took {:?} syncs", syncer.calls);
 }
 
-/// A log that ended before its committed mark could not be started from.
+/// The mark of the last committed entry must not reach the disk before the entries that it covers, because a node cannot start from a log
+/// that ends before that mark.
 #[test]
 fn the_committed_mark_is_never_durable_before_what_was_queued_when_it_was_saved() {
     let root = tempfile::tempdir().unwrap();
@@ -173,14 +174,14 @@ fn the_committed_mark_is_never_durable_before_what_was_queued_when_it_was_saved(
     };
     append(0);
     append(1);
-    // The mark is for an entry that is not queued yet, so only its order in the queue can keep it back.
+    // The mark covers entry 2, which is not appended yet. It must not be written with the two appends that are already queued.
     log.save_committed(Bytes::from_static(b"up to 2"));
     syncer.hold(false);
     for _ in 0..2 {
         done.recv().unwrap().unwrap();
     }
     let killed = tempfile::tempdir().unwrap();
-    // The files that a kill at this moment would leave.
+    // Copies the files as a kill at this moment would leave them, and returns the committed mark that a restart finds in the copy.
     let found = |name: &str| {
         let left = killed.path().join(name);
         assert!(Command::new("cp").arg("-r").args([root.path(), &left]).status().unwrap().success());
@@ -287,7 +288,7 @@ fn after_a_failure_every_waiting_call_gets_an_error() {
         let sender = sender.clone();
         log.append(vec![record(index, 3 << 20)], Box::new(move |result| sender.send((index, result.is_ok())).unwrap()));
     };
-    // Each is a group of its own: two of them wait in the queue when the first one fails.
+    // Each record is too large to share a write with another. So two of them still wait in the queue when the first one fails.
     (0..3).for_each(append);
     syncer.hold(false);
     assert_eq!((0..3).map(|_| done.recv_timeout(DEADLINE).unwrap()).collect::<Vec<_>>(), [(0, false), (1, false), (2, false)]);

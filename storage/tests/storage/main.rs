@@ -1,6 +1,7 @@
 //! The stores, tested through the public interface.
 //!
-//! A test that plants a bug in its process, measures its memory or starts it again has an executable of its own, beside this folder.
+//! Tests that plant a bug in their process, measure the process's memory or start it again as a child are separate executables, in
+//! `storage/tests`.
 
 #![allow(clippy::unwrap_used, clippy::cast_possible_truncation, reason = "a test may panic, and its numbers are small")]
 

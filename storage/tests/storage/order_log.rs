@@ -1,11 +1,11 @@
-//! The promises of the order log: orders are found by place, listed by SKU and buyer, read in order, and missing ranges are filled.
+//! The promises of the order log: orders are found by log position, listed by SKU and buyer, and read in sequence, and gaps are filled.
 
 use holdfast_inventory::{BuyerHash, Event, LogIndex, OrderRef, SkuId, Status};
 use holdfast_storage::{BuyerChain, ListPage, OrderLog, Query};
 
 use crate::common::history::{accepted, append, at, changed, forgotten, open, order, stamp};
 
-/// Entries `first` to `last`, each with `per_entry` orders of SKU `index % 3`, which are confirmed in the next entry.
+/// Appends the entries `first` to `last`. Each has `per_entry` orders of SKU `index % 3`, which are confirmed in the next entry.
 fn fill(log: &OrderLog, first: u64, last: u64, per_entry: u16) {
     for index in first..=last {
         append(log, index, &entry(index, per_entry));
@@ -79,7 +79,8 @@ fn lists_by_sku_and_status_are_newest_first_and_follow_a_cursor() {
     }
 }
 
-/// Entry `index` of a sale of seats: `seats` orders, a few on a page, each of one SKU that returns in every tenth entry.
+/// The events of entry `index` in a sale with one SKU per seat: `seats` orders, each of another SKU. The same SKUs recur in every tenth
+/// entry. Long buyer names make sure that only a few orders fit on a page.
 fn seats(index: u64, seats: u16) -> Vec<Event> {
     let sku = |position: u16| (index % 10) as u32 * 1_000 + u32::from(position);
     (0..seats).map(|position| accepted(order(at(index, position), &"long name ".repeat(20), &[sku(position)], None))).collect()
@@ -108,14 +109,15 @@ fn orders_of_many_skus_are_listed_by_each_before_and_after_they_are_written() {
     log.check().unwrap();
 }
 
-/// The writer writes lists all the time, and some of them several times.
+/// A listing by SKU must miss no order while the writer moves the SKU index from memory to disk. With this many SKUs the writer stores
+/// parts of that index all the time, and some of them several times.
 #[test]
 fn a_list_by_sku_has_every_order_that_was_there_before_while_the_writer_moves_them() {
     const LAST: u64 = 1_500;
     let root = tempfile::tempdir().unwrap();
     let log = open(root.path());
     std::thread::scope(|scope| {
-        // The writer cannot outrun the lists: it starts each hundred entries when a list starts.
+        // Make appends and listings overlap: the appending thread begins each hundred entries only when a listing begins.
         let (log, (listing, listings)) = (&log, std::sync::mpsc::sync_channel(0));
         scope.spawn(move || {
             for index in 1..=LAST {
@@ -141,7 +143,8 @@ fn a_list_by_sku_has_every_order_that_was_there_before_while_the_writer_moves_th
     });
 }
 
-/// A node that lacks a part of a sale of seats. The log is checked after each block, and the lists when all blocks are there.
+/// A node fills a gap in a sale of seats with blocks of pages from a peer. Its index by SKU must then cover both those pages and its own.
+/// The log is checked after each block, and the listings are compared with the peer's at the end.
 #[test]
 fn marks_of_pages_from_a_peer_stand_in_lists_beside_the_own() {
     let (full_root, late_root) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -171,7 +174,7 @@ fn a_walk_along_a_seldom_sku_is_bounded_and_goes_on() {
     let root = tempfile::tempdir().unwrap();
     let log = open(root.path());
     append(&log, 1, &[accepted(order(at(1, 0), "ann", &[77_777], None))]);
-    // More lists than one call reads.
+    // Write more lists of the SKU index than one listing call reads (`LIST_SCAN_MARKS`), so that the first call returns only a cursor.
     for index in 2..=600 * 64 {
         append(&log, index, &if index % 64 == 0 { seats(index, 150) } else { Vec::new() });
     }
@@ -372,7 +375,7 @@ fn a_sku_that_was_created_after_a_missing_range_is_listed_also_after_a_restart()
     fill(&log, 10, 12, 1);
     drop(log);
     let log = open(root.path());
-    // The next start is from a later snapshot, which has the SKU.
+    // Simulate a restart from a later snapshot, which has one more SKU. That SKU was created after the gap, so the gap has no order of it.
     log.count_skus(LogIndex(12), 3);
     let of = |sku| Query { skus: vec![SkuId(sku)], limit: 9, ..Query::default() };
     assert_eq!(list_all(&log, of(2)), [at(11, 0)]);

@@ -1,4 +1,5 @@
-//! Notes and partial returns in the order log: whoever reads an order gets what was noted on it and what is left of it.
+//! Notes (a reference and metadata) and partial returns in the order log. A read of an order returns its note, and the lines that are left
+//! after its returns.
 
 use holdfast_inventory::{Event, LogIndex, OrderRef, SkuId, Status};
 use holdfast_storage::{OrderLog, Query, StoredOrder};
@@ -23,8 +24,8 @@ fn of_reference(log: &OrderLog, reference: &str, limit: usize) -> Option<Vec<Ord
     }
 }
 
-/// Every even position accepts an order, and the odd one behind it notes a reference: ten different ones, so many that pages begin with a
-/// note.
+/// The events of an entry with 100 orders. Each order is at an even position, followed by a note with one of ten references. There are so
+/// many events that some pages begin with a note, whose order is on the previous page.
 fn noted_orders(index: u64) -> Vec<Event> {
     let pair = |n: u16| [accepted(order(at(index, 2 * n), "ann", &[1, 2], None)), noted(at(index, 2 * n), &format!("A-{}", n % 10))];
     (0..100).flat_map(pair).collect()

@@ -1,4 +1,4 @@
-//! Seats in the order log: every read has the seats that belong to its lines.
+//! Seats in the order log: every read of an order returns the seats that match the order's lines at that point.
 
 use holdfast_inventory::{Event, EventKind, Journey, LogIndex, OrderOption, OrderOptions, OrderRef, Seat, Seated, Seats, SkuId, Status};
 use holdfast_storage::{OrderChange, OrderLog, Query};
@@ -27,7 +27,8 @@ fn back(numbers: &[u32]) -> OrderOption {
     OrderOption::SeatsBack(seats(numbers))
 }
 
-/// Three seats and other goods. One seat is returned, the hold expires, is paid late, and an operator cancels it.
+/// Writes the history of one order for three seats and another SKU. One seat is returned, the hold expires, the order is confirmed late,
+/// and an operator cancels it.
 fn write_history(log: &OrderLog) {
     let (reference, payment) = (OrderOption::Reference("A-1".into()), OrderOption::Payment("pay-1".into()));
     append(log, 1, &[accepted(order(ANN, "ann", &[1, 2], None)), annotated(1, &[7, 8, 9], Some(reference))]);
@@ -95,7 +96,7 @@ fn lines_and_seats_agree_while_the_page_with_the_seats_of_a_return_is_missing() 
     let (root, of_peer) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (log, peer) = (open(root.path()), open(of_peer.path()));
     append(&peer, 1, &[accepted(order(ANN, "ann", &[1, 2], None)), annotated(1, &[7], None)]);
-    // The buyer's name fills the first page, so that the annotation begins the next one.
+    // Another order's long buyer name fills the first page. So the return and the event with its seats end up on different pages.
     let filler = accepted(order(at(2, 0), &"x".repeat(3_500), &[3], None));
     let metadata = OrderOption::Metadata("y".repeat(1_000).into());
     append(&peer, 2, &[filler, reduced(1, ANN, &[(2, 1)]), annotated(2, &[], Some(metadata))]);

@@ -88,7 +88,8 @@ fn a_damaged_newest_gives_way_to_the_one_before() {
     assert_eq!(open(root.path()).newest().unwrap().index, 1);
 }
 
-/// An unknown version is refused. A damaged byte that looks like one counts as damage.
+/// A snapshot with an unknown format version and a valid header checksum is refused and left in place. If the checksum is wrong, the
+/// version byte counts as damage, and the previous snapshot is used.
 #[test]
 fn a_version_is_believed_only_with_its_checksum() {
     let root = tempfile::tempdir().unwrap();
@@ -121,7 +122,7 @@ fn what_is_no_file_is_passed_over() {
     assert_eq!(open(root.path()).newest().unwrap().index, 1);
 }
 
-/// The same for a file whose larger part was written past the page cache.
+/// A damaged snapshot must be replaced by the previous one also if it is large, so that most of it was written with direct I/O.
 #[test]
 fn a_large_file_that_is_cut_or_spoilt_at_a_block_gives_way_too() {
     let root = tempfile::tempdir().unwrap();
@@ -146,8 +147,8 @@ fn a_large_file_that_is_cut_or_spoilt_at_a_block_gives_way_too() {
     }
 }
 
-/// A caller that stops reading early, here at once, does not hide damage at the end. It may report damage itself, and can end the opening
-/// with an error.
+/// Damage at the end of a snapshot must be found even if the caller's `read` function stops early, here before the first chunk. That
+/// function may also report damage itself, and any other error from it makes the opening fail.
 #[test]
 fn the_newest_intact_snapshot_is_used() {
     let root = tempfile::tempdir().unwrap();
@@ -198,7 +199,7 @@ fn only_a_complete_received_file_is_accepted() {
     assert_eq!(read(&snapshots, &taken), chunks(9));
 }
 
-/// A device that is always full replaces the disk.
+/// The error for a full disk must name the file and the bytes written. To simulate one, the test links the file to `/dev/full`.
 #[test]
 fn a_full_disk_is_reported_with_the_file_and_the_bytes_written() {
     let root = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! A disk that hangs: the store fails within its limit, and nobody waits for the disk any more.
+//! Tests with a disk that hangs. The store must fail within its time limit for a write, and then no caller waits for the disk any more.
 
 use std::fs::File;
 use std::io;
@@ -16,7 +16,7 @@ use crate::common::history::{accepted, at, noted, order, stamp};
 use crate::common::{append_and_wait, record, wait};
 
 const LIMIT: Duration = Duration::from_millis(500);
-/// Far longer than the limit.
+/// How long a test waits for something that must happen. It is far longer than `LIMIT`, after which a hanging write counts as failed.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Syncs until the test makes it hang. Then a sync does not return for as long as any test waits.
@@ -42,7 +42,8 @@ fn dir(root: &Path) -> (DataDir, Arc<Hanging>) {
     (dir, syncer)
 }
 
-/// The result of `last`, which must come in time: a drop that waits for the disk would never return.
+/// Runs `last` on another thread, and fails the test unless it returns within `PATIENCE`. Dropping a store that still waits for the hanging
+/// disk would otherwise block the test.
 fn done_in_time<T: Send + 'static>(last: impl FnOnce() -> T + Send + 'static) -> T {
     let (sender, done) = channel();
     std::thread::spawn(move || sender.send(last()).unwrap());
@@ -99,7 +100,8 @@ fn a_round_of_the_order_log_that_outlasts_the_limit_on_a_sound_disk_is_no_stall(
     let dir = DataDir::open(root.path(), OpenMode::Create).unwrap().on_disk(Disk { stall_limit: LIMIT, ..Disk::default() });
     dir.start(NodeId(1)).unwrap();
     let orders = dir.orders().unwrap();
-    // An entry is written in one round, and each reference is a key of its own. Entries double until one takes long enough.
+    // One long write on a healthy disk must not count as a stall. An entry is stored in one write, and each reference adds an index key to
+    // it. So double the entry's size until its write takes well over the time limit.
     for index in 1..=4 {
         let places = (0..2_000 << index).map(|number: u16| at(index, 2 * number));
         let events = places.flat_map(|at| [accepted(order(at, "ann", &[1], None)), noted(at, &format!("{at:?}"))]);

@@ -1,4 +1,4 @@
-//! An image of a simulated disk.
+//! Copies a simulated disk, as an operator would take a disk image.
 
 use std::collections::BTreeSet;
 use std::path::Path;
