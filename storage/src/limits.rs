@@ -58,7 +58,7 @@ pub const ENGINE_CACHE_BYTES: u64 = 32 << 20;
 /// on the disk by then, because sled also waits for each of its own writes.
 pub const ENGINE_FLUSH_EVERY_MS: u64 = 1_000;
 
-/// Target size of an order page, its frame included.
+/// Target size of an order page, without its frame.
 pub const PAGE_BYTES: usize = 4_000;
 
 /// Appends to the order log block above this many unwritten bytes.

@@ -37,6 +37,9 @@ const DISK_GROWTH: f64 = 1.3;
 /// Most disk space for one order, including the event that ends it and its entries in the index by SKU.
 const DISK_BYTES_PER_ORDER: u64 = 400;
 
+/// The sealer has a low priority, so a busy machine delays it much.
+const SEALED_WITHIN: Duration = Duration::from_mins(2);
+
 /// Disk and memory after a round.
 #[derive(Clone, Copy, Debug)]
 struct Size {
@@ -59,6 +62,7 @@ fn disk_grows_by_the_history_alone_and_memory_by_a_small_part_of_it() {
             break;
         }
         write(&log, round);
+        wait_for_the_sealer(root.path());
         read(&log, round);
         let size = Size { disk: disk_of(root.path()), memory: memory() };
         println!("round {round}: {size:?}");
@@ -75,6 +79,16 @@ fn write(log: &OrderLog, round: u64) {
         log.append(LogIndex(index), stamp(index), &entry(index)).unwrap();
     }
     log.sync_through(LogIndex(first + ENTRIES - 1)).unwrap();
+}
+
+/// Each database that waits to be sealed has a cache of its own. Memory is comparable between rounds only while there is none.
+fn wait_for_the_sealer(dir: &Path) {
+    let deadline = Instant::now() + SEALED_WITHIN;
+    let layers = || std::fs::read_dir(dir.join("orders")).unwrap().flatten();
+    while layers().filter(|layer| layer.file_name() == "db" || layer.path().is_dir() && layer.file_name() != "blobs").count() > 1 {
+        assert!(Instant::now() < deadline, "a closed database was not sealed");
+        std::thread::sleep(Duration::from_millis(10));
+    }
 }
 
 fn entry(index: u64) -> Vec<Event> {

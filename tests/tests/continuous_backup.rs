@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, ensure};
 use holdfast_api::Time;
@@ -185,6 +185,8 @@ async fn a_stalled_reader_and_a_damaged_file_lead_to_new_bases_of_which_two_are_
     let follower = follow(&cluster, &[])?;
     until_it_says(&cluster, "no longer counts").await?;
     caught_up(&cluster).await?;
+    ensure!(files(&cluster, "base-").len() == 3 && first[0].exists(), "the oldest base must stay for a week");
+    fs::File::open(&first[0])?.set_modified(SystemTime::now() - Duration::from_hours(7 * 24))?;
     wait::until("the first base to go", READY_WITHIN, async || (!first[0].exists()).then_some(())).await?;
     stop(follower).await?;
     ensure!(files(&cluster, "base-").len() == 2 && restore(&mut cluster, "").await? == 105);

@@ -76,7 +76,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::HashReadAt => &[Invariant::OneOrderPerKey],
         Planted::RenewHold => &[Invariant::NoRenewal],
         Planted::RefundReplaced => &[Invariant::OneSuccessor],
-        // Not in `Planted::ALL`: this simulator has no files to delete. The model of `inventory` catches it.
+        // Not in `Planted::ALL`: this simulator has no files to delete. A test of `inventory` catches it.
         Planted::RecallDropped => &[],
     }
 }

@@ -9,6 +9,7 @@ use super::limits::{APART_EVERY_ROUNDS, PLAIN_EVERY_ROUNDS};
 use super::machine::Machine;
 
 /// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
+/// Only one round drops history (F49), so that the others can check all of it at their end.
 const ROUTINES: [&[FaultKind]; 4] = [
     &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45],
     &[F31],
@@ -149,12 +150,13 @@ mod tests {
     }
 
     #[test]
-    fn a_run_begins_with_the_clusters_of_single_kinds_and_with_every_routine() {
+    fn a_run_begins_with_the_clusters_of_single_kinds_and_with_every_routine_but_drops() {
         let apart = |asked: &[FaultKind], number| RoundPlan::apart(asked, number).into_iter().map(|plan| plan.kinds).collect::<Vec<_>>();
         assert_eq!(apart(FaultKind::ALL, 0), [[F32], [F48]]);
         assert!(apart(FaultKind::ALL, 1).is_empty() && apart(&[F1], 0).is_empty());
         let first = RoundPlan::of(FaultKind::ALL, 0).unwrap();
-        assert!(FaultKind::ALL.iter().filter(|kind| faults::is_routine(**kind)).all(|kind| first.has(*kind)));
+        assert!(FaultKind::ALL.iter().filter(|kind| faults::is_routine(**kind)).all(|kind| first.has(*kind) == (*kind != F49)));
+        assert!(RoundPlan::of(FaultKind::ALL, 2).unwrap().has(F49));
         assert!(apart(&[F32], 3) == [[F32]] && RoundPlan::of(&[F32], 3).is_none());
     }
 }

@@ -27,7 +27,7 @@ fn sound() -> Case {
     });
     let mut facts = NodeFacts::default();
     (facts.access, facts.certificate_ends_at, facts.last_backup_at) =
-        (AccessMode::Keys, Some(Time(NOW + 31 * DAY)), Some(Time(NOW - 300_000)));
+        (AccessMode::Keys, Some(Time(NOW + 32 * DAY)), Some(Time(NOW - 300_000)));
     (facts.tls_only, facts.has_cluster_secret, facts.peers_encrypted, facts.newest_level) = (true, true, true, Level::NEWEST.0);
     (facts.sync_us, facts.round_trips) = (Some(50_000), vec![RoundTrip::new(2, 50_000), RoundTrip::new(3, 300)]);
     (facts.memory_free_bytes, facts.disk_free_bytes, facts.disk_reserve_bytes) = (Some(470_000_000), 1_210_000_000, 100_000_000);
@@ -127,7 +127,7 @@ fn a_voter_that_is_stuck_is_no_spare() {
 
 #[test]
 fn a_certificate_is_an_alarm_from_its_end_on() {
-    let (case, end) = (sound(), NOW + 31 * DAY);
+    let (case, end) = (sound(), NOW + 32 * DAY);
     assert_eq!([end - 1, end].map(|now| ended_certificates(&case.look, Time(now)).len()), [0, 3]);
 }
 
