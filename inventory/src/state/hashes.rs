@@ -59,7 +59,7 @@ impl Hashes {
         Fingerprint(Keyed::new(&self.0, Domain::Presale).bytes(name.as_bytes()).narrow())
     }
 
-    /// The table key of record `number` in a buyer's quota of partial returns. Each partial return made with a buyer's token occupies one
+    /// The table key of record `number` in a buyer's share of partial returns. Each partial return made with a buyer's token occupies one
     /// such record, which limits how many the buyer can make.
     pub(super) fn part_share(&self, buyer: &str, number: u32) -> KeyHash {
         KeyHash(Keyed::new(&self.0, Domain::PartShare).bytes(buyer.as_bytes()).u64(number.into()).wide())

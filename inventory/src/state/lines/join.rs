@@ -5,7 +5,7 @@
 //! ticket, so leaving and rejoining gives no second chance in a draw.
 //!
 //! The refusals of a join, in order of precedence: unknown SKU, no line, wrong choices, another live place, too late, quantity, past the
-//! closing time, the buyer's limit, line full, the buyer's quota of tickets. Buyers can join while a sale is stopped or not yet open. In a
+//! closing time, the buyer's limit, line full, the buyer's share of tickets. Buyers can join while a sale is stopped or not yet open. In a
 //! sale, the limits of all choices and of the sales above them apply, and it is enough that one choice is not past its closing time.
 
 use super::choices::Picks;

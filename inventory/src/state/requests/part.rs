@@ -11,8 +11,8 @@
 //! return has no further effect. When the table is full, new returns are refused instead of old keys evicted, so no return is ever applied
 //! twice.
 //!
-//! A buyer who uses a token has a quota in that table. Each of the buyer's returns also occupies one of [`MAX_PARTS_OF_BUYER`] *quota keys*
-//! that are derived from the buyer's name. The quota key is forgotten together with the return's idempotency key. Buyers are refused while
+//! A buyer who uses a token has a share in that table. Each of the buyer's returns also occupies one of [`MAX_PARTS_OF_BUYER`] *share keys*
+//! that are derived from the buyer's name. The share key is forgotten together with the return's idempotency key. Buyers are refused while
 //! the table is at least half full, which reserves the rest for shops.
 
 use std::sync::Arc;
@@ -36,7 +36,7 @@ use crate::{
 /// A validated partial return: the changes to make.
 struct ReturnDecision<'a> {
     key: KeyHash,
-    /// If a buyer made this return with a token: the table key that it occupies in the buyer's quota of partial returns.
+    /// If a buyer made this return with a token: the table key that it occupies in the buyer's share of partial returns.
     share: Option<KeyHash>,
     fingerprint: Fingerprint,
     found: Found,
@@ -106,7 +106,7 @@ impl Inventory {
         Ok(ReturnDecision { key, share, fingerprint, found, content, left, seats, off })
     }
 
-    /// Finds an unused key in the buyer's quota of partial returns.
+    /// Finds an unused key in the buyer's share of partial returns.
     fn free_share(&self, hashes: &Hashes, buyer: &str) -> Result<KeyHash, Refusal> {
         if self.parts.len() >= MAX_PARTS_BY_TOKENS {
             return Err(Refusal::Capacity { of_buyer: false });
