@@ -11,7 +11,7 @@ pub const SNAPSHOT_TAIL_BYTES: u64 = 128 << 20;
 /// is written in full.
 pub const SNAPSHOT_TAIL_PART: u64 = 8;
 
-/// After a snapshot below this size, the next one follows after `SNAPSHOT_EVERY_ENTRIES`, however small they are, because it is cheap.
+/// A snapshot below this size is cheap. So the next snapshot follows after `SNAPSHOT_EVERY_ENTRIES` entries, however few bytes they have.
 pub const SNAPSHOT_SMALL_BYTES: u64 = 64 << 20;
 
 /// Most bytes of log that are kept once a snapshot holds the older entries.

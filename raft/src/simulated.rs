@@ -72,7 +72,7 @@ pub(crate) fn tune(_: &Stream, _: Duration) -> io::Result<()> {
 #[derive(Clone)]
 pub struct PeerListener(Listener);
 
-/// A handle of a [`PeerListener`].
+/// The shared state inside a [`PeerListener`].
 pub(crate) type Listener = Arc<Accepting>;
 
 /// The receiving end of the channel through which a simulated listener gets its connections.

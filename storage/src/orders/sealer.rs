@@ -209,8 +209,8 @@ pub(crate) fn remove_leftovers(core: &OrderCore) -> io::Result<()> {
     CatalogV1::of(&core.layers()).remove_others(&core.dir)
 }
 
-/// Marks a layer as damaged if the range that could not be read while `piece` was written overlaps `span`. `health` and `span` belong to
-/// that layer.
+/// Marks a layer as damaged if a step of sealing failed to read some of its pages. `piece` is the result of that step, `span` is the
+/// layer's range, and `health` its record of damage.
 fn blame(health: &Health, piece: &Piece, span: &Span) {
     if let Some((range, error)) = piece.lost.as_ref().filter(|(range, _)| range.meets(span.start, span.end)) {
         health.mark(error);

@@ -6,8 +6,8 @@ use holdfast_inventory::Millis;
 
 /// Maximum number of batches that wait for the proposer, and of dropped batches that wait to be proposed again.
 pub const PROPOSALS_QUEUED: usize = 64;
-/// Group commit: longest time that the leader holds a batch while the previous group of batches is in flight. It waits as long again for
-/// the next batches of that group's nodes.
+/// Group commit: longest time that the leader holds a batch while the previous group of batches is in flight. When that group is
+/// committed, the leader waits up to this time again, so that the nodes which sent its batches can send their next ones.
 pub const GROUP_WAIT: Millis = Millis(4);
 /// Group commit: a node counts as busy if its last batch had at least this many requests. Its next batch then comes soon.
 pub const GROUP_BUSY_REQUESTS: usize = 4;
