@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use common::history::{accepted, at, changed, forgotten, order, stamp};
 use holdfast_inventory::{Event, Level, LogIndex, NodeId, Status};
+use holdfast_storage::limits::PACKING;
 use holdfast_storage::{DataDir, OpenMode, OrderLog, Query};
 
 /// The environment variable that makes the test run for at least that many minutes.
@@ -81,12 +82,17 @@ fn write(log: &OrderLog, round: u64) {
     log.sync_through(LogIndex(first + ENTRIES - 1)).unwrap();
 }
 
-/// Each database that waits to be sealed has a cache of its own. Memory is comparable between rounds only while there is none.
+/// Waits until all that is due is sealed. Sizes are comparable between rounds only then: a database takes more disk than its volume, and
+/// each has a cache of its own.
 fn wait_for_the_sealer(dir: &Path) {
-    let deadline = Instant::now() + SEALED_WITHIN;
-    let layers = || std::fs::read_dir(dir.join("orders")).unwrap().flatten();
-    while layers().filter(|layer| layer.file_name() == "db" || layer.path().is_dir() && layer.file_name() != "blobs").count() > 1 {
-        assert!(Instant::now() < deadline, "a closed database was not sealed");
+    let (orders, deadline) = (dir.join("orders"), Instant::now() + SEALED_WITHIN);
+    loop {
+        let folders = std::fs::read_dir(&orders).unwrap().flatten().map(|entry| entry.path()).chain([orders.clone()]);
+        let databases: Vec<_> = folders.filter_map(|folder| folder.join("db").metadata().ok()).map(|file| file.len()).collect();
+        if matches!(databases[..], [open] if open < PACKING.volume_bytes) {
+            return;
+        }
+        assert!(Instant::now() < deadline, "databases of these sizes were not sealed: {databases:?}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -156,9 +162,10 @@ fn memory() -> u64 {
 }
 
 fn disk_of(path: &Path) -> u64 {
-    let about = std::fs::metadata(path).unwrap();
+    // The sealer may have removed it since it was listed.
+    let Ok(about) = std::fs::metadata(path) else { return 0 };
     if !about.is_dir() {
         return about.len();
     }
-    std::fs::read_dir(path).unwrap().map(|entry| disk_of(&entry.unwrap().path())).sum()
+    std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| disk_of(&entry.path())).sum()
 }

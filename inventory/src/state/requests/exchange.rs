@@ -58,7 +58,7 @@ impl Inventory {
         };
         let own = if credit.is_same_buyer { old } else { 0 };
         if units > own {
-            // The state may have forgotten how many units the buyer has bought. So deduct no more of the old order's units than it still
+            // The state may have forgotten how many units the buyer has bought. So subtract no more of the old order's units than it still
             // counts.
             let more = units - own.min(buyer.map_or(0, |buyer| buyer.units(sku.id)));
             validate_limit(sku, buyer, more)?;
