@@ -21,7 +21,7 @@ const MINUTES: &str = "HOLDFAST_SOAK_MINUTES";
 const ROUNDS: u64 = 24;
 
 /// The number of rounds until sled's caches are full. The database is then about three times as large as the caches.
-const PLATEAU: u64 = 9;
+const PLATEAU: u64 = 12;
 
 const ENTRIES: u64 = 250;
 const PER_ENTRY: u16 = 200;

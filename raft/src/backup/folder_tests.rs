@@ -171,7 +171,7 @@ fn a_recovery_stops_at_a_missing_or_damaged_file() {
     let (folder, gap) = (shop.folder(), Some(Shortfall::Gap(LogIndex(14))));
     fs::remove_file(folder.log(span(10, 11))).unwrap();
     assert_eq!(shop.recovers(None), (14, None), "the newest base does not need it");
-    assert_eq!(shop.recovers(Some(second(11))), (10, gap));
+    assert_eq!(shop.recovers(Some(second(11))), (10, gap), "the missing file is not reported");
     flip(&folder.log(span(11, 13)));
     assert_eq!(shop.recovers(None), (12, gap));
     fs::copy(folder.log(span(13, 14)), folder.log(span(11, 13))).unwrap();
@@ -285,7 +285,7 @@ fn the_planted_bugs_of_continuous_backups_are_caught() {
     use crate::planted::{Planted, plant};
     let tests = [
         (Planted::ShipUncommitted, only_applied_entries_are_shipped as fn(), "may be uncommitted"),
-        (Planted::SkipMissingFile, a_recovery_stops_at_a_missing_or_damaged_file, "nothing is recovered"),
+        (Planted::SkipMissingFile, a_recovery_stops_at_a_missing_or_damaged_file, "the missing file is not reported"),
         (Planted::AcceptOtherCluster, a_file_of_another_cluster_is_refused, "another cluster's file is accepted"),
     ];
     assert_eq!(planted::not_caught(plant, &tests), []);
