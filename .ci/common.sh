@@ -111,7 +111,7 @@ print_list() {
 # Fails after a failure, and after a skip if CI is set.
 conclude() {
     print_list "SKIPPED, NOT PASSED:" "$HOLDFAST_SKIPS"
-    print_list "MISSED, as docs/performance.md says:" "$HOLDFAST_MISSES"
+    print_list "AIMS THAT WERE MISSED:" "$HOLDFAST_MISSES"
     print_list "UNDECIDED:" "$undecided"
     print_list "FAILED:" "$failures"
     [ ! -s "$failures" ] || exit 1

@@ -68,7 +68,7 @@ class Checks:
         print("UNDECIDED" if high - low <= most / 10 else "TOO NOISY", told, flush=True)
 
     def aim(self, is_met: bool, what: str) -> None:
-        """A bound of speed that docs/performance.md lists as missed. A miss is reported, and is no failure."""
+        """A speed that we would like to reach. A miss is reported, and is no failure."""
         print(f"{'ok' if is_met else 'MISSED':6} {what}", flush=True)
         if not is_met and (misses := os.environ.get("HOLDFAST_MISSES")):
             with open(misses, "a") as file:
