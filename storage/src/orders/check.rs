@@ -133,7 +133,7 @@ impl Check<'_> {
     fn masked_keys(&self) -> io::Result<u64> {
         let references = self.count(ALL_REFERENCES, |key| {
             let options = self.stored_event(after(place_of(key)?))?.and_then(|event| event.options());
-            Ok(options.is_some_and(|(_, options)| options.is_empty() || are_only_seats(&options)))
+            Ok(options.is_some_and(|(_, options)| options.reference().or(options.metadata()).or(options.payment()).is_none()))
         })?;
         let is_masked = |key: &[u8]| Ok(self.stored_event(later_in(key)?.1)?.is_some_and(|event| are_only_seats(&event.annotation())));
         Ok(references + self.count(ALL_OPTIONS, is_masked)?)
@@ -269,6 +269,23 @@ mod tests {
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] != tag))).is_err());
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] == tag))).is_err());
         }
+    }
+
+    #[test]
+    fn the_key_of_an_erased_reference_is_no_damage_whatever_options_the_order_keeps() {
+        let order = OrderRef { index: LogIndex(0), position: 0 };
+        let items = |options: &[OrderOption]| {
+            let mut events = entry(0, 1);
+            events.push(Event { position: 1, kind: EventKind::annotated(order, options.iter().cloned().collect()) });
+            puts_of(LogIndex(0), Stamp(7), &events).items()
+        };
+        let with_key = |kept: &[OrderOption]| {
+            let key = items(&[OrderOption::Reference("A-1".into())]).into_iter().filter(|(key, _)| key[0] == b'R');
+            checked(3, |put| put.extend(items(kept).into_iter().chain(key).chain(marks_at(0, 1))))
+        };
+        with_key(&[]).unwrap();
+        with_key(&[OrderOption::Replaces(order)]).unwrap();
+        assert!(with_key(&[OrderOption::Metadata("{}".into())]).is_err(), "an erasure would have removed the metadata too");
     }
 
     #[test]
