@@ -40,8 +40,10 @@ async fn scrub(shop: &Shopkeeper, members: &[u64], may_cut: &mut bool) -> Result
     }
     for node in members {
         let files_with = |name: String| shop.cluster.members[node].disk.files_with(name.as_bytes());
-        let files: Vec<_> = shop.actor.recorder.erased().into_iter().flat_map(files_with).collect();
-        ensure!(files.is_empty(), "node {node} says that it is clean, and an erased text is in {files:?}");
+        for name in shop.actor.recorder.erased() {
+            let files = files_with(name.clone());
+            ensure!(files.is_empty(), "node {node} says that it is clean, and the erased name {name} is in {files:?}");
+        }
         ensure!(!files_with(guest_name(0)).is_empty(), "node {node} has lost the guest who is not erased");
     }
     Ok(())

@@ -118,13 +118,17 @@ async fn give_away(actor: &Actor, number: usize) -> Result<Option<Customer>> {
 }
 
 /// Erases the giver or the taker, if the cluster has forgotten their keys. The chain goes on.
-async fn erase_and_go_on(actor: &Actor, customer: Customer) -> Result<Customer> {
+async fn erase_and_go_on(actor: &Actor, mut customer: Customer) -> Result<Customer> {
     if actor.scale.forgets && actor.turn(0..10).await {
         let buyer = if actor.one_in(3) { customer.buyer.clone() } else { customer.buyer.replace("taker", "giver") };
         let erasure = Request::post(paths::ERASURES, &json!({ "buyer": buyer })).admin();
         let answer = actor.insist(&erasure.doing([Deed::Erase { buyer: actor.recorder.name(&buyer) }])).await?;
         ensure!(answer.is_ok() || answer.is("buyer-active"), "{buyer} is not erased: {answer:?}");
         actor.count(if answer.is_ok() { "a chain with an erased buyer" } else { "a buyer too recent to erase" });
+        // A new order would rightly store the erased name again, and the search of the disks would find it.
+        if answer.is_ok() && buyer == customer.buyer {
+            customer.buyer = buyer.replace("taker", "heir");
+        }
     }
     customer.live_on(actor).await.map(|()| customer)
 }
