@@ -33,7 +33,7 @@ pub struct BuyerOrders {
 }
 
 impl OrderLog {
-    /// Hides the texts of the `erased` orders in all reads from now on, and [drops](super::retention) the history before
+    /// Hides the texts of the `erased` orders in all reads from now on, and drops the history before
     /// `erased.dropped_before()`. A set older than the current one changes nothing. The log does not store the set: pass it again after
     /// each opening.
     pub fn erase(&self, erased: &ErasedOrders) {
