@@ -46,7 +46,7 @@ struct Indexed {
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     /// The place of its node among the endpoints.
-    pub(crate) place: usize,
+    pub(crate) node_index: usize,
     pub(crate) apply_before: Option<u64>,
     pub(crate) answer: Result<Reply, Fault>,
 }
@@ -163,9 +163,9 @@ impl Client {
             };
             tracing::debug!(target = call.request.target, detail, "retrying");
             if problem.is_some() {
-                reasons.answered(attempt.place, detail);
+                reasons.answered(attempt.node_index, detail);
             } else {
-                reasons.failed(attempt.place, detail);
+                reasons.failed(attempt.node_index, detail);
             }
             let offered = problem.as_ref().and_then(|problem| problem.puzzle.as_ref());
             if let Some(puzzle) = offered.filter(|puzzle| (1..=self.max_puzzle_bits).contains(&puzzle.bits))
@@ -195,19 +195,19 @@ impl Client {
         let turn = if call.wait.is_zero() { self.shared.transport.turn(turn_deadline).await.map(Some) } else { Ok(None) };
         let deadline = Instant::now() + self.shared.config.attempt_timeout + call.wait;
         let endpoints = self.shared.endpoints(call.listener);
-        let Some((place, node)) = endpoints.current() else {
+        let Some((node_index, node)) = endpoints.current() else {
             return Err(ClientError::Usage { detail: format!("no address of an {} listener is configured", listener_name(call.listener)) });
         };
         let _turn = match turn {
             Ok(turn) => turn,
-            Err(fault) => return Ok(Attempt { place, apply_before: None, answer: Err(fault) }),
+            Err(fault) => return Ok(Attempt { node_index, apply_before: None, answer: Err(fault) }),
         };
         let mut request = NodeRequest { authorization: self.authorization.clone(), ..call.request.clone() };
         let apply_before = match self.apply_before(call.effect, node, deadline).await {
             Ok(apply_before) => repeated_deadline.or(apply_before),
             Err(fault) => {
-                endpoints.leave(place, Instant::now() >= deadline);
-                return Ok(Attempt { place, apply_before: None, answer: Err(fault) });
+                endpoints.leave(node_index, Instant::now() >= deadline);
+                return Ok(Attempt { node_index, apply_before: None, answer: Err(fault) });
             }
         };
         if let Some(ms) = apply_before {
@@ -216,10 +216,10 @@ impl Client {
         sending(&mut request, apply_before);
         let answer = self.shared.transport.send(node, &request, deadline).await;
         match &answer {
-            Ok(reply) => self.learn_from(call.listener, place, reply),
-            Err(_) => endpoints.leave(place, Instant::now() >= deadline),
+            Ok(reply) => self.learn_from(call.listener, node_index, reply),
+            Err(_) => endpoints.leave(node_index, Instant::now() >= deadline),
         }
-        Ok(Attempt { place, apply_before, answer })
+        Ok(Attempt { node_index, apply_before, answer })
     }
 
     /// The cluster time until which an attempt that starts now may be applied. Asks `node` for the time if it is not known. Without an
@@ -244,10 +244,10 @@ impl Client {
         Ok(self.shared.clock.now_ms().map(|now| now.saturating_add(millis(self.shared.config.attempt_timeout))))
     }
 
-    /// Updates cluster time from an answer of the node at `place`, and leaves that node if it does not serve.
-    pub(crate) fn learn_from(&self, listener: Listener, place: usize, reply: &Reply) {
+    /// Updates cluster time from an answer of the node at `node_index`, and leaves that node if it does not serve.
+    pub(crate) fn learn_from(&self, listener: Listener, node_index: usize, reply: &Reply) {
         if reply.status.is_server_error() {
-            self.shared.endpoints(listener).fail_over(place);
+            self.shared.endpoints(listener).fail_over(node_index);
         }
         if let Some(ms) = reply.stamp_ms() {
             self.shared.clock.learn_stamp(ms);

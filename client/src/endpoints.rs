@@ -63,23 +63,23 @@ impl Endpoints {
 
     /// The node to ask, and its position.
     pub(crate) fn current(&self) -> Option<(usize, &Authority)> {
-        let place = self.current.load(Ordering::Relaxed).checked_rem(self.nodes.len())?;
-        self.nodes.get(place).map(|node| (place, node))
+        let node_index = self.current.load(Ordering::Relaxed).checked_rem(self.nodes.len())?;
+        self.nodes.get(node_index).map(|node| (node_index, node))
     }
 
-    /// Moves on from the node at `place`, which did not serve. Does nothing if another call has already moved on.
-    pub(crate) fn fail_over(&self, place: usize) {
-        self.leave(place, false);
+    /// Moves on from the node at `node_index`, which did not serve. Does nothing if another call has already moved on.
+    pub(crate) fn fail_over(&self, node_index: usize) {
+        self.leave(node_index, false);
     }
 
     /// Like [`fail_over`](Self::fail_over). A silent node is passed over for a while, so that it costs one timeout and not one in each round.
-    pub(crate) fn leave(&self, place: usize, was_silent: bool) {
+    pub(crate) fn leave(&self, node_index: usize, was_silent: bool) {
         let mut silent_at = self.silent_at.lock().unwrap_or_else(PoisonError::into_inner);
-        silent_at[place] = was_silent.then(Instant::now);
-        let mut in_turn = (1..=silent_at.len()).map(|step| (place + step) % silent_at.len());
+        silent_at[node_index] = was_silent.then(Instant::now);
+        let mut in_turn = (1..=silent_at.len()).map(|step| (node_index + step) % silent_at.len());
         let next = in_turn.find(|other| silent_at[*other].is_none_or(|at| at.elapsed() >= SILENT_AVOIDED));
-        let next = next.unwrap_or((place + 1) % silent_at.len());
-        self.current.compare_exchange(place, next, Ordering::Relaxed, Ordering::Relaxed).ok();
+        let next = next.unwrap_or((node_index + 1) % silent_at.len());
+        self.current.compare_exchange(node_index, next, Ordering::Relaxed, Ordering::Relaxed).ok();
     }
 }
 

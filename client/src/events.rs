@@ -43,7 +43,7 @@ pub struct EventStream {
 
 #[derive(Debug)]
 struct Connection {
-    place: usize,
+    node_index: usize,
     body: Incoming,
     reader: FeedReader,
 }
@@ -150,7 +150,7 @@ impl EventStream {
     fn disconnect(&mut self) {
         if let Some(connection) = self.connection.take() {
             self.start = self.start.or(connection.reader.start);
-            self.client.shared.endpoints(self.listener).fail_over(connection.place);
+            self.client.shared.endpoints(self.listener).fail_over(connection.node_index);
         }
     }
 
@@ -191,18 +191,18 @@ impl EventStream {
     /// A connection, and the id of its cluster.
     async fn open(&self, call: &Call, deadline: Instant) -> Result<Result<(Connection, Option<String>), OpenError>, ClientError> {
         let endpoints = self.client.shared.endpoints(self.listener);
-        let Some((place, node)) = endpoints.current() else {
+        let Some((node_index, node)) = endpoints.current() else {
             return Err(ClientError::Usage {
                 detail: "no address is configured for this feed: without a buyer it needs the admin listener".into(),
             });
         };
         let error = match timeout_at(deadline, self.client.shared.transport.open(node, &call.request)).await {
             Ok(Ok(answer)) if answer.status().is_success() && !is_feed(answer.headers()) => {
-                endpoints.fail_over(place);
+                endpoints.fail_over(node_index);
                 return Err(ClientError::Protocol { detail: format!("{node} answered with another content type than the feed has") });
             }
             Ok(Ok(answer)) if answer.status().is_success() => match self.cluster_of(node, answer.headers(), deadline).await {
-                Ok(id) => return Ok(Ok((Connection { place, body: answer.into_body(), reader: FeedReader::default() }, id))),
+                Ok(id) => return Ok(Ok((Connection { node_index, body: answer.into_body(), reader: FeedReader::default() }, id))),
                 Err(error) => error,
             },
             Ok(Ok(answer)) => read_refusal(answer, deadline).await,
@@ -210,7 +210,7 @@ impl EventStream {
             Err(_) => OpenError::Fault(format!("{node} did not answer in time")),
         };
         if !matches!(&error, OpenError::Reply(reply) if reply.status.is_client_error()) {
-            endpoints.fail_over(place);
+            endpoints.fail_over(node_index);
         }
         Ok(Err(error))
     }

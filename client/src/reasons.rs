@@ -11,15 +11,15 @@ pub(crate) struct Reasons {
 }
 
 impl Reasons {
-    /// The node at `place` has answered with a problem.
-    pub(crate) fn answered(&mut self, place: usize, problem: String) {
-        self.faults.remove(&place);
+    /// The node at `node_index` has answered with a problem.
+    pub(crate) fn answered(&mut self, node_index: usize, problem: String) {
+        self.faults.remove(&node_index);
         self.problem = Some(problem);
     }
 
-    /// The node at `place` has not answered.
-    pub(crate) fn failed(&mut self, place: usize, fault: String) {
-        self.faults.insert(place, fault);
+    /// The node at `node_index` has not answered.
+    pub(crate) fn failed(&mut self, node_index: usize, fault: String) {
+        self.faults.insert(node_index, fault);
     }
 
     /// All of them in one sentence.

@@ -22,7 +22,7 @@ use crate::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::log::group::{Edit, Group, GroupHeader, read_entry};
 use crate::log::segment::{header, read_header};
 use crate::orders::catalog::CatalogV1;
-use crate::orders::keys::{Put, mark_list_key, pack_key, page_key, place_of, sku_of, status_in, statuses_key};
+use crate::orders::keys::{Put, log_position_of, mark_list_key, pack_key, page_key, sku_of, status_in, statuses_key};
 use crate::orders::log_position::{END, FIRST};
 use crate::orders::marks::{self, Marks};
 use crate::orders::packs::{Cutter, Packs, unpack};
@@ -178,7 +178,7 @@ fn order_marks(body: &[u8]) {
         match marks::read(&key, &value) {
             Ok(marks) => again.extend(marks),
             // The item is not a list but a single mark, whose SKU and page are in its key.
-            Err(_) => drop(again.insert((sku_of(&key).expect("a key just made"), place_of(&key).expect("a key just made")))),
+            Err(_) => drop(again.insert((sku_of(&key).expect("a key just made"), log_position_of(&key).expect("a key just made")))),
         }
     }
     assert_eq!(again, found.into_iter().collect());

@@ -57,7 +57,7 @@ pub(super) enum Entry {
 pub(crate) struct Slot {
     joiner: Arc<Joiner>,
     kind: Kind,
-    place: usize,
+    node_index: usize,
     take: u64,
 }
 
@@ -119,12 +119,12 @@ impl State {
     /// A free slot, or the time at which one is free at the latest.
     fn take_slot(&mut self, joiner: &Arc<Joiner>, kind: Kind) -> Result<Slot, Instant> {
         let now = Instant::now();
-        let (place, slot) = self.slots.iter_mut().enumerate().min_by_key(|(_, slot)| slot.taken_until).ok_or(now)?;
+        let (node_index, slot) = self.slots.iter_mut().enumerate().min_by_key(|(_, slot)| slot.taken_until).ok_or(now)?;
         if let Some(until) = slot.taken_until.filter(|until| now < *until) {
             return Err(until);
         }
         *slot = SlotState { takes: slot.takes + 1, taken_until: Some(now + JOIN_SLOT_TIME) };
-        Ok(Slot { joiner: Arc::clone(joiner), kind, place, take: slot.takes })
+        Ok(Slot { joiner: Arc::clone(joiner), kind, node_index, take: slot.takes })
     }
 }
 
@@ -167,8 +167,8 @@ impl Drop for Slot {
     fn drop(&mut self) {
         let lane = self.joiner.lane(self.kind);
         let mut state = locked(&lane.state);
-        if state.slots[self.place].takes == self.take {
-            state.slots[self.place].taken_until = None;
+        if state.slots[self.node_index].takes == self.take {
+            state.slots[self.node_index].taken_until = None;
             lane.changed.notify_one();
         }
     }

@@ -124,7 +124,7 @@ impl Client {
         if let Some(stamp) = stamp {
             reply.headers.insert(headers::HOLDFAST_STAMP, HeaderValue::from(stamp));
         }
-        self.learn_from(Listener::Api, attempt.place, &reply);
-        Outcome::Failed(Box::new(Attempt { place: attempt.place, apply_before: attempt.apply_before, answer: Ok(reply) }), None)
+        self.learn_from(Listener::Api, attempt.node_index, &reply);
+        Outcome::Failed(Box::new(Attempt { node_index: attempt.node_index, apply_before: attempt.apply_before, answer: Ok(reply) }), None)
     }
 }

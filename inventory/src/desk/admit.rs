@@ -6,7 +6,7 @@
 
 use crate::desk::changes::Change;
 use crate::desk::pending::Pending;
-use crate::desk::place::Placement;
+use crate::desk::route::Placement;
 use crate::desk::sales::certain_refusal;
 use crate::desk::{Answer, BuyerRequest, ClusterTime, Desk, Effect, Records};
 use crate::planted::{self, Planted};
@@ -14,20 +14,20 @@ use crate::{BuyerHash, Line, MonotonicTime, Refusal, Request, SaleState, SkuView
 
 impl<W> Desk<W> {
     /// Admits a buyer's request. `waiter` gets exactly one response, now or later.
-    pub fn admit(&mut self, now: MonotonicTime, time: ClusterTime, ask: BuyerRequest, waiter: W, records: &impl Records) {
+    pub fn admit(&mut self, now: MonotonicTime, time: ClusterTime, submitted: BuyerRequest, waiter: W, records: &impl Records) {
         self.begin(records);
         if self.is_draining() {
             self.effects.push(Effect::Answer(waiter, Answer::Draining));
             return;
         }
-        if ask.key.is_some_and(|key| !self.keys.insert(key)) {
+        if submitted.key.is_some_and(|key| !self.keys.insert(key)) {
             self.effects.push(Effect::Answer(waiter, Answer::KeyInProgress));
             return;
         }
-        let change = Change::of(&ask.request, records);
-        let mut pending = Pending::new(now, time, self.config.request_ttl, ask, change, waiter);
+        let change = Change::of(&submitted.request, records);
+        let mut pending = Pending::new(now, time, self.config.request_ttl, submitted, change, waiter);
         pending.in_sale = self.in_sale(time, &pending, records);
-        if self.is_out_of_space && matches!(pending.ask.request.bare(), Request::Order(_) | Request::Join(_)) {
+        if self.is_out_of_space && matches!(pending.submitted.request.bare(), Request::Order(_) | Request::Join(_)) {
             // This refusal needs no read index: it claims nothing about the state, and `apply` knows nothing about disk space.
             self.refuse_early(now, pending, Refusal::Capacity { of_buyer: false }, records);
             return;
@@ -80,7 +80,7 @@ impl<W> Desk<W> {
             return None;
         }
         let between = (records.applied().1, Stamp(u64::MAX));
-        records.has_room(pending.ask.buyer).err().or_else(|| self.line_refusal(between, pending, records))
+        records.has_room(pending.submitted.buyer).err().or_else(|| self.line_refusal(between, pending, records))
     }
 
     /// Returns the refusal that `apply` would give for an order's lines, ignoring a shortage of units. `between` is the earliest and the
@@ -90,7 +90,9 @@ impl<W> Desk<W> {
         let refusals = pending.lines().enumerate().filter_map(|(at, line)| match self.sku_cache.load(line.sku, self.generation, records) {
             None => Some(Refusal::UnknownSku { sku: line.sku }),
             Some(cached) if cached.view.is_sale && at < written => Some(Refusal::NotGoods { sku: line.sku }),
-            Some(cached) => sale_refusal(&cached.view, between).or_else(|| limit_refusal(&cached.view, *line, pending.ask.buyer, records)),
+            Some(cached) => {
+                sale_refusal(&cached.view, between).or_else(|| limit_refusal(&cached.view, *line, pending.submitted.buyer, records))
+            }
         });
         // If several refusals have equal precedence, the refusal of the first order line wins.
         refusals.min_by_key(Refusal::precedence)

@@ -27,7 +27,7 @@ impl<W> Desk<W> {
         self.propose_again(now);
         // Requests to the old leader for a read index or a session may be lost.
         self.read_indexes.forget_asking();
-        self.standing.forget_asking();
+        self.session_state.forget_asking();
         if self.read_indexes.wanted {
             self.probe(now);
         }
@@ -47,7 +47,7 @@ impl<W> Desk<W> {
     /// Handles the response to the read index request that was sent at `sent`. A quorum must have confirmed the leader.
     pub fn fresh(&mut self, now: MonotonicTime, sent: MonotonicTime, read_index: LogIndex, records: &impl Records) {
         self.begin(records);
-        let sent = if planted::is(Planted::ProofFromItsAnswer) { now } else { sent };
+        let sent = if planted::is(Planted::ReadIndexDatedByAnswer) { now } else { sent };
         // Compare with the last entry passed to this Desk, not with the state: the Desk's cached views may be older than the state.
         if self.read_indexes.answered(sent, read_index, self.applied.0) {
             self.on_read_index(now, records);
@@ -71,7 +71,7 @@ impl<W> Desk<W> {
 
     /// Sends the next batch if none is in flight and the batch has enough requests or has waited long enough.
     pub(super) fn launch(&mut self, now: MonotonicTime) {
-        let Some((session, seq)) = self.standing.next_batch() else { return };
+        let Some((session, seq)) = self.session_state.next_batch() else { return };
         if self.in_flight() > 0 || self.leader.is_none() || self.forming.is_empty() {
             return;
         }
@@ -111,7 +111,7 @@ impl<W> Desk<W> {
         let mut room = self.config.max_entry_bytes.saturating_sub(ENTRY_HEADER_BYTES);
         let (mut scanned, mut changes) = (0, 0);
         let fitting = self.forming.iter().take(self.config.max_batch_requests).take_while(|pending| {
-            let bytes = flight::most_bytes(&pending.ask.request);
+            let bytes = flight::most_bytes(&pending.submitted.request);
             scanned += pending.scan_words();
             changes += usize::from(pending.change.is_some() && !planted::is(Planted::EventsUnbounded));
             let fits = bytes <= room && scanned <= MAX_SCAN_WORDS && changes <= MAX_CHANGES;

@@ -21,14 +21,14 @@ pub(super) struct Flight<W> {
 /// Encodes the batch command for `items` without building the command, so no text is copied twice.
 pub(super) fn encode<W>(session: SessionId, seq: Seq, items: &[Pending<W>]) -> Bytes {
     let nothing = Command::Batch(Batch { session, seq, requests: Vec::new() });
-    let most = items.iter().map(|item| most_bytes(&item.ask.request)).sum::<usize>();
+    let most = items.iter().map(|item| most_bytes(&item.submitted.request)).sum::<usize>();
     let mut bytes = Vec::with_capacity(ENTRY_HEADER_BYTES + most);
     codec::encode_onto(&nothing, &mut bytes);
     // The last byte of an empty batch is its request count. Replace that byte with the real count.
     bytes.pop();
     codec::encode_onto(&(items.len() as u64), &mut bytes);
     for item in items {
-        plain_batch::write_request(&item.ask.request, &mut bytes);
+        plain_batch::write_request(&item.submitted.request, &mut bytes);
     }
     bytes.into()
 }
@@ -49,8 +49,10 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
         ORDER_REF + 1 + content + STAMP
     };
     KIND + match request {
-        Request::Order(ask) => order(ask),
-        Request::Confirm(ask) | Request::Release(ask) | Request::Cancel(ask) | Request::Extend(ask) => step(ask),
+        Request::Order(submitted) => order(submitted),
+        Request::Confirm(submitted) | Request::Release(submitted) | Request::Cancel(submitted) | Request::Extend(submitted) => {
+            step(submitted)
+        }
         Request::Return { .. } => 5 + 9,
         Request::Join(join) => LINE + text(&join.buyer) + 1 + STAMP,
         Request::Leave { .. } => 5 + 5 + STAMP,
@@ -79,8 +81,8 @@ mod tests {
     const HUGE: Stamp = Stamp(u64::MAX);
 
     fn pending(request: Request<'static>) -> Pending<()> {
-        let ask = BuyerRequest { request, key: None, fingerprint: None, buyer: None };
-        Pending::new(MonotonicTime(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), ask, None, ())
+        let submitted = BuyerRequest { request, key: None, fingerprint: None, buyer: None };
+        Pending::new(MonotonicTime(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), submitted, None, ())
     }
 
     fn lines(count: u32) -> Lines {

@@ -18,7 +18,7 @@
 //! |---|---|
 //! | `messages`, `records`, `config` | requests, responses and effects; what a Desk reads of the state; its configuration |
 //! | `admit` | a new request: early refusals, bounds |
-//! | `place` | where a request goes: the next batch, the queue of a SKU, the wait for a session, or a refusal |
+//! | `route` | where a request goes: the next batch, the queue of a SKU, the wait for a session, or a refusal |
 //! | `sales` | orders in a sale or a presale |
 //! | `seats` | orders for seats |
 //! | `changes` | replacements, house seats, and cancels that keep units off sale |
@@ -41,11 +41,11 @@ pub mod limits;
 mod messages;
 mod outcomes;
 mod pending;
-mod place;
 mod rate;
 mod read_indexes;
 mod records;
 mod refill;
+mod route;
 mod sales;
 mod seats;
 mod session;
@@ -69,7 +69,7 @@ use pending::Pending;
 use read_indexes::ReadIndexes;
 use refill::Drain;
 use seats::KnownRooms;
-use session::Standing;
+use session::SessionState;
 use settle::Settling;
 use sku_cache::SkuCache;
 
@@ -85,7 +85,7 @@ pub struct Desk<W> {
     leader: Option<NodeId>,
     /// The last entry passed to [`applied`](Self::applied), and its stamp.
     applied: (LogIndex, Stamp),
-    standing: Standing,
+    session_state: SessionState,
     keys: KeysInProgress,
     sku_cache: SkuCache<W>,
     rooms: KnownRooms,
@@ -125,7 +125,7 @@ impl<W> Desk<W> {
             config,
             leader: None,
             applied: (LogIndex(0), Stamp(0)),
-            standing: Standing::new(),
+            session_state: SessionState::new(),
             keys: KeysInProgress::default(),
             sku_cache: SkuCache::new(),
             rooms: KnownRooms::default(),
@@ -162,12 +162,12 @@ impl<W> Desk<W> {
 
     /// The open session of this Desk.
     pub fn session(&self) -> Option<SessionId> {
-        self.standing.session()
+        self.session_state.session()
     }
 
     /// The number of the open session among the sessions of this process. If no session is open, the number that the next one will have.
     pub fn attempt(&self) -> Attempt {
-        self.standing.attempt()
+        self.session_state.attempt()
     }
 
     /// Number of requests that wait or are queued for the next batch. Requests in flight are not counted.

@@ -7,7 +7,7 @@ use crate::{Line, Millis, MonotonicTime, OrderRequest, Request, SkuId};
 
 /// A request that has no final outcome yet, or a return of units that the Desk itself has created.
 pub(super) struct Pending<W> {
-    pub(super) ask: BuyerRequest,
+    pub(super) submitted: BuyerRequest,
     /// The caller that waits for the response. `None` for the Desk's own returns, and after the response "outcome unknown" was sent.
     pub(super) waiter: Option<W>,
     /// The time at which the request expires and its caller gets a response. A request that was already proposed waits `outcome_grace`
@@ -31,14 +31,14 @@ impl<W> Pending<W> {
         now: MonotonicTime,
         time: ClusterTime,
         ttl: Millis,
-        ask: BuyerRequest,
+        submitted: BuyerRequest,
         change: Option<Box<Change>>,
         waiter: W,
     ) -> Self {
-        let left = ask.request.apply_before().map_or(ttl, |stamp| (stamp - time.now).min(ttl));
-        let draws = order_of(&ask.request).is_some() && change.is_none();
+        let left = submitted.request.apply_before().map_or(ttl, |stamp| (stamp - time.now).min(ttl));
+        let draws = order_of(&submitted.request).is_some() && change.is_none();
         Self {
-            ask,
+            submitted,
             waiter: Some(waiter),
             deadline: now.after(left),
             waits_since: None,
@@ -51,15 +51,24 @@ impl<W> Pending<W> {
 
     /// Creates the Desk's own request to return `units` of its slice to the pool.
     pub(super) fn give_back(sku: SkuId, units: u64) -> Self {
-        let ask = BuyerRequest { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
+        let submitted = BuyerRequest { request: Request::Return { sku, units }, key: None, fingerprint: None, buyer: None };
         let deadline = MonotonicTime(u64::MAX);
-        Self { ask, waiter: None, deadline, waits_since: None, waits_for_read_index: false, draws: false, in_sale: None, change: None }
+        Self {
+            submitted,
+            waiter: None,
+            deadline,
+            waits_since: None,
+            waits_for_read_index: false,
+            draws: false,
+            in_sale: None,
+            change: None,
+        }
     }
 
     /// The order lines whose units the request takes from slice or pool. The implied lines, for the sales above its goods, come last.
     #[inline]
     pub(super) fn lines(&self) -> impl Iterator<Item = &Line> {
-        let written: &[Line] = match self.ask.request.bare() {
+        let written: &[Line] = match self.submitted.request.bare() {
             _ if !self.draws => &[],
             Request::Order(order) => self.change.as_ref().map_or(&order.lines, |change| &change.added),
             Request::Confirm(step) => step.content.as_ref().map_or(&[], |content| &content.lines),
@@ -80,7 +89,7 @@ impl<W> Pending<W> {
 
     /// The order in this request. `None` for other requests, and for orders that replace another or take house seats.
     pub(super) fn order(&self) -> Option<&OrderRequest<'static>> {
-        order_of(&self.ask.request).filter(|_| self.change.is_none())
+        order_of(&self.submitted.request).filter(|_| self.change.is_none())
     }
 
     pub(super) fn is_order(&self) -> bool {
@@ -90,12 +99,13 @@ impl<W> Pending<W> {
     /// Whether the request can wait for units: true for an order, and for a confirm that carries its order's buyer and lines (`content`),
     /// which a late confirm needs to take the units again.
     pub(super) fn may_draw(&self) -> bool {
-        order_of(&self.ask.request).is_some() || matches!(self.ask.request.bare(), Request::Confirm(step) if step.content.is_some())
+        order_of(&self.submitted.request).is_some()
+            || matches!(self.submitted.request.bare(), Request::Confirm(step) if step.content.is_some())
     }
 
     /// Calls `claim` with each SKU and the units that are provisional until this request is settled.
     pub(super) fn for_each_claim(&self, mut claim: impl FnMut(SkuId, u64)) {
-        if let Request::Return { sku, units } = self.ask.request {
+        if let Request::Return { sku, units } = self.submitted.request {
             claim(sku, units);
         }
         for line in self.lines() {

@@ -5,7 +5,7 @@
 //! not admit an order, the Desk asks the state itself whether to refuse.
 
 use crate::desk::pending::Pending;
-use crate::desk::place::Placement;
+use crate::desk::route::Placement;
 use crate::desk::{ClusterTime, Desk, Records};
 use crate::planted::{self, Planted};
 use crate::{APART_SEATS, Line, Lines, MonotonicTime, Refusal, Request, SkuId, Stamp, sale};
@@ -36,7 +36,7 @@ impl<W> Desk<W> {
         (is_of_sale || !implied.is_empty()).then(|| {
             Box::new(InSale {
                 implied: implied.into(),
-                scan_words: scan_words(&all, &pending.ask.request, records),
+                scan_words: scan_words(&all, &pending.submitted.request, records),
                 between: time.interval(),
             })
         })
@@ -83,7 +83,7 @@ impl<W> Desk<W> {
     /// Keeps an order out of the log if it would exceed its presale's unit limit (`up_to`), counting this node's provisional units too. The
     /// order is then refused, or waits. Returns `None` if the order may be proposed.
     fn placement_by_ceilings(&self, now: MonotonicTime, pending: &Pending<W>, records: &impl Records) -> Option<Placement> {
-        let name = pending.ask.request.options().presale()?;
+        let name = pending.submitted.request.options().presale()?;
         let (earliest, _) = between(pending, records)?;
         let full = pending.lines().find_map(|line| {
             let cached = self.sku_cache.get(line.sku).filter(|cached| cached.view.has_presales)?;
@@ -101,7 +101,7 @@ impl<W> Pending<W> {
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
         let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
         let all = records.state().with_implied(&order.lines);
-        let (implied, scan_words) = (Lines::from_slice(&all[order.lines.len()..]), scan_words(&all, &self.ask.request, records));
+        let (implied, scan_words) = (Lines::from_slice(&all[order.lines.len()..]), scan_words(&all, &self.submitted.request, records));
         match &mut self.in_sale {
             Some(in_sale) => (in_sale.implied, in_sale.scan_words) = (implied, scan_words),
             None if implied.is_empty() && scan_words == 0 => {}
@@ -113,8 +113,8 @@ impl<W> Pending<W> {
 
 /// The refusal that `apply` would give for the lines of an order in a sale or a presale. It holds at [`Records::applied`].
 pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -> Option<Refusal> {
-    let presale = pending.ask.request.options().presale();
-    records.state().certain_refusal(&pending.order()?.lines, presale, pending.ask.buyer, between(pending, records)?)
+    let presale = pending.submitted.request.options().presale();
+    records.state().certain_refusal(&pending.order()?.lines, presale, pending.submitted.buyer, between(pending, records)?)
 }
 
 /// An upper bound of the cost that `apply` charges for the request's seat search, in 64-bit words of seat maps. `all` is the order's own

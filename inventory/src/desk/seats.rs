@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use crate::desk::limits::MAX_KNOWN_ROOMS;
 use crate::desk::pending::Pending;
-use crate::desk::place::Placement;
+use crate::desk::route::Placement;
 use crate::desk::sales::certain_refusal;
 use crate::desk::{Desk, Records};
 use crate::planted::{self, Planted};
@@ -53,7 +53,7 @@ impl<W> Desk<W> {
             return by_lines;
         }
         let state = records.state();
-        let by_seats: Vec<Refusal> = match state.parties(&order.lines, pending.ask.request.options().seat_preferences()) {
+        let by_seats: Vec<Refusal> = match state.parties(&order.lines, pending.submitted.request.options().seat_preferences()) {
             Ok(parties) => parties.iter().filter_map(|party| self.rooms.refusal(party, state)).collect(),
             Err(wrong) => vec![wrong],
         };

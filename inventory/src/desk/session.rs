@@ -11,7 +11,7 @@ use crate::{Attempt, MonotonicTime, OpenSession, Seq, SessionId, SessionOpened};
 
 /// This node's open session, or the progress of its request for one.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Standing {
+pub(super) struct SessionState {
     /// The open session and the sequence number of its next batch.
     open: Option<(SessionId, Seq)>,
     /// Number of this session, or of the next one, within this process.
@@ -22,7 +22,7 @@ pub(super) struct Standing {
     asked: Option<MonotonicTime>,
 }
 
-impl Standing {
+impl SessionState {
     pub(super) fn new() -> Self {
         Self { open: None, attempt: Attempt(1), lost_at: MonotonicTime(0), asked: None }
     }
@@ -91,7 +91,7 @@ impl<W> Desk<W> {
         } else {
             // The state normally keeps the outcomes of an open session's last batch. If they are missing, the outcomes are unknown.
             self.abandon(flight.items, records);
-            self.standing.batch_done();
+            self.session_state.batch_done();
         }
     }
 
@@ -109,7 +109,7 @@ impl<W> Desk<W> {
     fn abandon(&mut self, items: Vec<Pending<W>>, records: &impl Records) {
         for pending in items {
             self.release_claims(&pending);
-            let answer = match super::place::recorded(&pending, records) {
+            let answer = match super::route::recorded(&pending, records) {
                 Some(Answer::Replayed { order }) => Answer::Replayed { order },
                 _ => Answer::OutcomeUnknown,
             };
@@ -118,10 +118,10 @@ impl<W> Desk<W> {
     }
 
     fn adopt_after_jump(&mut self, now: MonotonicTime, latest: &SessionNow, records: &impl Records) {
-        let is_ours = latest.incarnation == self.config.incarnation && latest.attempt == self.standing.attempt;
+        let is_ours = latest.incarnation == self.config.incarnation && latest.attempt == self.session_state.attempt;
         match (is_ours, latest.open) {
             (true, true) => self.adopt(now, latest.session, Seq(latest.last_seq.0 + 1), records),
-            (true, false) => self.standing.next_attempt(now),
+            (true, false) => self.session_state.next_attempt(now),
             (false, _) => {}
         }
     }
@@ -135,10 +135,10 @@ impl<W> Desk<W> {
             // A node has only one open session, so the new session has closed ours, whichever process requested it.
             self.lose_session(now);
         }
-        let is_awaited = self.session().is_none() && incarnation == self.config.incarnation && attempt == self.standing.attempt;
+        let is_awaited = self.session().is_none() && incarnation == self.config.incarnation && attempt == self.session_state.attempt;
         match (is_awaited, open) {
             (true, true) => self.adopt(now, session, Seq(1), records),
-            (true, false) => self.standing.next_attempt(now),
+            (true, false) => self.session_state.next_attempt(now),
             (false, _) => {}
         }
     }
@@ -151,7 +151,7 @@ impl<W> Desk<W> {
 
     /// Starts to use the session, and re-evaluates the requests that waited for it, in order.
     fn adopt(&mut self, now: MonotonicTime, session: SessionId, next: Seq, records: &impl Records) {
-        self.standing.open = Some((session, next));
+        self.session_state.open = Some((session, next));
         self.generation += 1;
         self.empty_lobby(now, records);
         self.pump_all(now, records);
@@ -161,7 +161,7 @@ impl<W> Desk<W> {
     /// its requests would already have their responses. So all its requests are admitted again under the next session, in order and
     /// with their original deadlines. Returns are dropped, because the whole slice has gone back to the pool.
     pub(super) fn lose_session(&mut self, now: MonotonicTime) {
-        self.standing.next_attempt(now);
+        self.session_state.next_attempt(now);
         self.generation += 1;
         for cached in self.sku_cache.iter_mut() {
             cached.provisional = 0;
@@ -192,13 +192,13 @@ impl<W> Desk<W> {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return;
         }
-        if !self.read_indexes.has_read_index_since(self.standing.lost_at) {
+        if !self.read_indexes.has_read_index_since(self.session_state.lost_at) {
             return self.probe(now);
         }
-        if self.standing.asked.is_none_or(|asked| now >= asked.after(self.config.resend_after)) {
-            self.standing.asked = Some(now);
+        if self.session_state.asked.is_none_or(|asked| now >= asked.after(self.config.resend_after)) {
+            self.session_state.asked = Some(now);
             let (node, incarnation) = (self.config.node, self.config.incarnation);
-            self.effects.push(Effect::OpenSession(OpenSession { node, incarnation, attempt: self.standing.attempt }));
+            self.effects.push(Effect::OpenSession(OpenSession { node, incarnation, attempt: self.session_state.attempt }));
         }
     }
 
@@ -207,8 +207,8 @@ impl<W> Desk<W> {
         if self.session().is_some() || self.leader.is_none() || self.is_done_draining() {
             return None;
         }
-        if self.read_indexes.has_read_index_since(self.standing.lost_at) {
-            return Some(self.standing.asked.map_or(MonotonicTime(0), |asked| asked.after(self.config.resend_after)));
+        if self.read_indexes.has_read_index_since(self.session_state.lost_at) {
+            return Some(self.session_state.asked.map_or(MonotonicTime(0), |asked| asked.after(self.config.resend_after)));
         }
         Some(self.read_indexes.ask_at(self.config.probe_again))
     }

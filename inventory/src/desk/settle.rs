@@ -50,7 +50,7 @@ impl<W> Desk<W> {
     pub(super) fn settle(&mut self, now: MonotonicTime, flight: Flight<W>, outcomes: &Arc<BatchOutcomes>, records: &impl Records) {
         let Flight { items, is_cut, .. } = flight;
         assert_eq!(items.len(), outcomes.outcomes.len(), "a batch has an outcome for each request");
-        self.standing.batch_done();
+        self.session_state.batch_done();
         // Release the provisional units of all requests before re-evaluating any of them.
         for (pending, outcome) in items.iter().zip(&outcomes.outcomes) {
             if !(planted::is(Planted::KeepProvisional) && matches!(outcome, Outcome::Refused(_))) {
@@ -120,7 +120,7 @@ impl<W> Desk<W> {
     /// order with its idempotency key exists by now.
     fn refused_for_units(&mut self, now: MonotonicTime, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
         let is_over = pending.deadline <= now || pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait));
-        let has_key_now = super::place::recorded(&pending, records).is_some();
+        let has_key_now = super::route::recorded(&pending, records).is_some();
         let asks_for_sku = pending.lines().any(|line: &Line| line.sku == sku);
         if is_over || has_key_now || !asks_for_sku {
             return self.refuse(pending, Refusal::Refilling { sku }, at, records);

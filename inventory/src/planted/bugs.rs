@@ -28,7 +28,7 @@ pub enum Planted {
     /// A repeated batch is applied again if it accepted no order.
     JudgeRepeatedAgain,
     /// A read index's lifetime counts from the response instead of from the request.
-    ProofFromItsAnswer,
+    ReadIndexDatedByAnswer,
     /// Units stay provisional when apply refuses their request.
     KeepProvisional,
     /// When a node's new session closes its old one, the old session's slices do not return to the pool.
@@ -207,7 +207,7 @@ impl Planted {
         Planted::AcceptGap,
         Planted::EvictKeysEarly,
         Planted::JudgeRepeatedAgain,
-        Planted::ProofFromItsAnswer,
+        Planted::ReadIndexDatedByAnswer,
         Planted::KeepProvisional,
         Planted::StrandSlices,
         Planted::ConfirmPastDeadline,

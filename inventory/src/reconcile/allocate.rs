@@ -48,7 +48,7 @@ impl Reconciler {
     /// Decides which nodes are granted units of one SKU, and which are asked to return some. Does neither for a pooled SKU.
     pub(super) fn allocate(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) {
         if stock.mode == Mode::Pooled {
-            self.asks.retain(|(sku, _), _| *sku != stock.sku);
+            self.refill_requests.retain(|(sku, _), _| *sku != stock.sku);
             return;
         }
         if let Some(units) = self.units_to_adjust(stock.sku) {
@@ -57,7 +57,8 @@ impl Reconciler {
             return;
         }
         // Do not rebalance while buyers wait: the units being sent to their node may exceed that node's share.
-        let somebody_waits = self.ready.iter().any(|ready| self.asks.get(&(stock.sku, ready.node)).is_some_and(|ask| ask.needed > 0));
+        let somebody_waits =
+            self.ready.iter().any(|ready| self.refill_requests.get(&(stock.sku, ready.node)).is_some_and(|request| request.needed > 0));
         let left = self.refills(now, stock, allocation);
         self.pre_allocate(stock, left, allocation);
         if !somebody_waits {
@@ -70,23 +71,23 @@ impl Reconciler {
     fn refills(&mut self, now: MonotonicTime, stock: &SkuStock, allocation: &mut Allocation) -> u64 {
         let mut left = stock.pool;
         let nodes = self.ready.len().max(1) as u64;
-        let asked = |ready: &Ready| self.asks.get(&(stock.sku, ready.node)).map(|ask| (*ready, *ask));
-        let mut asks: Vec<_> = self.ready.iter().filter_map(asked).collect();
-        asks.sort_by_key(|(ready, ask)| (ask.needed == 0, ask.since, ready.node));
+        let asked = |ready: &Ready| self.refill_requests.get(&(stock.sku, ready.node)).map(|request| (*ready, *request));
+        let mut refill_requests: Vec<_> = self.ready.iter().filter_map(asked).collect();
+        refill_requests.sort_by_key(|(ready, request)| (request.needed == 0, request.since, ready.node));
         // `keeping` lists the nodes that asked earlier for waiting buyers. No units are collected from them for later nodes: if two nodes
         // took units from each other, neither would ever have enough.
         let mut keeping = Vec::new();
-        for (ready, ask) in asks {
+        for (ready, request) in refill_requests {
             // This cap shrinks with the pool, so that the last units do not all go to one node.
             let fair = (stock.pool / nodes).max(1);
-            let units = ask.units.min(fair).max(ask.needed).min(left);
+            let units = request.units.min(fair).max(request.needed).min(left);
             if units > 0 {
                 left -= units;
                 allocation.grants.push(Grant { sku: stock.sku, session: ready.session, units });
             }
             let share = stock.available() / nodes;
-            let wanted = ask.needed.max(ask.units.min(share.saturating_sub(stock.slice(ready.session))));
-            let missing = ask.needed.saturating_sub(units);
+            let wanted = request.needed.max(request.units.min(share.saturating_sub(stock.slice(ready.session))));
+            let missing = request.needed.saturating_sub(units);
             // Compute this before `collect`, which marks nodes as asked.
             let can_be_met = missing <= self.within_reach(now, stock, ready.node, &keeping);
             if wanted > units {
@@ -97,11 +98,11 @@ impl Reconciler {
                 self.collect(now, stock, Some(ready.node), wanted - units, keep, allocation);
             }
             if missing == 0 {
-                self.asks.remove(&(stock.sku, ready.node));
-            } else if let Some(rest) = self.asks.get_mut(&(stock.sku, ready.node)) {
+                self.refill_requests.remove(&(stock.sku, ready.node));
+            } else if let Some(rest) = self.refill_requests.get_mut(&(stock.sku, ready.node)) {
                 (rest.units, rest.needed) = (rest.units.saturating_sub(units), missing);
             }
-            if ask.needed > 0 && can_be_met {
+            if request.needed > 0 && can_be_met {
                 keeping.push(ready.node);
             }
         }

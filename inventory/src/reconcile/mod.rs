@@ -92,7 +92,7 @@ pub struct Reconciler {
     reweighted: BTreeSet<SkuId>,
     /// The SKU at which the next call of `wake` starts, so that busy SKUs with low ids do not starve those with high ids.
     cursor: SkuId,
-    asks: BTreeMap<(SkuId, NodeId), RefillRequest>,
+    refill_requests: BTreeMap<(SkuId, NodeId), RefillRequest>,
     /// For each waiting negative adjustment, the units that the pool needs for it.
     adjustments: BTreeMap<(SkuId, AdjustmentWait), u64>,
     /// The last id given to a waiting adjustment. It is not reset at elections. Otherwise an id from an earlier term could be reused, and
@@ -115,7 +115,7 @@ impl Reconciler {
             dirty: BTreeSet::new(),
             reweighted: BTreeSet::new(),
             cursor: SkuId(0),
-            asks: BTreeMap::new(),
+            refill_requests: BTreeMap::new(),
             adjustments: BTreeMap::new(),
             last_wait: AdjustmentWait::default(),
             collected: BTreeMap::new(),
@@ -161,8 +161,8 @@ impl Reconciler {
     /// Records a node's request for `units`, of which its waiting buyers need `needed`.
     pub fn refill(&mut self, now: MonotonicTime, node: NodeId, sku: SkuId, units: u64, needed: u64) {
         if self.leading {
-            let since = self.asks.get(&(sku, node)).map_or(now, |before| before.since);
-            self.asks.insert((sku, node), RefillRequest { units, needed, since, until: now.after(self.config.refill_ttl) });
+            let since = self.refill_requests.get(&(sku, node)).map_or(now, |before| before.since);
+            self.refill_requests.insert((sku, node), RefillRequest { units, needed, since, until: now.after(self.config.refill_ttl) });
             self.dirty.insert(sku);
         }
     }
@@ -263,8 +263,8 @@ impl Reconciler {
         self.collected.retain(|_, at| now < at.after(again_after));
         // Mark the SKUs for recomputation before expired refill requests are removed: other nodes may have been waiting for those requests
         // to end.
-        self.dirty.extend(self.asks.keys().map(|(sku, _)| *sku));
-        self.asks.retain(|_, ask| now < ask.until);
+        self.dirty.extend(self.refill_requests.keys().map(|(sku, _)| *sku));
+        self.refill_requests.retain(|_, request| now < request.until);
         self.dirty.extend(self.adjustments.keys().map(|(sku, _)| *sku));
         // Recompute the SKUs that are not yet rebalanced after a change of weights. A request to return units may have been lost, or a node
         // may have returned fewer, and in a quiet sale nothing else would ask again.

@@ -36,10 +36,10 @@ impl BatchHashes {
 fn hash_all(secret: Secret, requests: &[Request<'_>]) -> Vec<RequestHashes> {
     let hashes = Hashes::new(secret);
     let of_request = |request: &Request<'_>| match request.bare() {
-        Request::Order(ask) => RequestHashes {
-            key: hashes.key(&ask.caller, &ask.buyer, &ask.key),
-            buyer: hashes.buyer(&ask.buyer),
-            fingerprint: hashes.fingerprint_with(&ask.buyer, &ask.lines, ask.confirm, request.options()),
+        Request::Order(order_request) => RequestHashes {
+            key: hashes.key(&order_request.caller, &order_request.buyer, &order_request.key),
+            buyer: hashes.buyer(&order_request.buyer),
+            fingerprint: hashes.fingerprint_with(&order_request.buyer, &order_request.lines, order_request.confirm, request.options()),
         },
         _ => RequestHashes { key: KeyHash(0), buyer: BuyerHash(0), fingerprint: Fingerprint(0) },
     };

@@ -1,7 +1,7 @@
 //! `GET /v1/skus/{sku}/availability`: how many units are left.
 //!
 //! Like an order, this call answers "sold out" only from fresh state, also of a presale, or of a SKU under the sale that it is about.
-//! Otherwise the node first asks for a freshness proof, and answers `stale` if none comes.
+//! Otherwise the node first asks for a read index, and answers `stale` if none comes.
 //!
 //! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
 //! is nothing at all to buy is always said by a node, because a buyer who reads it gives up.
@@ -51,7 +51,7 @@ pub(crate) async fn availability<P: Port>(caller: Caller<P>, name: PathParam, qu
 }
 
 async fn run<P: Port>(caller: &Caller<P>, name: &str, query: &JourneyQuery) -> Result<Response, Reply> {
-    let read = |sku, proven| built(caller, sku, query, proven);
+    let read = |sku, complete_until| built(caller, sku, query, complete_until);
     let (now, is_local) = read_as_asked(caller, name, query.consistency, read, |now| now.has_sold_out).await?;
     Ok(Built { cached_for: if is_local { now.cached_for } else { NO_STORE }, ..now }.into_response())
 }
@@ -63,11 +63,11 @@ pub(crate) fn is_cheap(inventory: &Inventory, sku: SkuId) -> bool {
 
 /// The availability of a SKU for its whole route, from the node's own state.
 pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
-    read_locally(app, |proven| ready(read(app, sku, Ends::default(), proven)), has_sold_out).await
+    read_locally(app, |complete_until| ready(read(app, sku, Ends::default(), complete_until)), has_sold_out).await
 }
 
 /// What `read` finds of the SKU called `name`, and whether that was read locally. Its second argument is a cluster time up to which the state
-/// is proven complete.
+/// is known to be complete.
 pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     name: &str,
@@ -82,7 +82,7 @@ pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply
         return Ok((read(sku, asked_at).await?, false));
     }
     let sku = command::named(app, name).await?;
-    Ok((read_locally(app, |proven| read(sku, proven), has_sold_out).await?, true))
+    Ok((read_locally(app, |complete_until| read(sku, complete_until), has_sold_out).await?, true))
 }
 
 /// Reads the node's own state. It may be slightly behind, except when it shows that nothing is left.
@@ -92,34 +92,35 @@ async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     has_sold_out: fn(&T) -> bool,
 ) -> Result<T, Reply> {
     app.port.await_notice().await;
-    // Checked before the state is read: a proof that arrives in between does not cover what was read.
+    // Checked before the state is read: a read index that arrives in between does not cover what was read.
     let is_fresh = app.port.is_fresh();
     let now = read(app.port.fresh_as_of().unwrap_or_default()).await?;
     if !has_sold_out(&now) || is_fresh {
         return Ok(now);
     }
-    if !app.port.ask_freshness().await {
+    if !app.port.request_read_index().await {
         return Err(problem::of_unavailable(Unavailable::Stale));
     }
     read(app.port.fresh_as_of().unwrap_or_default()).await
 }
 
-async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, proven: Stamp) -> Result<Built, Reply> {
+async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, complete_until: Stamp) -> Result<Built, Reply> {
     let (app, from, to) = (Arc::clone(caller), query.from.clone(), query.to.clone());
-    let build = move |proven| {
-        let now = read(&app, sku, Ends { from: from.as_deref(), to: to.as_deref() }, proven)?;
+    let build = move |complete_until| {
+        let now = read(&app, sku, Ends { from: from.as_deref(), to: to.as_deref() }, complete_until)?;
         Ok(Built { has_sold_out: has_sold_out(&now), ..Built::new(&now, Some(Stamp(now.as_of_ms)), cached_for(&now)) })
     };
     if !is_large_sale(&caller.port.inventory(), sku) {
-        return build(proven);
+        return build(complete_until);
     }
     caller.admit_costly_read()?;
     // Boxed, because its state is many times larger than that of the other reads.
-    Box::pin(caller.builds.next((sku, Question::Availability { from: query.from.clone(), to: query.to.clone() }), proven, build)).await
+    Box::pin(caller.builds.next((sku, Question::Availability { from: query.from.clone(), to: query.to.clone() }), complete_until, build))
+        .await
 }
 
-/// `proven` is a cluster time up to which the state is proven complete. The stamp of its last entry is another one.
-fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, proven: Stamp) -> Result<AvailabilityInfo, Reply> {
+/// `complete_until` is a cluster time up to which the state is known to be complete. The stamp of its last entry is another one.
+fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, complete_until: Stamp) -> Result<AvailabilityInfo, Reply> {
     let now = app.port.time().now;
     let inventory = app.port.inventory();
     // The number may be that of a removed SKU whose name another one has by now.
@@ -127,7 +128,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, proven: Stamp) -> Res
     let sku = inventory.sku(sku).or_else(of_that_name).ok_or_else(|| command::removed(&inventory, sku))?;
     let journey = asked_journey(&inventory, sku, ends)?;
     let waiting = board::waiting(&inventory, sales_above(&inventory, sku).last().unwrap_or(sku));
-    let as_of_ms = proven.max(inventory.clock()).0;
+    let as_of_ms = complete_until.max(inventory.clock()).0;
     let mut shown = if sku.is_sale() && is_large_sale(&inventory, sku.id) {
         let (excerpt, sku) = (inventory.excerpt(sku.id), sku.clone());
         drop(inventory);

@@ -10,7 +10,7 @@ const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_OR
 /// Most fields of metadata that the quick reader of orders sorts by itself.
 pub(crate) const FLAT_METADATA_FIELDS: usize = 8;
 
-/// A node whose last freshness proof is older does not reach a quorum: it is not ready, and reports no leader.
+/// A node whose last read index is older does not reach a quorum: it is not ready, and reports no leader.
 pub const READY_READ_INDEX_AGE: Millis = Millis(2_000);
 /// Longest body of every call except a batch and a plan, in bytes, unless configured.
 pub const MAX_BODY_BYTES: usize = 64 << 10;

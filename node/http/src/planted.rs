@@ -6,8 +6,8 @@
 /// A bug, named for what it does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Planted {
-    /// The node answers "not found" without a proof that its state is current.
-    NotFoundWithoutProof,
+    /// The node answers "not found" without a read index that shows that its state is current.
+    NotFoundWithoutReadIndex,
     /// The node answers a read of an order before it has applied the order's entry.
     ReadBeforeApply,
     /// The node answers an order's status although pages are missing that may change it.

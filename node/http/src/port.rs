@@ -27,10 +27,10 @@ use crate::throttle::Meter;
 /// The node as the handlers see it.
 pub trait Port: Send + Sync + 'static {
     /// Submits one request to the Desk and waits for its answer.
-    fn submit(&self, ask: BuyerRequest) -> impl Future<Output = Answered> + Send;
+    fn submit(&self, request: BuyerRequest) -> impl Future<Output = Answered> + Send;
 
-    /// Submits many requests under one lock. Returns one answer for each, in the order of `asks`.
-    fn submit_many(&self, asks: Vec<BuyerRequest>) -> impl Future<Output = Vec<Answered>> + Send;
+    /// Submits many requests under one lock. Returns one answer for each, in the order of `requests`.
+    fn submit_many(&self, requests: Vec<BuyerRequest>) -> impl Future<Output = Vec<Answered>> + Send;
 
     /// Sends an operator's command to the leader. When this returns, this node has applied it.
     fn operate(&self, command: Command<'static>) -> impl Future<Output = Result<(LogIndex, Stamp, CommandOutcome), Unavailable>> + Send;
@@ -45,8 +45,8 @@ pub trait Port: Send + Sync + 'static {
     /// written at another node would regularly read the earlier state. Promises nothing.
     fn await_notice(&self) -> impl Future<Output = ()> + Send;
 
-    /// Waits for a bounded time for a proof that this node's state is fresh. Returns whether one came.
-    fn ask_freshness(&self) -> impl Future<Output = bool> + Send;
+    /// Waits for a bounded time for a read index that shows that this node's state is fresh. Returns whether one came.
+    fn request_read_index(&self) -> impl Future<Output = bool> + Send;
 
     /// Locks the replicated state for reading. Hold the lock for a few look-ups only, and never across an await.
     fn inventory(&self) -> RwLockReadGuard<'_, Inventory>;
@@ -66,16 +66,16 @@ pub trait Port: Send + Sync + 'static {
     /// The id of this node's cluster.
     fn cluster_id(&self) -> u128;
 
-    /// Whether the node may answer "sold out": it has a freshness proof that is not older than `stock.fresh_for_ms`.
+    /// Whether the node may answer "sold out": it has a read index that is not older than `stock.fresh_for_ms`.
     fn is_fresh(&self) -> bool;
 
-    /// The node's state includes everything acknowledged up to this cluster time. `None` before the first freshness proof.
+    /// The node's state includes everything acknowledged up to this cluster time. `None` before the first read index.
     fn fresh_as_of(&self) -> Option<Stamp>;
 
     /// Whether a majority has confirmed this node's state within [`READY_READ_INDEX_AGE`](crate::limits::READY_READ_INDEX_AGE).
     fn has_recent_read_index(&self) -> bool;
 
-    /// Version of the access policy that this node has applied. Never behind the state of a freshness proof.
+    /// Version of the access policy that this node has applied. Never behind the state of a read index.
     fn policy_version(&self) -> u64;
 
     /// Watches that version.

@@ -53,7 +53,7 @@ impl Readers {
     }
 
     /// Runs `read` with a turn for each step. No turn covers a wait. A turn for only the first step would not do: readers that wait for
-    /// the same entry or proof all continue at once.
+    /// the same entry or read index all continue at once.
     pub(crate) async fn in_turns<F: Future>(&self, read: F) -> F::Output {
         let (mut read, woken) = (pin!(read), Arc::<Woken>::default());
         let (waker, mut steps) = (Waker::from(Arc::clone(&woken)), &self.first_steps);

@@ -7,7 +7,7 @@ use crate::refusal::{self, Refusal};
 use crate::requests::End;
 use crate::signal::Signal;
 use crate::signal::SignalReceiver;
-use crate::{FastPath, ListenConfig, library, serving};
+use crate::{FastPath, ListenConfig, serving, via_hyper};
 
 /// Serves one connection until it closes. `finish` closes it after the request in progress, `cut` immediately.
 pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
@@ -25,7 +25,7 @@ pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
     };
     // Boxed, because their state is many times larger than that of the loop.
     match end {
-        End::HandOver(rest) => Box::pin(library::serve(stream, rest, router, Arc::clone(&config), finish, cut)).await,
+        End::HandOver(rest) => Box::pin(via_hyper::serve(stream, rest, router, Arc::clone(&config), finish, cut)).await,
         End::MemoryFull => Box::pin(refusal::send(&mut stream, Refusal::MemoryFull)).await,
         End::Closed => {}
     }

@@ -1,4 +1,4 @@
-//! The requests that are served without parsing them into the types of the HTTP library.
+//! The requests that are served without parsing them into the types of hyper.
 //!
 //! A request of the fast path costs neither a header map nor a boxed future, and the connection keeps only the parsed request until the
 //! answer. At 1,024 connections this raises the rate of orders by 40 %.

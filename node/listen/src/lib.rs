@@ -17,7 +17,7 @@
 //! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
 //! | `requests`, `waits`, `pauses`, `fast_path`, `plain`, `answer` | what the loop reads, waits for and writes |
-//! | `library`, `stream`, `body`, `phase` | what the HTTP library serves, with its timeouts and bounds |
+//! | `via_hyper`, `stream`, `body`, `phase` | what hyper serves, with its timeouts and bounds |
 //! | `refusal`, `linger`, `signal` | connections that are not served, closing, shutdown |
 //! | `platform` | what only Linux has |
 
@@ -30,7 +30,6 @@ mod connection;
 mod fast_path;
 mod give_way;
 mod kinds;
-mod library;
 pub mod limits;
 mod linger;
 mod memory;
@@ -49,6 +48,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod via_hyper;
 mod waits;
 
 pub use accept::serve;

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 /// Bytes read from a connection at once, and the largest request of the fast path.
 pub const FAST_PATH_BYTES: usize = 16 << 10;
-/// Longest head of a plain request. The HTTP library judges longer ones. Every listener accepts at least this much.
+/// Longest head of a plain request. hyper judges longer ones. Every listener accepts at least this much.
 pub const MAX_PLAIN_HEAD_BYTES: usize = 8 << 10;
-/// Longest body of a plain request. The HTTP library reads longer ones. Every call but a large batch of orders fits.
+/// Longest body of a plain request. hyper reads longer ones. Every call but a large batch of orders fits.
 pub const MAX_PLAIN_BODY_BYTES: usize = 64 << 10;
 /// Most headers of a plain request.
 pub const MAX_PLAIN_HEADERS: usize = 64;
-/// Time for a request to arrive completely. After it, the HTTP library takes over the connection with its own timeouts.
+/// Time for a request to arrive completely. After it, hyper takes over the connection with its own timeouts.
 pub const FAST_PATH_PATIENCE: Duration = Duration::from_secs(1);
 /// Requests up to this size do not count towards `http.max_request_memory_bytes`. An order with a token and a browser's headers fits.
 pub const SMALL_REQUEST_BYTES: usize = 4 << 10;

@@ -2,7 +2,7 @@
 //!
 //! A request is plain if its end is known from its head, and short enough to wait for in memory: HTTP/1.1, at most one `Content-Length`,
 //! and nothing that changes how the body or the connection is read. Every ordinary call is plain. Chunked bodies, `Expect`, `Upgrade`,
-//! HTTP/1.0, large batches and all malformed heads stay with the HTTP library. Both use the same parser, so they accept the same heads.
+//! HTTP/1.0, large batches and all malformed heads stay with hyper. Both use the same parser, so they accept the same heads.
 
 use axum::body::{Body, Bytes};
 use http::header::{CONNECTION, CONTENT_LENGTH, EXPECT, TE, TRAILER, TRANSFER_ENCODING, UPGRADE};
@@ -49,7 +49,7 @@ pub(crate) fn read(bytes: &[u8], config: &ListenConfig) -> Parsed<Box<PlainReque
     Parsed::Complete(Box::new(PlainRequest { request: head.map(|()| body), is_last }), end)
 }
 
-/// Whether the loop would read this request, which the library has read.
+/// Whether the loop would read this request, which hyper has read.
 pub(crate) fn is_plain<B>(request: &Request<B>, config: &ListenConfig) -> bool {
     let fields = request.headers();
     let target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());
@@ -74,7 +74,7 @@ fn framing<B>(request: &Request<B>, config: &ListenConfig) -> Option<Framing> {
 
 fn head(parsed: &httparse::Request<'_, '_>) -> Option<Request<()>> {
     let mut head = Request::new(());
-    // The library also accepts `*` and whole URLs.
+    // hyper also accepts `*` and whole URLs.
     let path = parsed.path.filter(|path| parsed.version == Some(1) && path.starts_with('/'))?;
     *head.uri_mut() = Uri::try_from(path).ok()?;
     *head.method_mut() = Method::from_bytes(parsed.method?.as_bytes()).ok()?;
@@ -95,7 +95,7 @@ fn body_length(headers: &HeaderMap) -> Option<usize> {
     }
 }
 
-/// `None` if `Connection` has an option that only the library understands.
+/// `None` if `Connection` has an option that only hyper understands.
 fn asks_to_close(headers: &HeaderMap) -> Option<bool> {
     let mut closes = false;
     for option in headers.get_all(CONNECTION).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b',')) {

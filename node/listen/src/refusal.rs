@@ -42,10 +42,10 @@ pub(crate) async fn send<T: Stream>(stream: &mut T, refusal: Refusal) {
     }
 }
 
-/// The answer to a request with another transfer coding than `chunked` (RFC 9112, section 6.1). The HTTP library would pass the coded bytes on.
+/// The answer to a request with another transfer coding than `chunked` (RFC 9112, section 6.1). hyper would pass the coded bytes on.
 pub(crate) fn of_coding(fields: &HeaderMap) -> Option<Response<Body>> {
     let codings = fields.get_all(TRANSFER_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
-    // The library has checked that the last one is `chunked`.
+    // hyper has checked that the last one is `chunked`.
     codings.map(<[u8]>::trim_ascii).filter(|coding| !coding.is_empty() && !coding.eq_ignore_ascii_case(b"identity")).nth(1)?;
     let problem = Problem {
         urn: "about:blank".into(),

@@ -37,11 +37,11 @@ pub(crate) enum End {
     Closed,
     /// The next request must be refused, because there is no memory for it.
     MemoryFull,
-    /// The HTTP library must continue.
+    /// hyper must continue.
     HandOver(HandOver),
 }
 
-/// What the HTTP library needs to continue a connection.
+/// What hyper needs to continue a connection.
 #[derive(Debug)]
 pub(crate) struct HandOver {
     /// Bytes that were read but not processed.
@@ -103,7 +103,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
 
     /// Hands over a connection whose last request has this answer.
     ///
-    /// The library wants to read a request before it sends an answer, so it gets a stand-in for the one that was answered.
+    /// hyper wants to read a request before it sends an answer, so it gets a stand-in for the one that was answered.
     pub(crate) fn hand_over_answered(&mut self, method: &Method, is_last: bool, answer: Response<Body>) -> End {
         let close = if is_last { "connection: close\r\n" } else { "" };
         let mut bytes = format!("{method} / HTTP/1.1\r\n{close}\r\n").into_bytes();
@@ -141,7 +141,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
 
     fn parse_read(&mut self, read: &[u8]) -> Option<Next<F::Request>> {
         if read.is_empty() {
-            // The client closed its sending side. The library answers if that was in the middle of a request.
+            // The client closed its sending side. hyper answers if that was in the middle of a request.
             return Some(Next::End(if self.rest.is_empty() { End::Closed } else { self.hand_over() }));
         }
         if !self.rest.is_empty() {
@@ -175,7 +175,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
     /// Continues after a parse. `rest` has the bytes after the parsed request, or all of them if there is none.
     fn next_of(&mut self, parsed: Parsed<Next<F::Request>>) -> Option<Next<F::Request>> {
         match parsed {
-            // The library counts these bytes when it reads them again.
+            // hyper counts these bytes when it reads them again.
             Parsed::NotFast => Some(Next::End(self.hand_over())),
             _ if self.claim.resize(parsed.bytes() + self.rest.len()).is_err() => Some(Next::End(End::MemoryFull)),
             Parsed::Complete(next, _) => {
@@ -192,7 +192,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
 
     fn end(&mut self, why: WaitEnd) -> End {
         match why {
-            // The request is incomplete: the library waits for the rest, with its own timeouts, and answers it.
+            // The request is incomplete: hyper waits for the rest, with its own timeouts, and answers it.
             WaitEnd::TimedOut | WaitEnd::Stopping if !self.rest.is_empty() => self.hand_over(),
             WaitEnd::TimedOut | WaitEnd::Stopping => End::Closed,
         }

@@ -3,9 +3,9 @@
 //! Each request goes the shortest way by itself: through the fast path, else through the ordinary handlers. The connection stays in the loop,
 //! whatever its clients mix. That matters behind a proxy, which sends the requests of all buyers over the same connections.
 //!
-//! The HTTP library could do it all, but keeps about 20 KiB per connection. With hundreds of connections this memory has left the
+//! hyper could do it all, but keeps about 20 KiB per connection. With hundreds of connections this memory has left the
 //! processor's caches before an answer is written. With 1,024 connections, HTTP took three quarters of the leader's processor time in the
-//! library, and takes half here. The library gets a connection only for what the loop cannot bound:
+//! hyper, and takes half here. hyper gets a connection only for what the loop cannot bound:
 //!
 //! * requests that are not [`plain`](super::plain), above all bodies of unknown length or of megabytes. They are read and refused piece by
 //!   piece, and a request that stays incomplete is one of them;
@@ -40,7 +40,7 @@ thread_local! {
     static WRITE: std::cell::RefCell<Vec<u8>> = const { std::cell::RefCell::new(Vec::new()) };
 }
 
-/// Serves requests until the connection ends or the HTTP library must continue. After the signal `finish`, ends after the request in
+/// Serves requests until the connection ends or hyper must continue. After the signal `finish`, ends after the request in
 /// progress.
 pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
     stream: &mut T,
@@ -92,7 +92,7 @@ pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
 enum Served {
     /// The answer was sent.
     Whole { last: bool },
-    /// The answer has no known end, and the library must send it.
+    /// The answer has no known end, and hyper must send it.
     Begun(End),
 }
 

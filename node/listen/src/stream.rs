@@ -1,6 +1,6 @@
-//! A stream with timeouts for the reads of the HTTP library, and an end at which no answer is lost.
+//! A stream with timeouts for hyper's reads, and an end at which no answer is lost.
 //!
-//! The HTTP library's own timeout counts the idle time of a connection as part of the next head, and creates a timer for each request. Here
+//! hyper's own timeout counts the idle time of a connection as part of the next head, and creates a timer for each request. Here
 //! idle connections have their own timeout, and each connection has one timer, which is reset only when it fires.
 
 use std::io;
@@ -54,7 +54,7 @@ impl<T: Stream> TimedStream<T> {
         self.phase.head_began();
     }
 
-    /// Fails if the client of an event stream has gone. The library reads nothing during an answer, but flushes whenever its task wakes.
+    /// Fails if the client of an event stream has gone. hyper reads nothing during an answer, but flushes whenever its task wakes.
     /// A client that has sent its next request is not watched any more.
     fn check_client(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         if !self.phase.is_watched() || !self.first.is_empty() {

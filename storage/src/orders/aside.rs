@@ -49,7 +49,7 @@ impl DataDir {
         if cfg!(feature = "simulation") {
             return Ok(None);
         }
-        if let Some(earlier) = self.unjudged() {
+        if let Some(earlier) = self.pending_damage() {
             if earlier == OrderDamage::Holes || !self.orders_have_holes()? {
                 return Ok(Some(earlier));
             }
@@ -71,7 +71,7 @@ impl DataDir {
     }
 
     /// The kind of damage for which a starting node has copied the database, if the node has not yet decided whether history was lost.
-    fn unjudged(&self) -> Option<OrderDamage> {
+    fn pending_damage(&self) -> Option<OrderDamage> {
         [OrderDamage::Holes, OrderDamage::Cut].into_iter().find(|kind| self.path().join(kind.name()).exists())
     }
 
@@ -83,13 +83,13 @@ impl DataDir {
 
     /// The directory for the copy that `suspect_orders` makes of a damaged database. It need not exist.
     fn suspect(&self) -> PathBuf {
-        self.path().join(self.unjudged().unwrap_or(OrderDamage::Holes).name())
+        self.path().join(self.pending_damage().unwrap_or(OrderDamage::Holes).name())
     }
 
     /// Whether opening the order log would silently lose items anywhere in it ([holes](OrderDamage::Holes)), or an interrupted start has
     /// already done so. Changes nothing.
     pub fn orders_have_holes(&self) -> Result<bool, OpenError> {
-        if self.unjudged() == Some(OrderDamage::Holes) {
+        if self.pending_damage() == Some(OrderDamage::Holes) {
             return Ok(true);
         }
         let orders = self.open_database();
@@ -125,7 +125,7 @@ impl DataDir {
 }
 
 /// Whether the starting node has yet to decide what to do about damage in the open database of the order log `dir`.
-pub(super) fn is_unjudged(dir: &Path) -> bool {
+pub(super) fn has_pending_damage(dir: &Path) -> bool {
     [OrderDamage::Holes, OrderDamage::Cut].into_iter().any(|kind| files::exists(&dir.with_file_name(kind.name())))
 }
 

@@ -12,7 +12,7 @@ use std::io;
 use holdfast_inventory::{AuditEntry, EventKind, LogIndex, Stamp};
 
 use super::core::OrderCore;
-use super::keys::{audit_key, place_of};
+use super::keys::{audit_key, log_position_of};
 use super::log_position::{END, FIRST, LogPosition, Missing};
 use crate::limits::LIST_MAX;
 
@@ -40,7 +40,7 @@ impl OrderCore {
         let from = self.known_from(end, lost);
         let mut audit_entries = Vec::new();
         while let Some((key, _)) = self.last_in(&audit_key(from), &audit_key(end))? {
-            let next = place_of(&key)?;
+            let next = log_position_of(&key)?;
             if audit_entries.len() >= limit.clamp(1, LIST_MAX) && next.0 < end.0 {
                 break;
             }

@@ -37,16 +37,16 @@ impl PageBlock {
     /// even if the log already has newer ones: readers take the newest status, and an order's history needs all of them.
     fn puts(&self, begin: LogPosition, erased: &ErasedOrders) -> io::Result<Puts> {
         let (mut puts, mut from) = (Puts::default(), self.from);
-        for (place, value) in &self.pages {
-            if *place < from || *place >= self.end() {
+        for (log_position, value) in &self.pages {
+            if *log_position < from || *log_position >= self.end() {
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, "the block's pages are not in order"));
             }
-            if *place >= begin {
-                let (page, value) = masked_page(&page_key(*place), value, erased)?;
+            if *log_position >= begin {
+                let (page, value) = masked_page(&page_key(*log_position), value, erased)?;
                 puts.pages.push((page_key(page.first), value[..].into()));
                 derive(page.first, page.stamp, &page.events, &mut puts);
             }
-            from = after(*place);
+            from = after(*log_position);
         }
         Ok(puts)
     }
@@ -83,13 +83,13 @@ impl Memtable {
     /// limit.
     pub(crate) fn divide(&mut self, range: Missing, at: LogIndex) -> bool {
         let is_within = range.from < (at, 0) && at <= range.through;
-        let Some(place) = self.missing.iter().position(|known| *known == range) else { return false };
+        let Some(log_position) = self.missing.iter().position(|known| *known == range) else { return false };
         if !is_within || self.missing.len() >= MISSING_RANGES {
             return false;
         }
         self.missing_is_new = true;
-        self.missing[place].through = LogIndex(at.0 - 1);
-        self.missing.insert(place + 1, Missing { from: (at, 0), through: range.through });
+        self.missing[log_position].through = LogIndex(at.0 - 1);
+        self.missing.insert(log_position + 1, Missing { from: (at, 0), through: range.through });
         true
     }
 

@@ -9,7 +9,7 @@ use super::core::OrderCore;
 use super::items::Items;
 use super::keys::{
     ALL_AUDIT_ENTRIES, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, later_in, list_begins,
-    mark_lists_from, page_begins, page_key, place_of, sku_key, sku_of,
+    log_position_of, mark_lists_from, page_begins, page_key, sku_key, sku_of,
 };
 use super::log_position::{LogPosition, Span, after};
 use super::pages::{Page, Puts, derive};
@@ -84,7 +84,8 @@ impl Check<'_> {
         while let Some((key, value)) = self.items.first_in(&next, &page_key(end))? {
             next = [&key[..], &[0]].concat();
             let (page, puts) = puts_of_page(&key, &value)?;
-            marks_of_pages.extend(puts.marks.into_iter().flat_map(|(place, skus)| skus.into_iter().map(move |sku| (place, sku))));
+            marks_of_pages
+                .extend(puts.marks.into_iter().flat_map(|(log_position, skus)| skus.into_iter().map(move |sku| (log_position, sku))));
             for key in puts.keys.iter().filter(|key| is_indexed(key)) {
                 let copies = self.copies(key)?;
                 if copies == 0 && self.is_written(page) {
@@ -132,7 +133,7 @@ impl Check<'_> {
     /// again after a crash and its order was erased in the meantime.
     fn masked_keys(&self) -> io::Result<u64> {
         let references = self.count(ALL_REFERENCES, |key| {
-            let options = self.stored_event(after(place_of(key)?))?.and_then(|event| event.options());
+            let options = self.stored_event(after(log_position_of(key)?))?.and_then(|event| event.options());
             Ok(options.is_some_and(|(_, options)| options.reference().or(options.metadata()).or(options.payment()).is_none()))
         })?;
         let is_masked = |key: &[u8]| Ok(self.stored_event(later_in(key)?.1)?.is_some_and(|event| are_only_seats(&event.annotation())));

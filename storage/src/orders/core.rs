@@ -207,9 +207,9 @@ impl OrderCore {
         Ok(first_of([new, self.layers().first_in(from, to)?]))
     }
 
-    /// The page that contains the event at the log position `place`, if there is one.
-    pub(crate) fn page_of(&self, place: LogPosition) -> io::Result<Option<Page>> {
-        let found = self.last_in(&page_key((place.0, 0)), &page_key(after(place)))?;
+    /// The page that contains the event at the log position `log_position`, if there is one.
+    pub(crate) fn page_of(&self, log_position: LogPosition) -> io::Result<Option<Page>> {
+        let found = self.last_in(&page_key((log_position.0, 0)), &page_key(after(log_position)))?;
         found.map(|(key, value)| self.page(&key, &value)).transpose()
     }
 }

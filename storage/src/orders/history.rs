@@ -6,7 +6,7 @@ use holdfast_inventory::{ErasedOrders, Event, LogIndex, Stamp};
 
 use super::core::OrderCore;
 use super::erased::masked_page;
-use super::keys::{page_key, place_of};
+use super::keys::{log_position_of, page_key};
 use super::log_position::{END, LogPosition, after};
 use super::memtable::Memtable;
 use super::pages::Page;
@@ -70,7 +70,7 @@ impl OrderCore {
         let mut bytes = 0;
         while let Some((key, value)) = self.first_in(&lower, &page_key(end))? {
             if bytes > 0 && bytes + value.len() > max_bytes {
-                return place_of(&key).map(Some);
+                return log_position_of(&key).map(Some);
             }
             bytes += value.len();
             let (page, value) = masked_page(&key, &value, erased)?;

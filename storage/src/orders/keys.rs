@@ -58,11 +58,11 @@ pub(crate) const INDEXED_KEY: &[u8] = b"MI";
 /// Length of the prefix that a key gets when it is stored in a run (see `runs.rs`): the letter `U` and the run's number.
 pub(crate) const RUN_BYTES: usize = 5;
 
-const PLACE_BYTES: usize = 10;
+const LOG_POSITION_BYTES: usize = 10;
 /// Length of a key with one log position, such as the key of a page.
-const PAGE_KEY_BYTES: usize = 1 + PLACE_BYTES;
+const PAGE_KEY_BYTES: usize = 1 + LOG_POSITION_BYTES;
 /// Length of a key with two log positions, such as the key of a list of marks.
-const LIST_KEY_BYTES: usize = 1 + 2 * PLACE_BYTES;
+const LIST_KEY_BYTES: usize = 1 + 2 * LOG_POSITION_BYTES;
 
 /// Encodes a metadata item, whose key begins with `M`.
 pub(crate) fn meta_item(key: &[u8], body: &impl Serialize) -> Put {
@@ -110,9 +110,9 @@ pub(crate) fn status_key(order: OrderRef, change: StatusV1) -> Key {
 }
 
 pub(crate) fn status_in(key: &[u8]) -> std::io::Result<(OrderRef, StatusV1)> {
-    let (places, status) = key.split_at_checked(LIST_KEY_BYTES).ok_or_else(|| damaged("the key of a status has a wrong length"))?;
+    let (log_positions, status) = key.split_at_checked(LIST_KEY_BYTES).ok_or_else(|| damaged("the key of a status has a wrong length"))?;
     let status = codec::decode(status).map_err(|error| damaged(&format!("an order's status: {error}")))?;
-    later_in(places).map(|(order, at)| (order, StatusV1 { at, status }))
+    later_in(log_positions).map(|(order, at)| (order, StatusV1 { at, status }))
 }
 
 /// The key range of the status changes (`T` keys) of the group of neighbouring orders whose first order is `group`.
@@ -120,14 +120,14 @@ pub(crate) fn changes_range(group: OrderRef) -> (Vec<u8>, Vec<u8>) {
     [group, next_group(group)].map(|order| key(b'T', &[], (order.index, order.position))).into()
 }
 
-pub(crate) fn page_key(place: LogPosition) -> Vec<u8> {
-    key(b'E', &[], place)
+pub(crate) fn page_key(log_position: LogPosition) -> Vec<u8> {
+    key(b'E', &[], log_position)
 }
 
 /// The key of an `S` item, which holds statuses of the group of neighbouring orders whose first order is `group`. `newest` is the log
 /// position of the newest status change in the item.
 pub(crate) fn statuses_key(group: OrderRef, newest: LogPosition) -> Vec<u8> {
-    with_place(&statuses_from(group), newest).to_vec()
+    with_log_position(&statuses_from(group), newest).to_vec()
 }
 
 /// The key range of the `S` items, which store statuses below level 11, for the group of neighbouring orders whose first order is `group`.
@@ -188,7 +188,7 @@ pub(crate) const ALL_AUDIT_ENTRIES: (&[u8], &[u8]) = (b"O", b"P");
 /// Decodes the key of an `S` item, which holds statuses of a group of neighbouring orders. Returns the first order of that group.
 pub(crate) fn group_in(key: &[u8]) -> std::io::Result<OrderRef> {
     match key.len() {
-        LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]).map(|(index, position)| OrderRef { index, position }),
+        LIST_KEY_BYTES => log_position_of(&key[..=LOG_POSITION_BYTES]).map(|(index, position)| OrderRef { index, position }),
         _ => Err(damaged("the key of a status has a wrong length")),
     }
 }
@@ -231,8 +231,8 @@ fn later_from(kind: Later, order: OrderRef) -> Vec<u8> {
 pub(crate) fn later_in(key: &[u8]) -> std::io::Result<(OrderRef, LogPosition)> {
     match key.len() {
         LIST_KEY_BYTES => {
-            let (index, position) = place_of(&key[..=PLACE_BYTES])?;
-            Ok((OrderRef { index, position }, place_of(key)?))
+            let (index, position) = log_position_of(&key[..=LOG_POSITION_BYTES])?;
+            Ok((OrderRef { index, position }, log_position_of(key)?))
         }
         _ => Err(damaged("the key of a partial return or an option has a wrong length")),
     }
@@ -245,29 +245,31 @@ pub(crate) fn of_reference(text: &str) -> Key {
 
 /// The index key of the audit entry at the log position `at`.
 pub(crate) fn audit_key(at: LogPosition) -> Key {
-    with_place(ALL_AUDIT_ENTRIES.0, at)
+    with_log_position(ALL_AUDIT_ENTRIES.0, at)
 }
 
-pub(crate) fn sku_key(sku: SkuId, place: LogPosition) -> Vec<u8> {
-    key(b'K', &sku.0.to_be_bytes(), place)
+pub(crate) fn sku_key(sku: SkuId, log_position: LogPosition) -> Vec<u8> {
+    key(b'K', &sku.0.to_be_bytes(), log_position)
 }
 
 /// Decodes the SKU from a key made by `sku_key`.
 pub(crate) fn sku_of(key: &[u8]) -> std::io::Result<SkuId> {
     match key {
-        [b'K', s0, s1, s2, s3, place @ ..] if place.len() == PLACE_BYTES => Ok(SkuId(u32::from_be_bytes([*s0, *s1, *s2, *s3]))),
+        [b'K', s0, s1, s2, s3, log_position @ ..] if log_position.len() == LOG_POSITION_BYTES => {
+            Ok(SkuId(u32::from_be_bytes([*s0, *s1, *s2, *s3])))
+        }
         _ => Err(damaged("the key of a SKU's mark has a wrong length")),
     }
 }
 
 pub(crate) fn mark_list_key(first: LogPosition, last: LogPosition) -> Vec<u8> {
-    with_place(&mark_lists_from(first), last).to_vec()
+    with_log_position(&mark_lists_from(first), last).to_vec()
 }
 
 /// Decodes the key of a page into the log position of its first event.
 pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     match key.len() {
-        PAGE_KEY_BYTES => place_of(key),
+        PAGE_KEY_BYTES => log_position_of(key),
         _ => Err(damaged("the key of a page has a wrong length")),
     }
 }
@@ -275,7 +277,7 @@ pub(crate) fn page_begins(key: &[u8]) -> std::io::Result<LogPosition> {
 /// Decodes the key of a list of SKU marks (see `marks.rs`) into the log position of the first page that the list covers.
 pub(crate) fn list_begins(key: &[u8]) -> std::io::Result<LogPosition> {
     match key.len() {
-        LIST_KEY_BYTES => place_of(&key[..=PLACE_BYTES]),
+        LIST_KEY_BYTES => log_position_of(&key[..=LOG_POSITION_BYTES]),
         _ => Err(damaged("the key of a list of marks has a wrong length")),
     }
 }
@@ -292,24 +294,24 @@ pub(crate) fn of_buyer(buyer: BuyerHash) -> Key {
 }
 
 #[inline]
-pub(crate) fn with_place(prefix: &[u8], place: LogPosition) -> Key {
-    Key::joined(&[prefix, &bytes_of(place)])
+pub(crate) fn with_log_position(prefix: &[u8], log_position: LogPosition) -> Key {
+    Key::joined(&[prefix, &bytes_of(log_position)])
 }
 
-fn key(tag: u8, scope: &[u8], place: LogPosition) -> Vec<u8> {
-    [&[tag], scope, &bytes_of(place)].concat()
+fn key(tag: u8, scope: &[u8], log_position: LogPosition) -> Vec<u8> {
+    [&[tag], scope, &bytes_of(log_position)].concat()
 }
 
-pub(crate) fn bytes_of(place: LogPosition) -> [u8; PLACE_BYTES] {
-    let mut bytes = [0; PLACE_BYTES];
-    bytes[..8].copy_from_slice(&place.0.0.to_be_bytes());
-    bytes[8..].copy_from_slice(&place.1.to_be_bytes());
+pub(crate) fn bytes_of(log_position: LogPosition) -> [u8; LOG_POSITION_BYTES] {
+    let mut bytes = [0; LOG_POSITION_BYTES];
+    bytes[..8].copy_from_slice(&log_position.0.0.to_be_bytes());
+    bytes[8..].copy_from_slice(&log_position.1.to_be_bytes());
     bytes
 }
 
 /// Decodes the log position at the end of a key.
-pub(crate) fn place_of(key: &[u8]) -> std::io::Result<LogPosition> {
-    let Some([i0, i1, i2, i3, i4, i5, i6, i7, p0, p1]) = key.last_chunk::<PLACE_BYTES>() else {
+pub(crate) fn log_position_of(key: &[u8]) -> std::io::Result<LogPosition> {
+    let Some([i0, i1, i2, i3, i4, i5, i6, i7, p0, p1]) = key.last_chunk::<LOG_POSITION_BYTES>() else {
         return Err(damaged("a key of the order log is too short"));
     };
     Ok((LogIndex(u64::from_be_bytes([*i0, *i1, *i2, *i3, *i4, *i5, *i6, *i7])), u16::from_be_bytes([*p0, *p1])))

@@ -28,7 +28,7 @@ impl LaterReader {
     }
 
     /// The log positions of an order's events up to `until`, ascending.
-    pub(crate) fn places(
+    pub(crate) fn log_positions(
         &mut self,
         core: &OrderCore,
         order: OrderRef,

@@ -83,7 +83,7 @@ impl Query {
     }
 
     fn may_lack_change(&self, order: OrderRef) -> bool {
-        self.lost.iter().any(|range| range.meets(place(order), END))
+        self.lost.iter().any(|range| range.meets(log_position(order), END))
     }
 
     pub(crate) fn limit(&self) -> usize {
@@ -91,7 +91,7 @@ impl Query {
     }
 
     pub(crate) fn end(&self) -> LogPosition {
-        self.before.map_or(END, place)
+        self.before.map_or(END, log_position)
     }
 }
 
@@ -152,7 +152,7 @@ impl OrderCore {
             (None, Some(reference)) => (self.list_references(query, reference)?, query.end()),
             (None, None) => (self.list_pages(query)?, query.end()),
         };
-        let oldest = page.next.map_or(FIRST, place);
+        let oldest = page.next.map_or(FIRST, log_position);
         // A list that filters by status needs all history up to the end, because any later page may have changed an order's status.
         holes.none_in(oldest, if query.statuses.is_empty() { read_to } else { END })?;
         Ok(ListPage { lost: holes.lost.iter().copied().filter(|range| range.meets(oldest, END)).collect(), ..page })
@@ -171,7 +171,7 @@ impl OrderCore {
             return Ok(ListPage { next: rest.before, ..list });
         }
         let older = self.list_pages(&rest)?;
-        holes.none_in(older.next.map_or(FIRST, place), rest.end())?;
+        holes.none_in(older.next.map_or(FIRST, log_position), rest.end())?;
         list.orders.extend(older.orders);
         Ok(ListPage { next: older.next, ..list })
     }
@@ -185,9 +185,9 @@ impl OrderCore {
             let page = match &mut marked {
                 None => self.last_in(&page_key(begin), &page_key(end))?.map(|(key, value)| self.page(&key, &value)).transpose()?,
                 Some(marked) => match marked.before(end, &mut lists)? {
-                    Marked::Page(place) | Marked::NoneFrom(place) if place < begin => None,
-                    Marked::Page(place) => Some(self.marked_page(place)?),
-                    Marked::NoneFrom(place) => return Ok(ListPage { next: Some(order_at(place)), ..list }),
+                    Marked::Page(log_position) | Marked::NoneFrom(log_position) if log_position < begin => None,
+                    Marked::Page(log_position) => Some(self.marked_page(log_position)?),
+                    Marked::NoneFrom(log_position) => return Ok(ListPage { next: Some(order_at(log_position)), ..list }),
                     Marked::End => None,
                 },
             };
@@ -206,8 +206,8 @@ impl OrderCore {
         Ok(list)
     }
 
-    fn marked_page(&self, place: LogPosition) -> io::Result<Page> {
-        let found = self.first_in(&page_key(place), &page_key(after(place)))?;
+    fn marked_page(&self, log_position: LogPosition) -> io::Result<Page> {
+        let found = self.first_in(&page_key(log_position), &page_key(after(log_position)))?;
         let (key, value) = found.ok_or_else(|| damaged("a page named by a SKU's mark is missing"))?;
         self.page(&key, &value)
     }
@@ -223,16 +223,16 @@ impl OrderCore {
                 // A cursor from another list may name a log position that holds no order.
                 let stored = self.order(before, END)?;
                 if stored.is_none() {
-                    holes.none_in(place(before), after(place(before)))?;
+                    holes.none_in(log_position(before), after(log_position(before)))?;
                 }
                 older(chain, (before, stored.as_ref()), &mut forgotten, holes)?
             }
         };
         for _ in 0..LIST_SCAN {
-            let Some(at) = next.filter(|at| place(*at) >= begin) else { break };
+            let Some(at) = next.filter(|at| log_position(*at) >= begin) else { break };
             // The order was named by a link or by the index, so it exists. If it is not found, its page has not been fetched yet.
             let stored = self.order(at, END)?.ok_or(Stop::Missing)?;
-            let older = older(chain, (at, Some(&stored)), &mut forgotten, holes)?.filter(|older| place(*older) >= begin);
+            let older = older(chain, (at, Some(&stored)), &mut forgotten, holes)?.filter(|older| log_position(*older) >= begin);
             list.orders.extend(Some(stored).filter(|stored| query.takes(stored)));
             list.next = older.map(|_| at);
             if list.orders.len() == query.limit() {
@@ -254,7 +254,7 @@ fn older(
     let own = stored.filter(|stored| *stored.order.buyer == *chain.name);
     match own.and_then(|stored| stored.order.previous).filter(|previous| *previous < at) {
         Some(previous) => Ok(Some(previous)),
-        None => forgotten_chain(forgotten, place(at), holes),
+        None => forgotten_chain(forgotten, log_position(at), holes),
     }
 }
 
@@ -266,10 +266,10 @@ fn forgotten_chain(forgotten: &mut Hashed<'_>, end: LogPosition, holes: &Holes) 
     Ok(found.map(order_at))
 }
 
-pub(crate) fn order_at(place: LogPosition) -> OrderRef {
-    OrderRef { index: place.0, position: place.1 }
+pub(crate) fn order_at(log_position: LogPosition) -> OrderRef {
+    OrderRef { index: log_position.0, position: log_position.1 }
 }
 
-fn place(order: OrderRef) -> LogPosition {
+fn log_position(order: OrderRef) -> LogPosition {
     (order.index, order.position)
 }

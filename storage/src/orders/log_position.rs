@@ -16,9 +16,9 @@ pub(crate) const FIRST: LogPosition = (LogIndex(0), 0);
 /// A log position after every event.
 pub(crate) const END: LogPosition = (LogIndex(u64::MAX), u16::MAX);
 
-/// The log position that directly follows `place`.
-pub(crate) fn after(place: LogPosition) -> LogPosition {
-    place.1.checked_add(1).map_or((LogIndex(place.0.0.saturating_add(1)), 0), |position| (place.0, position))
+/// The log position that directly follows `log_position`.
+pub(crate) fn after(log_position: LogPosition) -> LogPosition {
+    log_position.1.checked_add(1).map_or((LogIndex(log_position.0.0.saturating_add(1)), 0), |position| (log_position.0, position))
 }
 
 /// A range of history that this node lacks.

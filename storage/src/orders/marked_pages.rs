@@ -11,7 +11,7 @@ use std::sync::Arc;
 use holdfast_inventory::SkuId;
 
 use super::core::OrderCore;
-use super::keys::{ALL_MARK_LISTS, list_begins, mark_lists_from, place_of, sku_key};
+use super::keys::{ALL_MARK_LISTS, list_begins, log_position_of, mark_lists_from, sku_key};
 use super::layers::Layers;
 use super::log_position::{END, LogPosition};
 use super::marks::{read, region_of, start_of};
@@ -65,13 +65,13 @@ impl<'a> MarkedPages<'a> {
     /// The newest page before `end` that a single index key (not a list) names for a wanted SKU. A SKU is looked up again only once the
     /// walk has passed the page that was last found for it.
     fn single_before(&mut self, end: LogPosition) -> io::Result<Option<LogPosition>> {
-        while let Some(&(place, sku)) = self.singles.peek() {
-            if place < end {
-                return Ok(Some(place));
+        while let Some(&(log_position, sku)) = self.singles.peek() {
+            if log_position < end {
+                return Ok(Some(log_position));
             }
             self.singles.pop();
             if let Some((key, _)) = self.layers.last_in(&sku_key(sku, LogPosition::default()), &sku_key(sku, end))? {
-                self.singles.push((place_of(&key)?, sku));
+                self.singles.push((log_position_of(&key)?, sku));
             }
         }
         Ok(None)
@@ -83,8 +83,8 @@ impl<'a> MarkedPages<'a> {
         let known = self.single_before(end)?.max(last_before(&self.unwritten, end));
         loop {
             let found = known.max(last_before(&self.listed, end));
-            if let Some(place) = found.filter(|place| region_of(*place) >= self.region) {
-                return Ok(Marked::Page(place));
+            if let Some(log_position) = found.filter(|log_position| region_of(*log_position) >= self.region) {
+                return Ok(Marked::Page(log_position));
             }
             // A list that begins at `end` or later names no page before `end`, so it need not be read.
             let to = end.min(start_of(self.region));
@@ -92,7 +92,7 @@ impl<'a> MarkedPages<'a> {
             let Some((key, _)) = list else { return Ok(found.map_or(Marked::End, Marked::Page)) };
             let region = region_of(list_begins(&key)?);
             self.region = region + 1;
-            if found.is_none_or(|place| region_of(place) < self.region) {
+            if found.is_none_or(|log_position| region_of(log_position) < self.region) {
                 if *lists == 0 {
                     return Ok(Marked::NoneFrom(end.min(start_of(self.region))));
                 }
@@ -162,9 +162,9 @@ mod tests {
                         pages.push(page);
                         end = page;
                     }
-                    Marked::NoneFrom(place) => {
-                        assert!(left == 0 && place <= end && place < from, "a walk that ends early has made progress");
-                        end = place;
+                    Marked::NoneFrom(log_position) => {
+                        assert!(left == 0 && log_position <= end && log_position < from, "a walk that ends early has made progress");
+                        end = log_position;
                         break;
                     }
                 }
@@ -180,7 +180,7 @@ mod tests {
         /// written a second time in smaller parts, as happens after a crash.
         #[test]
         fn a_walk_finds_each_page_once_and_newest_first(
-            rounds in prop::collection::vec(prop::collection::btree_map(page().prop_map(|(place, _)| place), page().prop_map(|(_, skus)| skus), 0..40), 1..6),
+            rounds in prop::collection::vec(prop::collection::btree_map(page().prop_map(|(log_position, _)| log_position), page().prop_map(|(_, skus)| skus), 0..40), 1..6),
             again in 1..40_usize,
             lists in 1..9_usize,
         ) {
@@ -190,15 +190,15 @@ mod tests {
             let mut rounds: Vec<Marks> = rounds;
             for round in &mut rounds {
                 // If a page occurs in several writes, give it the same SKUs each time, because a real page never changes.
-                for (place, skus) in round.iter_mut() {
-                    *skus = all.entry(*place).or_insert_with(|| skus.clone()).clone();
+                for (log_position, skus) in round.iter_mut() {
+                    *skus = all.entry(*log_position).or_insert_with(|| skus.clone()).clone();
                 }
             }
             let unwritten = rounds.pop().unwrap_or_default();
             for round in &rounds {
                 write(&engine, round);
             }
-            let last: Vec<_> = rounds.last().into_iter().flatten().map(|(place, skus)| (*place, skus.clone())).collect();
+            let last: Vec<_> = rounds.last().into_iter().flatten().map(|(log_position, skus)| (*log_position, skus.clone())).collect();
             for part in last.chunks(again) {
                 write(&engine, &part.iter().cloned().collect());
             }

@@ -33,8 +33,8 @@ struct MarkListV1 {
     marks: Vec<(u32, u8)>,
 }
 
-pub(crate) fn region_of(place: LogPosition) -> u64 {
-    place.0.0 / MARK_REGION
+pub(crate) fn region_of(log_position: LogPosition) -> u64 {
+    log_position.0.0 / MARK_REGION
 }
 
 /// The first log position of a region, which is a block of `MARK_REGION` consecutive entries.
@@ -48,9 +48,9 @@ pub(crate) fn puts_of(marks: &Marks) -> Vec<Put> {
     let (mut puts, mut rest) = (Vec::new(), marks.iter().peekable());
     while let Some((first, _)) = rest.peek() {
         let region = region_of(**first);
-        let pages: Vec<_> = std::iter::from_fn(|| rest.next_if(|(place, _)| region_of(**place) == region)).collect();
+        let pages: Vec<_> = std::iter::from_fn(|| rest.next_if(|(log_position, _)| region_of(**log_position) == region)).collect();
         if pages.iter().map(|(_, skus)| skus.len()).sum::<usize>() <= MAX_SINGLE_MARKS {
-            puts.extend(pages.into_iter().flat_map(|(place, skus)| skus.iter().map(|sku| single((*sku, *place)))));
+            puts.extend(pages.into_iter().flat_map(|(log_position, skus)| skus.iter().map(|sku| single((*sku, *log_position)))));
         } else {
             puts.extend(lists(&pages));
         }
@@ -58,8 +58,8 @@ pub(crate) fn puts_of(marks: &Marks) -> Vec<Put> {
     puts
 }
 
-fn single((sku, place): (SkuId, LogPosition)) -> Put {
-    (sku_key(sku, place), Slice::default())
+fn single((sku, log_position): (SkuId, LogPosition)) -> Put {
+    (sku_key(sku, log_position), Slice::default())
 }
 
 /// Encodes the SKUs of `pages`, which all lie in one region of `MARK_REGION` entries, as one or more lists that each fit into a database

@@ -29,22 +29,22 @@ impl OrderLog {
 }
 
 impl Annotations {
-    /// The options that an order got with the event at the log position `place`. They are stored in the event that follows it. None while a
+    /// The options that an order got with the event at the log position `log_position`. They are stored in the event that follows it. None while a
     /// page that may hold them is missing.
-    pub fn behind(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {
-        let options = self.read(place);
+    pub fn behind(&mut self, log_position: LogPosition) -> io::Result<Option<OrderOptions>> {
+        let options = self.read(log_position);
         self.log.mark_if_damaged(options)
     }
 
-    fn read(&mut self, place: LogPosition) -> io::Result<Option<OrderOptions>> {
+    fn read(&mut self, log_position: LogPosition) -> io::Result<Option<OrderOptions>> {
         let core = self.log.core();
-        if let Some((_, page)) = self.pages.range(..=place).next_back()
-            && let Some(at) = page.number_of(place)
+        if let Some((_, page)) = self.pages.range(..=log_position).next_back()
+            && let Some(at) = page.number_of(log_position)
         {
             return core.options_behind(page, at);
         }
-        let Some(page) = core.page_of(place)? else { return Ok(None) };
-        let options = page.number_of(place).map_or(Ok(None), |at| core.options_behind(&page, at));
+        let Some(page) = core.page_of(log_position)? else { return Ok(None) };
+        let options = page.number_of(log_position).map_or(Ok(None), |at| core.options_behind(&page, at));
         if self.pages.len() == ANNOTATED_PAGES {
             self.pages.pop_first();
         }
@@ -72,7 +72,7 @@ impl OrderCore {
     }
 }
 
-/// Whether the event at `place` is directly after the acceptance of `order`.
-pub(crate) fn follows_acceptance(order: OrderRef, place: LogPosition) -> bool {
-    after((order.index, order.position)) == place
+/// Whether the event at `log_position` is directly after the acceptance of `order`.
+pub(crate) fn follows_acceptance(order: OrderRef, log_position: LogPosition) -> bool {
+    after((order.index, order.position)) == log_position
 }

@@ -36,7 +36,7 @@ pub struct StoredOrderHistory {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrderEvent {
     /// The log position of the event.
-    pub place: LogPosition,
+    pub log_position: LogPosition,
     /// Cluster time of the Raft entry that caused the event.
     pub stamp: Stamp,
     /// What happened.
@@ -74,18 +74,18 @@ impl OrderCore {
     fn order_history(&self, order: OrderRef) -> io::Result<Option<StoredOrderHistory>> {
         let accepted = (order.index, order.position);
         let Some((_, EventKind::Accepted { order: content, status })) = self.event(accepted)? else { return Ok(None) };
-        let mut places = self.status_places(order)?;
-        let is_complete = self.add_overwritten(order, (accepted, status), &mut places)?;
-        places.insert(accepted);
+        let mut log_positions = self.status_places(order)?;
+        let is_complete = self.add_overwritten(order, (accepted, status), &mut log_positions)?;
+        log_positions.insert(accepted);
         for kind in [Later::Reduction, Later::Options] {
-            places.extend(LaterReader::new(kind).places(self, order, END)?);
+            log_positions.extend(LaterReader::new(kind).log_positions(self, order, END)?);
         }
         let (mut events, mut lines, mut seats) = (Vec::new(), content.lines, Seats::default());
-        for place in places {
-            let Some((stamp, kind)) = self.event(place)? else { continue };
-            let next = self.event(after(place))?.map(|(_, next)| next);
+        for log_position in log_positions {
+            let Some((stamp, kind)) = self.event(log_position)? else { continue };
+            let next = self.event(after(log_position))?.map(|(_, next)| next);
             let annotation = next.as_ref().map(EventKind::annotation).unwrap_or_default();
-            let next = if annotation.is_empty() { next } else { self.event(after(after(place)))?.map(|(_, next)| next) };
+            let next = if annotation.is_empty() { next } else { self.event(after(after(log_position)))?.map(|(_, next)| next) };
             let (change, lines, options) = match kind {
                 EventKind::Changed { status: Status::Held { .. }, .. } => continue,
                 EventKind::Accepted { status, .. } | EventKind::Changed { status, .. } => {
@@ -103,7 +103,7 @@ impl OrderCore {
                 seats = options.seats().into();
             }
             let seats = if change == OrderChange::Reduced { options.seats_back().into() } else { Seats::clone(&seats) };
-            events.push(OrderEvent { place, stamp, change, lines, seats, options: without_seats(&options), audit_entry });
+            events.push(OrderEvent { log_position, stamp, change, lines, seats, options: without_seats(&options), audit_entry });
         }
         Ok(Some(StoredOrderHistory { events, is_complete }))
     }
@@ -117,31 +117,36 @@ impl OrderCore {
     /// memtable only after the database has it.
     fn status_places(&self, order: OrderRef) -> io::Result<BTreeSet<LogPosition>> {
         let unwritten = self.unwritten_statuses(group_of(order))?.into_iter().filter(|(of, _)| *of == order);
-        let mut places: BTreeSet<LogPosition> = unwritten.map(|(_, status)| status.at).collect();
-        statuses::each_of(&self.layers(), group_of(order), |of, status| places.extend((of == order).then_some(status.at)))?;
-        Ok(places)
+        let mut log_positions: BTreeSet<LogPosition> = unwritten.map(|(_, status)| status.at).collect();
+        statuses::each_of(&self.layers(), group_of(order), |of, status| log_positions.extend((of == order).then_some(status.at)))?;
+        Ok(log_positions)
     }
 
-    /// Completes `places`, the log positions of the order's indexed status changes. The index may lack a change that another one followed
+    /// Completes `log_positions`, the log positions of the order's indexed status changes. The index may lack a change that another one followed
     /// within the same write, so this searches the pages wherever a status cannot follow from the previous one. Returns whether all such
     /// changes were found.
-    fn add_overwritten(&self, order: OrderRef, mut last: (LogPosition, Status), places: &mut BTreeSet<LogPosition>) -> io::Result<bool> {
+    fn add_overwritten(
+        &self,
+        order: OrderRef,
+        mut last: (LogPosition, Status),
+        log_positions: &mut BTreeSet<LogPosition>,
+    ) -> io::Result<bool> {
         let (mut is_complete, mut backwards, mut forwards) = (true, ORDER_HISTORY_SCAN, ORDER_HISTORY_SCAN);
-        while let Some(&place) = places.range(after(last.0)..).next() {
-            let Some((stamp, EventKind::Changed { status, .. })) = self.event(place)? else { return Ok(false) };
+        while let Some(&log_position) = log_positions.range(after(last.0)..).next() {
+            let Some((stamp, EventKind::Changed { status, .. })) = self.event(log_position)? else { return Ok(false) };
             if !follows(last.1, status, stamp) {
-                let between = (after(last.0), place);
+                let between = (after(last.0), log_position);
                 let found = match self.last_change_in(order, between, &mut backwards)? {
                     None if backwards == 0 => self.first_change_in(order, between, &mut forwards)?,
                     found => found,
                 };
                 if let Some(found) = found {
-                    places.insert(found);
+                    log_positions.insert(found);
                     continue;
                 }
                 is_complete = false;
             }
-            last = (place, status);
+            last = (log_position, status);
         }
         Ok(is_complete)
     }
@@ -158,8 +163,8 @@ impl OrderCore {
             *pages -= 1;
             let Some((key, value)) = self.last_in(&page_key((from.0, 0)), &page_key(end))? else { break };
             let page = self.page(&key, &value)?;
-            if let Some(place) = changes_of(order, &page).rfind(|place| (from..to).contains(place)) {
-                return Ok(Some(place));
+            if let Some(log_position) = changes_of(order, &page).rfind(|log_position| (from..to).contains(log_position)) {
+                return Ok(Some(log_position));
             }
             end = page.first;
         }
@@ -178,8 +183,8 @@ impl OrderCore {
             *pages -= 1;
             let Some((key, value)) = self.first_in(&page_key(begin), &page_key(to))? else { break };
             let page = self.page(&key, &value)?;
-            if let Some(place) = changes_of(order, &page).find(|place| (from..to).contains(place)) {
-                return Ok(Some(place));
+            if let Some(log_position) = changes_of(order, &page).find(|log_position| (from..to).contains(log_position)) {
+                return Ok(Some(log_position));
             }
             begin = after(page.first);
         }

@@ -17,7 +17,7 @@ use super::catalog::layer_name;
 use super::core::OrderCore;
 use super::erased::masked_events;
 use super::health::{describe, is_damage, is_marked};
-use super::keys::{ALL_PAGES, page_key, place_of};
+use super::keys::{ALL_PAGES, log_position_of, page_key};
 use super::listing::{ListPage, Query};
 use super::log_position::{END, LogPosition, Missing};
 use super::order_reader::StoredOrder;
@@ -113,7 +113,7 @@ impl OrderLog {
     /// appended](Self::appended_index) entry.
     pub fn reached_index(&self) -> io::Result<Option<LogIndex>> {
         let last = self.mark_if_damaged(self.handle.core.last_in(ALL_PAGES.0, &page_key(END)))?;
-        Ok(last.map(|(key, _)| place_of(&key)).transpose()?.map(|(index, _)| index).max(self.appended_index()))
+        Ok(last.map(|(key, _)| log_position_of(&key)).transpose()?.map(|(index, _)| index).max(self.appended_index()))
     }
 
     /// Whether the database was found damaged, set aside and replaced by an empty one. Then everything before the next append is missing.
@@ -127,9 +127,9 @@ impl OrderLog {
         self.order_at(order, END)
     }
 
-    /// Like [`order`](Self::order), with the lines that the order had after the event at `place`. For readers of history.
-    pub fn order_at(&self, order: OrderRef, place: LogPosition) -> io::Result<Option<StoredOrder>> {
-        self.read(|core| core.order(order, place))
+    /// Like [`order`](Self::order), with the lines that the order had after the event at `log_position`. For readers of history.
+    pub fn order_at(&self, order: OrderRef, log_position: LogPosition) -> io::Result<Option<StoredOrder>> {
+        self.read(|core| core.order(order, log_position))
     }
 
     /// Lists orders, newest first. The work per call is bounded, so a call may return fewer orders than requested, or no order, together

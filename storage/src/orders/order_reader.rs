@@ -60,7 +60,7 @@ impl OrderReader {
         let now = latest.unwrap_or(StatusAt { status: *status, since: page.stamp });
         let (mut order, mut changed) = (order.clone(), now.since);
         let (accepted_lines, accepted_seats) = (order.lines.clone(), Seats::from(options.seats()));
-        let returns = self.reductions.places(core, order.at, until)?;
+        let returns = self.reductions.log_positions(core, order.at, until)?;
         let last = if accepted_seats.is_empty() {
             returns.last()
         } else {
@@ -77,8 +77,8 @@ impl OrderReader {
             })?;
             (order.lines, changed) = (left, changed.max(since));
         }
-        for place in self.options.places(core, order.at, until)? {
-            let ((_, later), since) = core.event_at(place, |kind| kind.options().filter(|(of, _)| *of == order.at))?;
+        for log_position in self.options.log_positions(core, order.at, until)? {
+            let ((_, later), since) = core.event_at(log_position, |kind| kind.options().filter(|(of, _)| *of == order.at))?;
             options.extend(without_seats(&later).iter().cloned());
             changed = changed.max(since);
         }

@@ -130,7 +130,7 @@ mod tests {
     use super::*;
     use crate::DataSync;
     use crate::orders::items::Items;
-    use crate::orders::keys::{ALL_MARK_LISTS, ALL_SINGLE_MARKS, place_of, sku_of};
+    use crate::orders::keys::{ALL_MARK_LISTS, ALL_SINGLE_MARKS, log_position_of, sku_of};
     use crate::orders::pages::Puts;
     use crate::orders::statuses::{StatusV1, stored};
 
@@ -172,7 +172,7 @@ mod tests {
         assert_eq!(lists.len(), 1);
         let listed = marks::read(&lists[0].0, &lists[0].1).unwrap().into_iter();
         let singles = engine.range(ALL_SINGLE_MARKS.0, ALL_SINGLE_MARKS.1).map(Result::unwrap);
-        let singles = singles.map(|(key, _)| (sku_of(&key).unwrap(), place_of(&key).unwrap()));
+        let singles = singles.map(|(key, _)| (sku_of(&key).unwrap(), log_position_of(&key).unwrap()));
         let found: BTreeSet<_> = listed.chain(singles).map(|(sku, page)| (page, sku)).collect();
         let expected: BTreeSet<_> =
             (1..5).map(page).flat_map(|(page, skus): (_, Vec<SkuId>)| skus.into_iter().map(move |sku| (page, sku))).collect();

@@ -8,7 +8,7 @@ use std::io;
 use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, StatusAt, codec};
 
 use super::key_set::{Key, KeyList};
-use super::keys::{Later, Put, audit_key, later_key, of_buyer, of_reference, page_key, place_of, status_key, with_place};
+use super::keys::{Later, Put, audit_key, later_key, log_position_of, of_buyer, of_reference, page_key, status_key, with_log_position};
 use super::log_position::LogPosition;
 use super::options::follows_acceptance;
 use super::seats::are_only_seats;
@@ -29,7 +29,7 @@ pub(crate) struct Page {
 impl Page {
     /// Decodes a page as it is stored, so it may still have the texts of erased orders. Readers call `OrderCore::page`, which removes them.
     pub(crate) fn read_raw(key: &[u8], value: &[u8]) -> io::Result<Self> {
-        let first = place_of(key)?;
+        let first = log_position_of(key)?;
         let (stamp, mut rest) = unseal(key, value)?.split_first_chunk::<STAMP_BYTES>().ok_or_else(|| damaged("a page is too short"))?;
         let mut events = Vec::new();
         while let Some((length, after)) = rest.split_first_chunk::<4>() {
@@ -53,9 +53,9 @@ impl Page {
         draft.value
     }
 
-    /// The index in `events` of the event at the log position `place`.
-    pub(crate) fn number_of(&self, place: LogPosition) -> Option<usize> {
-        self.events.binary_search_by_key(&place, |event| (self.first.0, event.position)).ok()
+    /// The index in `events` of the event at the log position `log_position`.
+    pub(crate) fn number_of(&self, log_position: LogPosition) -> Option<usize> {
+        self.events.binary_search_by_key(&log_position, |event| (self.first.0, event.position)).ok()
     }
 }
 
@@ -135,11 +135,11 @@ impl Draft {
     /// nothing is added. The remaining bytes start the next page.
     fn finish(&mut self, bytes: usize, events: &[Event], puts: &mut Puts) {
         let Some(first) = events.get(self.begin) else { return };
-        let place = (self.index, first.position);
-        let key = page_key(place);
+        let log_position = (self.index, first.position);
+        let key = page_key(log_position);
         close(&key, &mut self.value[..bytes]);
         puts.pages.push((key, self.value[..bytes].into()));
-        derive(place, self.stamp, &events[self.begin..], puts);
+        derive(log_position, self.stamp, &events[self.begin..], puts);
         self.begin = events.len();
         self.value.drain(FRAME_BYTES + STAMP_BYTES..bytes);
     }
@@ -163,7 +163,7 @@ pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &
                 puts.statuses.push((*order, StatusV1 { at: (first.0, event.position), status }));
             }
             EventKind::BuyerForgotten { buyer, latest } => {
-                puts.keys.push(with_place(&of_buyer(*buyer), (latest.index, latest.position)));
+                puts.keys.push(with_log_position(&of_buyer(*buyer), (latest.index, latest.position)));
             }
             EventKind::Noted { order, reference, .. } => puts.keys.extend(by_reference(*order, reference.as_deref())),
             EventKind::Annotated { order, options } | EventKind::Amended { order, options, .. } => {
@@ -194,7 +194,7 @@ pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &
 }
 
 fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Key> {
-    reference.map(|text| with_place(&of_reference(text), (order.index, order.position)))
+    reference.map(|text| with_log_position(&of_reference(text), (order.index, order.position)))
 }
 
 #[cfg(test)]

@@ -16,13 +16,13 @@ impl OrderCore {
     /// Walks backwards through the orders whose reference has the same hash as `reference`. An order whose page has not arrived is left
     /// out, so the caller must check for missing ranges.
     pub(crate) fn list_references(&self, query: &Query, reference: &str) -> io::Result<ListPage> {
-        let mut places = Hashed::new(self, of_reference(reference));
+        let mut log_positions = Hashed::new(self, of_reference(reference));
         let (mut list, mut end) = (ListPage::default(), query.end());
         for _ in 0..LIST_SCAN {
-            let Some(place) = places.before(end)?.filter(|place| *place >= self.begin()) else {
+            let Some(log_position) = log_positions.before(end)?.filter(|log_position| *log_position >= self.begin()) else {
                 return Ok(ListPage { next: None, ..list });
             };
-            end = place;
+            end = log_position;
             list.next = Some(order_at(end));
             list.orders.extend(self.order(order_at(end), END)?.filter(|stored| query.takes(stored)));
             if list.orders.len() == query.limit() {

@@ -19,7 +19,7 @@ use holdfast_inventory::{EntryAt, LogIndex, Stamp};
 use super::aside;
 use super::core::OrderCore;
 use super::health::is_damage;
-use super::keys::{ALL_PAGES, BEGIN_KEY, meta_item, page_key, place_of};
+use super::keys::{ALL_PAGES, BEGIN_KEY, log_position_of, meta_item, page_key};
 use super::layers::{Closed, Layers};
 use super::log_position::{FIRST, LogPosition, Span, without};
 use super::memtable::Memtable;
@@ -107,7 +107,7 @@ impl Sealer {
     /// did.
     pub(crate) fn drop_layers(&mut self, core: &OrderCore, layers: &Layers) -> io::Result<bool> {
         let begin = core.begin();
-        if layers.begin >= begin.0 || aside::is_unjudged(&core.dir) {
+        if layers.begin >= begin.0 || aside::has_pending_damage(&core.dir) {
             return Ok(false);
         }
         let mut layers = Layers { begin: begin.0, ..layers.clone() };
@@ -128,7 +128,7 @@ impl Closed {
             let counted = self.spans.iter().try_for_each(|span| {
                 Source::Database(self.items.clone()).each_page(span, |key, page| {
                     all += page.len() as u128;
-                    dropped += if place_of(key)? < begin { page.len() as u128 } else { 0 };
+                    dropped += if log_position_of(key)? < begin { page.len() as u128 } else { 0 };
                     core.refuse_if_closed()
                 })
             });

@@ -17,7 +17,7 @@ use super::engine::Engine;
 use super::filter::Filter;
 use super::items::last_of;
 use super::key_set::Key;
-use super::keys::{RUN_BYTES, hash_in, place_of, run_key, with_place};
+use super::keys::{RUN_BYTES, hash_in, log_position_of, run_key, with_log_position};
 use super::layers::Layers;
 use super::log_position::{END, FIRST, LogPosition};
 use super::packs;
@@ -99,15 +99,15 @@ impl<'a> Hashed<'a> {
     /// The newest log position before `end` that is indexed under the hash. `end` must not increase from call to call. Searches the keys in
     /// memory before the runs on disk, because the writer may move keys from memory into a run during the call.
     pub(crate) fn before(&mut self, end: LogPosition) -> io::Result<Option<LogPosition>> {
-        let (from, to) = (with_place(&self.prefix, FIRST), with_place(&self.prefix, end));
+        let (from, to) = (with_log_position(&self.prefix, FIRST), with_log_position(&self.prefix, end));
         if from >= to {
             return Ok(None);
         }
         let unwritten = self.core.memtable().last_in(&from, &to);
         let layers = self.layers.clone().filter(|_| planted::is(Planted::ReaderKeepsLayers)).unwrap_or_else(|| self.core.layers());
-        let outside = last_of([unwritten, layers.last_in(&from, &to)?]).map(|(key, _)| place_of(&key)).transpose()?;
+        let outside = last_of([unwritten, layers.last_in(&from, &to)?]).map(|(key, _)| log_position_of(&key)).transpose()?;
         self.ask_filters(&layers, &from, &to);
-        while let Some(&(_, run)) = self.last.peek().filter(|(place, _)| *place >= end) {
+        while let Some(&(_, run)) = self.last.peek().filter(|(log_position, _)| *log_position >= end) {
             self.last.pop();
             let found = match run {
                 Run::OfDatabase(at, run) => layers
@@ -119,10 +119,10 @@ impl<'a> Hashed<'a> {
                 }),
             };
             if let Some((key, _)) = found.transpose()?.flatten() {
-                self.last.push((place_of(&key)?, run));
+                self.last.push((log_position_of(&key)?, run));
             }
         }
-        Ok(outside.max(self.last.peek().map(|(place, _)| *place)))
+        Ok(outside.max(self.last.peek().map(|(log_position, _)| *log_position)))
     }
 
     /// Consults the Bloom filters that this walk has not seen yet, and adds each run of keys that may have the hash to `last`. Starts over

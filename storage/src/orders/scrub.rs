@@ -23,7 +23,7 @@ use super::core::OrderCore;
 use super::engine::{Batch, Engine};
 use super::erased::masked_page;
 use super::filter::Filter;
-use super::keys::{ALL_FILTERS, ALL_ITEMS, ALL_PACKS, ALL_PAGES, ALL_RUNS, Put, SCRUBBED_KEY, is_hashed, meta_item, place_of};
+use super::keys::{ALL_FILTERS, ALL_ITEMS, ALL_PACKS, ALL_PAGES, ALL_RUNS, Put, SCRUBBED_KEY, is_hashed, log_position_of, meta_item};
 use super::listing::order_at;
 use super::order_log::OrderLog;
 use super::packs::{Cutter, unpack};
@@ -188,7 +188,7 @@ fn scrubbed<'a>(key: &[u8], value: &'a [u8], erased: &ErasedOrders, pages: &mut 
         return Ok(Some(value));
     }
     let has_hash = is_hashed(key) || key.starts_with(ALL_RUNS.0);
-    Ok((!has_hash || !erased.contains(order_at(place_of(key)?))).then_some(value.into()))
+    Ok((!has_hash || !erased.contains(order_at(log_position_of(key)?))).then_some(value.into()))
 }
 
 impl Filling<'_> {

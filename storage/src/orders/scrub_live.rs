@@ -41,7 +41,7 @@ impl Sealer {
         let index = memtable.scrub_wanted;
         let is_due = self.scrub.is_none() && index > memtable.scrubbed && memtable.appended >= Some(index);
         drop(memtable);
-        if !is_due || aside::is_unjudged(&core.dir) {
+        if !is_due || aside::has_pending_damage(&core.dir) {
             return Ok(false);
         }
         core.poison_on_failure(write_round(core))?;

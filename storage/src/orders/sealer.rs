@@ -99,7 +99,7 @@ impl Sealer {
     /// Closes the open database and starts a new one. Returns false, and does nothing, while the starting node has yet to assess damage in
     /// the open database, because the node may still discard that database.
     pub(crate) fn rotate(&mut self, core: &OrderCore) -> io::Result<bool> {
-        if aside::is_unjudged(&core.dir) {
+        if aside::has_pending_damage(&core.dir) {
             return Ok(false);
         }
         let (mut packer, mut layers, number) = (core.packer(), Layers::clone(&core.layers()), self.next_number());

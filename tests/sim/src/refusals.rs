@@ -16,7 +16,7 @@ impl Seen {
             Refusal::Refilling { .. } => Self::Refilling,
             Refusal::InsufficientStock { .. } => Self::Insufficient,
             Refusal::SoldOut { .. } if judged => Self::SoldOutJudged,
-            Refusal::SoldOut { .. } => Self::SoldOutProven,
+            Refusal::SoldOut { .. } => Self::SoldOutAfterReadIndex,
             Refusal::UnknownOrder | Refusal::OrderState { .. } => Self::WrongState,
             Refusal::Replaced => Self::AlreadyReplaced,
             Refusal::Offered => Self::OfferKept,

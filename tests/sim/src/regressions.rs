@@ -20,7 +20,7 @@ pub const SEEDS: &[(u64, &str)] = &[
     (2_000_000_584, "a Desk promised units of a sale that it did not have, to an order beyond the bound on remembered ones"),
     (2_000_001_195, "a buyer read that one unit was left of goods that had entered a sold-out sale while the order waited"),
     (2_000_001_802, "an order was refused for a sale that its goods had left while it waited"),
-    (2_000_001_981, "without a proof, an order of a sale itself claimed that sale's units, twice if it named goods of it too"),
+    (2_000_001_981, "without a read index, an order of a sale itself claimed that sale's units, twice if it named goods of it too"),
     (46_342, "a leader without a vote dropped itself, instead of handing over"),
 ];
 

@@ -149,7 +149,7 @@ impl World {
                     continue;
                 }
                 Some(Answer::Refused { refusal: Refusal::Capacity { of_buyer: false }, .. }) if self.is_full() => return false,
-                // Such a refusal may rest on a proof, and be as old as that.
+                // Such a refusal may rest on a read index, and be as old as that.
                 Some(Answer::Refused { .. }) => self.run_until(self.now.after(self.plan.desk.fresh_for)),
                 _ => {}
             }

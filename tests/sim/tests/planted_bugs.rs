@@ -19,7 +19,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::LimitOffByOne | Planted::LateConfirmUncounted | Planted::JudgeLinesApart | Planted::ErasedStaysCounted => {
             &[Invariant::BuyerLimit]
         }
-        Planted::LimitTooStrict | Planted::SoldOutWhileCutOff | Planted::ProofFromItsAnswer | Planted::KeepFailedSearch => {
+        Planted::LimitTooStrict | Planted::SoldOutWhileCutOff | Planted::ReadIndexDatedByAnswer | Planted::KeepFailedSearch => {
             &[Invariant::HonestRefusal]
         }
         Planted::EvictKeysEarly => &[Invariant::KeysKept],

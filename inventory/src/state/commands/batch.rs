@@ -55,12 +55,12 @@ impl Inventory {
         let mut outcomes: Vec<Outcome> = Vec::with_capacity(batch.requests.len());
         cx.events.reserve(most);
         let hashes = BatchHashes::or_new(cx.hashed.take(), *self.secret(), &batch.requests[..most]);
-        let asks = batch.requests[..most].iter().zip(&hashes);
-        let mut ahead = asks.clone();
+        let hashed_requests = batch.requests[..most].iter().zip(&hashes);
+        let mut ahead = hashed_requests.clone();
         for (request, hashes) in ahead.by_ref().take(READ_AHEAD) {
             self.read_ahead(request, hashes);
         }
-        outcomes.extend(asks.enumerate().map(|(number, (request, hashes))| {
+        outcomes.extend(hashed_requests.enumerate().map(|(number, (request, hashes))| {
             if number.is_multiple_of(STEPS_AHEAD) {
                 self.fetch_for_confirms(&batch.requests[number..most.min(number + STEPS_AHEAD)]);
             }
@@ -115,15 +115,17 @@ impl Inventory {
             // No node proposes a request above the cluster's level. Refuse it anyway: snapshots at this level would omit its records.
             _ if request.since() > self.level => Outcome::Refused(Refusal::UnknownOrder),
             _ if options.is_change() && !cx.has_room_for_change() => Outcome::Refused(Refusal::Capacity { of_buyer: false }),
-            Request::Order(ask) if options.is_change() => self.replace(cx, proposer, ask, (options, options.fit(bare)), hashes),
-            Request::Order(ask) if options.audited().is_some() => {
-                let outcome = self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes);
+            Request::Order(order_request) if options.is_change() => {
+                self.replace(cx, proposer, order_request, (options, options.fit(bare)), hashes)
+            }
+            Request::Order(order_request) if options.audited().is_some() => {
+                let outcome = self.place_order(cx, proposer, order_request, (options, options.fit(bare)), hashes);
                 if let Outcome::Accepted { order, .. } = outcome {
-                    self.audit(cx, options, "order box-office sale", order, ask.lines.iter().copied());
+                    self.audit(cx, options, "order box-office sale", order, order_request.lines.iter().copied());
                 }
                 outcome
             }
-            Request::Order(ask) => self.place_order(cx, proposer, ask, (options, options.fit(bare)), hashes),
+            Request::Order(order_request) => self.place_order(cx, proposer, order_request, (options, options.fit(bare)), hashes),
             Request::OrderWith(_) | Request::With(_) => unreachable!("options do not nest"),
             _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),
             Request::Confirm(step) => self.confirm(cx, proposer, step, options),
@@ -135,7 +137,7 @@ impl Inventory {
             Request::CancelPart(part) => self.return_part(cx, part, Phase::Confirmed, options),
             Request::Join(join) => self.join(cx, join, options.choices()),
             Request::Leave { place, apply_before } => self.leave(cx, *place, *apply_before, options.author()),
-            Request::ChangePlace(ask) => self.change_place(cx, ask, options.author()),
+            Request::ChangePlace(change) => self.change_place(cx, change, options.author()),
         }
     }
 }

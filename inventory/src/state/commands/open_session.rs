@@ -16,15 +16,15 @@ use crate::state::{Inventory, Session};
 use crate::{OpenSession, Seq, SessionId, SessionOpened};
 
 impl Inventory {
-    pub(in crate::state) fn open_session(&mut self, cx: &mut EntryContext, ask: OpenSession) -> SessionOpened {
-        if !self.may_sell(ask.node) {
+    pub(in crate::state) fn open_session(&mut self, cx: &mut EntryContext, request: OpenSession) -> SessionOpened {
+        if !self.may_sell(request.node) {
             return SessionOpened::NotMember;
         }
-        let asked = (ask.incarnation, ask.attempt);
-        let earlier = self.sessions.of(ask.node).map(|session| ((session.incarnation, session.attempt), session.id, session.open));
+        let asked = (request.incarnation, request.attempt);
+        let earlier = self.sessions.of(request.node).map(|session| ((session.incarnation, session.attempt), session.id, session.open));
         let replaced = match earlier {
             Some((known, _, _)) if asked < known => return SessionOpened::Outdated,
-            Some((known, session, open)) if asked == known => return answer(ask, session, false, open),
+            Some((known, session, open)) if asked == known => return answer(request, session, false, open),
             Some((_, session, open)) => open.then_some(session),
             None => None,
         };
@@ -39,18 +39,18 @@ impl Inventory {
         let id = SessionId(cx.index.0);
         self.sessions.insert(Session {
             id,
-            node: ask.node,
-            incarnation: ask.incarnation,
-            attempt: ask.attempt,
+            node: request.node,
+            incarnation: request.incarnation,
+            attempt: request.attempt,
             open: true,
             last_seq: Seq(0),
             last_batch: None,
             skus: Arc::default(),
         });
-        answer(ask, id, true, true)
+        answer(request, id, true, true)
     }
 }
 
-fn answer(ask: OpenSession, session: SessionId, fresh: bool, open: bool) -> SessionOpened {
-    SessionOpened::Opened { node: ask.node, incarnation: ask.incarnation, attempt: ask.attempt, session, fresh, open }
+fn answer(request: OpenSession, session: SessionId, fresh: bool, open: bool) -> SessionOpened {
+    SessionOpened::Opened { node: request.node, incarnation: request.incarnation, attempt: request.attempt, session, fresh, open }
 }

@@ -18,9 +18,9 @@ impl Inventory {
         self.carry_out_change(cx, place, judged, Some(Fate::Left), by)
     }
 
-    pub(in crate::state) fn change_place(&mut self, cx: &mut EntryContext, ask: &ChangePlace, by: &Author) -> Outcome {
-        let fate = (ask.change == PlaceChange::Remove).then_some(Fate::Removed);
-        self.carry_out_change(cx, ask.place, self.validate_change(cx.clock, ask), fate, by)
+    pub(in crate::state) fn change_place(&mut self, cx: &mut EntryContext, request: &ChangePlace, by: &Author) -> Outcome {
+        let fate = (request.change == PlaceChange::Remove).then_some(Fate::Removed);
+        self.carry_out_change(cx, request.place, self.validate_change(cx.clock, request), fate, by)
     }
 
     fn unserved(&self, clock: Stamp, place: PlaceRef, apply_before: Stamp) -> Result<Claim, Refusal> {
@@ -32,15 +32,15 @@ impl Inventory {
     }
 
     /// Validates a change, and returns the updated place. None if the place would not change.
-    fn validate_change(&self, clock: Stamp, ask: &ChangePlace) -> Result<Option<Claim>, Refusal> {
-        let claim = self.unserved(clock, ask.place, ask.apply_before)?;
-        let next = match ask.change {
+    fn validate_change(&self, clock: Stamp, request: &ChangePlace) -> Result<Option<Claim>, Refusal> {
+        let claim = self.unserved(clock, request.place, request.apply_before)?;
+        let next = match request.change {
             PlaceChange::Remove if claim.status == PlaceStatus::OverLimit => claim,
             PlaceChange::Remove => Claim { status: PlaceStatus::Gone, ..claim },
-            PlaceChange::Lower(_) if !claim.status.is_waiting() => return Err(Refusal::PlaceOver { place: ask.place }),
+            PlaceChange::Lower(_) if !claim.status.is_waiting() => return Err(Refusal::PlaceOver { place: request.place }),
             PlaceChange::Lower(quantity) => {
                 let lower = u8::try_from(quantity).ok().filter(|quantity| (1..=claim.quantity).contains(quantity));
-                Claim { quantity: lower.ok_or(Refusal::TooManyUnits { sku: ask.place.sku, most: claim.quantity.into() })?, ..claim }
+                Claim { quantity: lower.ok_or(Refusal::TooManyUnits { sku: request.place.sku, most: claim.quantity.into() })?, ..claim }
             }
         };
         Ok(Some(next).filter(|next| *next != claim))

@@ -45,18 +45,18 @@ pub(super) struct OrderDecision<'a> {
 const NO_SKU: SkuId = SkuId(u32::MAX);
 
 impl Inventory {
-    /// Validates a new order and accepts it. `do_fit` says whether the options are valid for an order.
+    /// Validates a new order and accepts it. `are_options_valid` says whether the options are valid for an order.
     pub(in crate::state) fn place_order(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        ask: &OrderRequest<'_>,
-        (options, do_fit): (&OrderOptions, bool),
+        request: &OrderRequest<'_>,
+        (options, are_options_valid): (&OrderOptions, bool),
         hashes: RequestHashes,
     ) -> Outcome {
-        match self.validate_order(cx, proposer, ask, (options, do_fit), hashes) {
+        match self.validate_order(cx, proposer, request, (options, are_options_valid), hashes) {
             Ok(decision) => {
-                let (order, status) = self.accept(cx, proposer, ask, &decision);
+                let (order, status) = self.accept(cx, proposer, request, &decision);
                 Outcome::Accepted { order, status }
             }
             Err(outcome) => outcome,
@@ -69,11 +69,11 @@ impl Inventory {
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        ask: &OrderRequest<'_>,
+        request: &OrderRequest<'_>,
         decision: &OrderDecision<'_>,
     ) -> (OrderRef, Status) {
         let options = decision.options;
-        let (order, status) = self.carry_out_order(cx, proposer, &ask.buyer, &ask.lines, decision);
+        let (order, status) = self.carry_out_order(cx, proposer, &request.buyer, &request.lines, decision);
         if !options.is_empty() {
             // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
             let runs = |line: &Line| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
@@ -122,23 +122,23 @@ impl Inventory {
         &self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        ask: &'a OrderRequest<'_>,
-        (options, do_fit): (&'a OrderOptions, bool),
+        request: &'a OrderRequest<'_>,
+        (options, are_options_valid): (&'a OrderOptions, bool),
         hashes: RequestHashes,
     ) -> Result<OrderDecision<'a>, Outcome> {
         let (clock, RequestHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
-        let buyer = self.validate_request(clock, ask, do_fit, hashes)?;
+        let buyer = self.validate_request(clock, request, are_options_valid, hashes)?;
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
-        let by_lines = self.validate_lines(basket, &ask.lines);
+        let by_lines = self.validate_lines(basket, &request.lines);
         let (all, seats) = if self.maps.is_empty() && options.seat_preferences().is_empty() {
             (by_lines.map_err(Outcome::Refused)?, None)
         } else {
-            self.validate_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines).map_err(Outcome::Refused)?
+            self.validate_seats(&mut cx.scanned, (&request.lines, options.seat_preferences()), by_lines).map_err(Outcome::Refused)?
         };
         let hold = match options.hold_ttl() {
-            Some(ttl) => self.validate_hold(&ask.lines, ttl).map_err(Outcome::Refused)?,
-            None if ask.confirm => None,
-            None => self.shortest_hold(&ask.lines),
+            Some(ttl) => self.validate_hold(&request.lines, ttl).map_err(Outcome::Refused)?,
+            None if request.confirm => None,
+            None => self.shortest_hold(&request.lines),
         };
         Ok(OrderDecision {
             all,
@@ -159,21 +159,21 @@ impl Inventory {
     pub(super) fn validate_request(
         &self,
         clock: Stamp,
-        ask: &OrderRequest<'_>,
-        do_fit: bool,
+        request: &OrderRequest<'_>,
+        are_options_valid: bool,
         hashes: RequestHashes,
     ) -> Result<Option<&Buyer>, Outcome> {
         if let Some(known) = self.keys.get(hashes.key) {
             let same = known.fingerprint == hashes.fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
-        if clock >= ask.apply_before && !planted::is(Planted::ApplyTooLate) {
+        if clock >= request.apply_before && !planted::is(Planted::ApplyTooLate) {
             return Err(Outcome::Refused(Refusal::TooLate));
         }
         let buyer = self.buyers.get(hashes.buyer);
         self.validate_capacity(buyer).map_err(Outcome::Refused)?;
-        self.validate_shape(&ask.lines).map_err(Outcome::Refused)?;
-        if do_fit { Ok(buyer) } else { Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU })) }
+        self.validate_shape(&request.lines).map_err(Outcome::Refused)?;
+        if are_options_valid { Ok(buyer) } else { Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU })) }
     }
 
     pub(in crate::state) fn validate_capacity(&self, buyer: Option<&Buyer>) -> Result<(), Refusal> {

@@ -42,23 +42,23 @@ struct Change<'a> {
 }
 
 impl Inventory {
-    /// Validates and applies a replacement or an order for house seats. `do_fit` says whether the options are valid for an order.
+    /// Validates and applies a replacement or an order for house seats. `are_options_valid` says whether the options are valid for an order.
     pub(in crate::state) fn replace(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        ask: &OrderRequest<'_>,
-        (options, do_fit): (&OrderOptions, bool),
+        request: &OrderRequest<'_>,
+        (options, are_options_valid): (&OrderOptions, bool),
         hashes: RequestHashes,
     ) -> Outcome {
         if let Some((order, former)) = options.replaces().zip(options.former()) {
-            self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: ask.apply_before });
+            self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: request.apply_before });
         }
-        let do_fit = do_fit && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
-        if let Err(outcome) = self.validate_request(cx.clock, ask, do_fit, hashes) {
+        let are_options_valid = are_options_valid && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
+        if let Err(outcome) = self.validate_request(cx.clock, request, are_options_valid, hashes) {
             return outcome;
         }
-        let Change { old, house, new, write_off } = match self.validate_replacement(cx, proposer, ask, options, hashes) {
+        let Change { old, house, new, write_off } = match self.validate_replacement(cx, proposer, request, options, hashes) {
             Ok(change) => change,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -66,17 +66,17 @@ impl Inventory {
         // Validation is done: change the state.
         let link = old.as_ref().map(|old| self.end_replaced(cx, old, options));
         self.unblock_house(cx, &house);
-        let (order, status) = self.accept(cx, proposer, ask, &new);
+        let (order, status) = self.accept(cx, proposer, request, &new);
         if let Some(EventKind::Annotated { options, .. }) = link.and_then(|at| cx.events.get_mut(at)).map(|event| &mut event.kind) {
             options.set(OrderOption::ReplacedBy(order));
         }
         if !house.is_empty() || matches!(options.author(), Author::Operator(_)) {
             let what = if house.is_empty() { "order replacement" } else { "order house sale" };
-            self.audit(cx, options, what, order, ask.lines.iter().copied());
+            self.audit(cx, options, what, order, request.lines.iter().copied());
         }
         if let Some(Old { found, former }) = old {
-            if *former.buyer == *ask.buyer {
-                self.follow_exchange((found.at.order(), &former.lines), (order, &ask.lines), options);
+            if *former.buyer == *request.buyer {
+                self.follow_exchange((found.at.order(), &former.lines), (order, &request.lines), options);
             }
             self.write_off(cx, found.at.order(), write_off, options);
         }
@@ -87,27 +87,28 @@ impl Inventory {
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        ask: &'a OrderRequest<'_>,
+        request: &'a OrderRequest<'_>,
         options: &'a OrderOptions,
         RequestHashes { key, buyer: hash, fingerprint }: RequestHashes,
     ) -> Result<Change<'a>, Refusal> {
-        let old = options.replaces().map(|order| self.validate_old(cx, order, ask, options)).transpose()?;
+        let old = options.replaces().map(|order| self.validate_old(cx, order, request, options)).transpose()?;
         let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));
-        let house = if options.is_house() { self.validate_house(&ask.lines, options.seat_preferences(), old_seats)? } else { Vec::new() };
-        let credit = self.credit(&ask.lines, old_lines, &house, old.as_ref().is_some_and(|old| *old.former.buyer == *ask.buyer));
+        let house =
+            if options.is_house() { self.validate_house(&request.lines, options.seat_preferences(), old_seats)? } else { Vec::new() };
+        let credit = self.credit(&request.lines, old_lines, &house, old.as_ref().is_some_and(|old| *old.former.buyer == *request.buyer));
         let buyer = self.buyers.get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
         let basket =
             Basket { hours: Hours::At(cx.clock, options.presale()), session: Some(proposer.session), buyer, credit: Some(&credit) };
-        let by_lines = self.validate_lines(basket, &ask.lines);
+        let by_lines = self.validate_lines(basket, &request.lines);
         let running = old.as_ref().and_then(|old| old.found.held.as_ref());
         let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
-        let (all, seats) = self.validate_seats_with(cx, freed, ask, options, by_lines)?;
-        let hold = running.map(|held| self.validate_rest_of_hold(&ask.lines, old_lines, options, cx.clock, held.until)).transpose()?;
+        let (all, seats) = self.validate_seats_with(cx, freed, request, options, by_lines)?;
+        let hold = running.map(|held| self.validate_rest_of_hold(&request.lines, old_lines, options, cx.clock, held.until)).transpose()?;
         let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
         let mut write_off = WriteOff::default();
         if options.writes_off() {
-            write_off = self.validate_given_up((old_lines, old_seats), (&ask.lines, seats.as_deref().unwrap_or_default()))?;
+            write_off = self.validate_given_up((old_lines, old_seats), (&request.lines, seats.as_deref().unwrap_or_default()))?;
         }
         Ok(Change {
             old,
@@ -121,13 +122,14 @@ impl Inventory {
         &mut self,
         cx: &mut EntryContext,
         order: OrderRef,
-        ask: &OrderRequest<'_>,
+        request: &OrderRequest<'_>,
         options: &'a OrderOptions,
     ) -> Result<Old<'a>, Refusal> {
         let former = options.former().ok_or(Refusal::UnknownOrder)?;
         let (content, of_step) = former.as_step();
-        let found = self.find_for_return(cx, &Transition { order, content: Some(content), apply_before: ask.apply_before }, &of_step)?;
-        let confirms = ask.confirm || options.hold_ttl() == Some(Millis(0));
+        let found =
+            self.find_for_return(cx, &Transition { order, content: Some(content), apply_before: request.apply_before }, &of_step)?;
+        let confirms = request.confirm || options.hold_ttl() == Some(Millis(0));
         match (found.record.phase, &found.held) {
             _ if found.record.replaced => return Err(Refusal::Replaced),
             (Phase::Expired, _) => return Err(Refusal::HoldExpired { refund_required: false }),
@@ -148,14 +150,14 @@ impl Inventory {
         &mut self,
         cx: &mut EntryContext,
         freed: [(&[Seated], Use); 2],
-        ask: &OrderRequest<'_>,
+        request: &OrderRequest<'_>,
         options: &OrderOptions,
         by_lines: Result<Cow<'a, [Line]>, Refusal>,
     ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
         for (seats, used) in freed {
             self.flip_seats(seats, used, Use::Free);
         }
-        let judged = self.validate_seats(&mut cx.scanned, (&ask.lines, options.seat_preferences()), by_lines);
+        let judged = self.validate_seats(&mut cx.scanned, (&request.lines, options.seat_preferences()), by_lines);
         for (seats, used) in freed.into_iter().filter(|_| judged.is_ok() || !planted::is(Planted::SeatsStayFree)) {
             self.flip_seats(seats, Use::Free, used);
         }

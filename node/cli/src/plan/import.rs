@@ -108,7 +108,7 @@ impl ImportArgs {
         match sale_picture::wanted(&client, &venue, target.sale, &existing, &imported).await {
             _ if only_adds_kinds && target.sale.picture.is_some() => {}
             Ok(picture) => report.picture = picture.map(|picture| picture.id.as_str()),
-            Err(note) => report.notes.push(note),
+            Err(reason) => report.notes.push(reason.to_string()),
         }
         let replaced = target.sale.picture.as_ref().filter(|_| report.picture.is_some());
         report

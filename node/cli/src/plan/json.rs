@@ -66,12 +66,12 @@ pub(super) fn read(text: &str, aisles: pretix::Aisles, draft: &mut Draft) -> Res
 fn read_row<'a>(json: Json<'a>, text: &'a RawValue, draft: &mut Draft) -> Result<(), Fault> {
     let Row { name, seats: List(names), at: List(positions) } = json.parse(text)?;
     if names.is_empty() || (!positions.is_empty() && positions.len() != names.len()) {
-        return Err(json.place(text).fault("a row needs seats, and `at` needs one position for each"));
+        return Err(json.location(text).fault("a row needs seats, and `at` needs one position for each"));
     }
     let mut seats = Vec::new();
     for (number, seat) in names.into_iter().enumerate() {
         let at = positions.get(number).map(|at| json.parse(at)).transpose()?;
-        seats.push(Seat { name: json.name("seat", seat)?, at, place: json.place(seat) });
+        seats.push(Seat { name: json.name("seat", seat)?, at, location: json.location(seat) });
     }
     draft.add(&json.name("row", name)?, NO_CATEGORY, seats)
 }
@@ -91,10 +91,10 @@ impl<'a> Json<'a> {
     }
 
     pub(super) fn name(self, what: &'static str, part: &'a RawValue) -> Result<String, Fault> {
-        names::name(what, &self.text(part)?).map_err(|reason| self.place(part).fault(reason))
+        names::name(what, &self.text(part)?).map_err(|reason| self.location(part).fault(reason))
     }
 
-    pub(super) fn place(self, part: &RawValue) -> FileLocation {
+    pub(super) fn location(self, part: &RawValue) -> FileLocation {
         FileLocation::Byte(self.offset(part.get()))
     }
 
@@ -106,10 +106,10 @@ impl<'a> Json<'a> {
     fn parse_text<T: Deserialize<'a>>(self, part: &'a str) -> Result<T, Fault> {
         serde_json::from_str(part).map_err(|error| {
             let lines_before: usize = part.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
-            let place = FileLocation::Byte(self.offset(part) + lines_before + error.column().saturating_sub(1));
+            let location = FileLocation::Byte(self.offset(part) + lines_before + error.column().saturating_sub(1));
             let said = error.to_string();
             let cause = said.rsplit_once(" at line ").map_or(said.as_str(), |(cause, _)| cause);
-            place.fault(if error.is_eof() { "the file is cut off".to_owned() } else { format!("the JSON is wrong, {}", shown(cause)) })
+            location.fault(if error.is_eof() { "the file is cut off".to_owned() } else { format!("the JSON is wrong, {}", shown(cause)) })
         })
     }
 }

@@ -22,13 +22,13 @@ const MARGIN: [f64; 2] = [4.0, 2.8];
 const WIDTH: f64 = 1.2;
 
 /// The runs of one row, each with its number and the position of its first seat.
-struct Line {
+struct Row {
     parts: Vec<(usize, f64)>,
     width: f64,
 }
 
 struct Section {
-    lines: Vec<Line>,
+    laid_rows: Vec<Row>,
     /// With its margin.
     size: [f64; 2],
 }
@@ -58,9 +58,9 @@ pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run)
 
 /// How far the middle of each part of one row is from that of the row, in seats.
 pub(super) fn off_middle(parts: &[Run]) -> Vec<f64> {
-    let (line, mut distances) = (Line::of(parts, (0..parts.len()).collect()), vec![0.0; parts.len()]);
-    for (part, first) in line.parts {
-        distances[part] = (first + (parts[part].seats.len() as f64 - line.width) / 2.0).abs();
+    let (row, mut distances) = (Row::of(parts, (0..parts.len()).collect()), vec![0.0; parts.len()]);
+    for (part, first) in row.parts {
+        distances[part] = (first + (parts[part].seats.len() as f64 - row.width) / 2.0).abs();
     }
     distances
 }
@@ -89,37 +89,37 @@ impl Section {
         {
             rows.sort_by_key(|(name, _)| number(name));
         }
-        let lines: Vec<Line> = rows.into_iter().map(|(_, parts)| Line::of(runs, parts)).collect();
-        let width = lines.iter().map(|line| line.width).fold(0.0, f64::max);
-        Self { size: [width + MARGIN[0], lines.len() as f64 * ROW_DISTANCE + MARGIN[1]], lines }
+        let laid_rows: Vec<Row> = rows.into_iter().map(|(_, parts)| Row::of(runs, parts)).collect();
+        let width = laid_rows.iter().map(|row| row.width).fold(0.0, f64::max);
+        Self { size: [width + MARGIN[0], laid_rows.len() as f64 * ROW_DISTANCE + MARGIN[1]], laid_rows }
     }
 
     /// `middle` and `top` are in seats.
     fn place(&self, runs: &[Run], [middle, top]: Point, positions: &mut [Vec<Point>]) {
-        for (number, line) in self.lines.iter().enumerate() {
-            for &(run, first) in &line.parts {
-                let at = |seat: usize| [middle - line.width / 2.0 + first + seat as f64, top + number as f64 * ROW_DISTANCE];
+        for (number, row) in self.laid_rows.iter().enumerate() {
+            for &(run, first) in &row.parts {
+                let at = |seat: usize| [middle - row.width / 2.0 + first + seat as f64, top + number as f64 * ROW_DISTANCE];
                 positions[run] = (0..runs[run].seats.len()).map(|seat| at(seat).map(|length| length * PITCH)).collect();
             }
         }
     }
 }
 
-impl Line {
+impl Row {
     fn of(runs: &[Run], mut own: Vec<usize>) -> Self {
         let numbers = |at: usize| runs[at].seats.iter().map(|seat| rank(&seat.name));
         // The middle of a row may be listed first, for its category.
         if own.iter().all(|at| numbers(*at).all(|number| number.is_some()) && numbers(*at).is_sorted()) {
             own.sort_by_key(|at| numbers(*at).next());
         }
-        let mut line = Self { parts: Vec::new(), width: 0.0 };
+        let mut row = Self { parts: Vec::new(), width: 0.0 };
         for at in own {
-            let is_joined = line.parts.last().is_none_or(|(before, _)| goes_on(&runs[*before], &runs[at]));
-            let first = line.width + if is_joined { 0.0 } else { AISLE };
-            line.parts.push((at, first));
-            line.width = first + runs[at].seats.len() as f64;
+            let is_joined = row.parts.last().is_none_or(|(before, _)| goes_on(&runs[*before], &runs[at]));
+            let first = row.width + if is_joined { 0.0 } else { AISLE };
+            row.parts.push((at, first));
+            row.width = first + runs[at].seats.len() as f64;
         }
-        line
+        row
     }
 }
 

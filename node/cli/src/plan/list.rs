@@ -22,7 +22,7 @@ struct Listed {
 impl SeatList {
     pub(super) fn add(&mut self, row: &str, category: &str, seat: Seat) -> Result<(), Fault> {
         if self.count == MAX_FILE_SEATS {
-            return Err(seat.place.fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
+            return Err(seat.location.fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
         }
         self.count += 1;
         let at = *self.positions.entry(row.to_owned()).or_insert(self.rows.len());
@@ -36,7 +36,7 @@ impl SeatList {
     pub(super) fn finish(self, draft: &mut Draft) -> Result<(), Fault> {
         // With one line for each row, the numbers may be counts.
         for Listed { seat, .. } in self.rows.iter().flat_map(|(_, seats)| seats).filter(|_| self.count == self.rows.len()) {
-            ranges::seats(&seat.name).map_err(|reason| seat.place.fault(reason))?;
+            ranges::seats(&seat.name).map_err(|reason| seat.location.fault(reason))?;
         }
         draft.notes.push("Each line is read as one seat. Seats are side by side where their numbers follow each other.".into());
         for (row, mut seats) in self.rows {

@@ -114,9 +114,11 @@ impl AddArgs {
     /// Standard output has only the id, for `$(holdfast plan add FILE)`.
     async fn run(self) -> Result<(), Failure> {
         let venue = self.file.read()?;
-        let picture = || venue.picture.as_ref().ok_or_else(|| "the hall is too large for one picture".to_owned());
-        let category = if self.picture { picture() } else { venue.one(self.category.as_deref()) };
-        let category = category.map_err(|reason| self.file.wrong(reason))?;
+        let category = if self.picture {
+            venue.picture.as_ref().ok_or_else(|| self.file.wrong("the hall is too large for one picture"))?
+        } else {
+            venue.one(self.category.as_deref()).map_err(|reason| self.file.wrong(reason))?
+        };
         let added = self.endpoints.client()?.add_plan(&category.plan).await;
         let added = added.map_err(|error| Failure::of_newer_change(error, "Repeat the command: a plan is stored only once"))?;
         for note in &venue.notes {

@@ -121,7 +121,7 @@ struct Placed {
 pub(super) fn read(json: Json<'_>, aisles: Aisles, draft: &mut Draft) -> Result<(), Fault> {
     let file: File<'_> = json.whole()?;
     if let Some(surplus) = file.categories.0.get(MAX_CATEGORIES) {
-        return Err(json.place(surplus).fault(format!("the file has more than {MAX_CATEGORIES} categories")));
+        return Err(json.location(surplus).fault(format!("the file has more than {MAX_CATEGORIES} categories")));
     }
     let categories = file.categories.0.into_iter().map(|text| json.name("category", json.parse::<Category<'_>>(text)?.name));
     let mut categories: BTreeSet<String> = categories.collect::<Result<_, _>>()?;
@@ -134,7 +134,7 @@ pub(super) fn read(json: Json<'_>, aisles: Aisles, draft: &mut Draft) -> Result<
             let row: WrittenRow<'_> = json.parse(text)?;
             count += row.seats.0.len();
             if count > MAX_FILE_SEATS {
-                return Err(json.place(text).fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
+                return Err(json.location(text).fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
             }
             if !row.seats.0.is_empty() {
                 rows.push(Row::read(json, &zone, &row, &categories, &mut draft.signs)?);
@@ -186,7 +186,7 @@ fn category_of<'a>(json: Json<'a>, text: &'a RawValue, categories: &BTreeSet<Str
     if categories.contains(&name) {
         Ok(name)
     } else {
-        Err(json.place(text).fault(format!("{} is not among the plan's `categories`", shown(&name))))
+        Err(json.location(text).fault(format!("{} is not among the plan's `categories`", shown(&name))))
     }
 }
 
@@ -214,7 +214,7 @@ impl Row {
     ) -> Result<Self, Fault> {
         let number = json.name("row", row.row_number)?;
         let name =
-            row_name(zone.name.as_deref().unwrap_or_default(), &number).map_err(|reason| json.place(row.row_number).fault(reason))?;
+            row_name(zone.name.as_deref().unwrap_or_default(), &number).map_err(|reason| json.location(row.row_number).fault(reason))?;
         signs.note_zone(&name, zone.name.as_deref().unwrap_or_default());
         let [of_row, of_seats] =
             [row.row_label, row.seat_label].map(|label| label.and_then(|label| json.text(label).ok()).unwrap_or_default());
@@ -225,7 +225,7 @@ impl Row {
             let written: WrittenSeat<'_> = json.parse(text)?;
             let category = category_of(json, written.category, categories)?;
             let at = [zone.position, row.position, written.position].iter().fold([0.0; 2], |sum, step| [sum[0] + step.x, sum[1] + step.y]);
-            let seat = Seat { name: json.name("seat", written.seat_number)?, at: Some(at), place: json.place(written.seat_number) };
+            let seat = Seat { name: json.name("seat", written.seat_number)?, at: Some(at), location: json.location(written.seat_number) };
             seats.push(Placed { seat, at, category });
         }
         // Some plans repeat the row in the number of each seat.

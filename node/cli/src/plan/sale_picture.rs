@@ -3,6 +3,7 @@
 use holdfast_api::{SkuInfo, SkuPatch};
 use holdfast_client::Client;
 use holdfast_inventory::Level;
+use thiserror::Error;
 
 use super::venue::{Category, Venue};
 use crate::failure::Failure;
@@ -10,30 +11,39 @@ use crate::sku;
 
 const ALONE: &str = "pages draw each category by itself";
 
-/// The picture that the sale should get, or a note on why it gets none. `imported` are the SKUs of the file.
+/// Why the sale keeps the picture that it has, or has none. The import shows the text as a note.
+#[derive(Debug, Error)]
+pub(super) enum NoPicture {
+    #[error("The hall is too large for one picture, so {ALONE}.")]
+    TooLarge,
+    #[error(
+        "The file lacks the seats of {sku}, so the picture of {sale} stays as it is. For one picture of all seats, import a file that has them all."
+    )]
+    LacksSeats { sku: String, sale: String },
+    #[error("Below level {} {ALONE}. For one picture, have an operator run `holdfast level raise`, and repeat this.", Level::L11_CHANGES.0)]
+    LevelTooLow,
+}
+
+/// The picture that the sale should get, or `None` if it has that picture already. `imported` are the SKUs of the file.
 pub(super) async fn wanted<'a>(
     client: &Client,
     venue: &'a Venue,
     sale: &SkuInfo,
     existing: &[SkuInfo],
     imported: &[&String],
-) -> Result<Option<&'a Category>, String> {
-    let picture = venue.picture.as_ref().ok_or_else(|| format!("The hall is too large for one picture, so {ALONE}."))?;
+) -> Result<Option<&'a Category>, NoPicture> {
+    let picture = venue.picture.as_ref().ok_or(NoPicture::TooLarge)?;
     if sale.picture.as_ref() == Some(&picture.id) {
         return Ok(None);
     }
     let is_left_out = |sku: &&SkuInfo| sku.sale.as_ref() == Some(&sale.sku) && sku.seating.is_some() && !imported.contains(&&sku.sku);
     if let Some(other) = existing.iter().find(is_left_out) {
-        let way_out = "For one picture of all seats, import a file that has them all";
-        return Err(format!("The file lacks the seats of {}, so the picture of {} stays as it is. {way_out}.", other.sku, sale.sku));
+        return Err(NoPicture::LacksSeats { sku: other.sku.clone(), sale: sale.sku.clone() });
     }
     // An import of a released script must not raise the level, which rules out a rollback.
     let level = client.settings().await.ok().and_then(|settings| settings.level).unwrap_or(0);
     if level < Level::L11_CHANGES.0 {
-        return Err(format!(
-            "Below level {} {ALONE}. For one picture, have an operator run `holdfast level raise`, and repeat this.",
-            Level::L11_CHANGES.0
-        ));
+        return Err(NoPicture::LevelTooLow);
     }
     Ok(Some(picture))
 }

@@ -24,7 +24,7 @@ const NAMES: [(usize, &str); 3] = [(ROW, "row"), (ZONE, "zone"), (CATEGORY, "cat
 
 /// Why a line of a sheet is refused.
 #[derive(Debug, Error)]
-enum LineError {
+enum SheetRowError {
     #[error(transparent)]
     Quotes(#[from] QuotesError),
     #[error(transparent)]
@@ -62,11 +62,11 @@ enum LineError {
     SplitSeats { cell: String, separator: char },
 }
 
-impl LineError {
-    fn at(self, place: FileLocation) -> Fault {
+impl SheetRowError {
+    fn at(self, location: FileLocation) -> Fault {
         match self {
             Self::Located(fault) => fault,
-            error => place.fault(error),
+            error => location.fault(error),
         }
     }
 }
@@ -166,8 +166,8 @@ impl<'a> Reader<'a> {
         if self.is_list == Some(true) { self.list.finish(self.draft).map_err(|fault| vec![fault]) } else { Ok(()) }
     }
 
-    fn read_line(&mut self, row: &Row<'_>) -> Result<(), LineError> {
-        let (header, place) = (self.header, FileLocation::Line(row.line));
+    fn read_line(&mut self, row: &Row<'_>) -> Result<(), SheetRowError> {
+        let (header, location) = (self.header, FileLocation::Line(row.line));
         let is_line = |line: &str, separator| line.split(separator).count() >= header.headings.len();
         let mut notes = vec![row.check_quotes(header.used(), is_line)?];
         header.check_shape(row)?;
@@ -200,7 +200,7 @@ impl<'a> Reader<'a> {
             let name = names::row_name(&zone, &name)?;
             self.draft.signs.note_zone(&name, &zone);
             for run in &runs {
-                let seats = run.iter().map(|seat| names::name("seat", seat).map(|name| Seat { name, at: None, place }));
+                let seats = run.iter().map(|seat| names::name("seat", seat).map(|name| Seat { name, at: None, location }));
                 let seats: Vec<Seat> = seats.collect::<Result<_, _>>()?;
                 if is_list {
                     seats.into_iter().try_for_each(|seat| self.list.add(&name, &category, seat))?;
@@ -212,7 +212,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, LineError> {
+    fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
         let cell = self.header.cell(row, STATUS);
         if self.draft.is_named_off_sale(cell) {
             return Ok(false);
@@ -227,7 +227,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The row, the zone and the category. The zone is empty without its column.
-    fn names(&mut self, row: &Row<'_>, is_list: bool, is_sold: bool) -> Result<[String; 3], LineError> {
+    fn names(&mut self, row: &Row<'_>, is_list: bool, is_sold: bool) -> Result<[String; 3], SheetRowError> {
         let (header, mut names) = (self.header, ["", "", NO_CATEGORY].map(String::from));
         for ((name, merged), (part, what)) in names.iter_mut().zip(&mut self.merged).zip(NAMES) {
             let cell = header.cell(row, part);
@@ -255,10 +255,10 @@ impl Header {
     }
 
     /// The seats of a line, with a note on them.
-    fn runs(&self, row: &Row<'_>, is_list: bool) -> Result<(Vec<Vec<String>>, Option<String>), LineError> {
+    fn runs(&self, row: &Row<'_>, is_list: bool) -> Result<(Vec<Vec<String>>, Option<String>), SheetRowError> {
         let [seats, first, last, step] = [SEATS, FIRST, LAST, STEP].map(|part| self.cell(row, part));
         if is_list {
-            let other = || LineError::NotOneSeat { seats: seats.to_owned() };
+            let other = || SheetRowError::NotOneSeat { seats: seats.to_owned() };
             return if ranges::is_seat(seats) { Ok((vec![vec![seats.to_owned()]], None)) } else { Err(other()) };
         }
         let seats = if self.columns[SEATS].is_some() { seats.to_owned() } else { ranges::between(first, last)? };
@@ -266,19 +266,19 @@ impl Header {
     }
 
     /// Refuses a line whose cells may not be under their headings, or may not be what somebody entered.
-    fn check_shape(&self, row: &Row<'_>) -> Result<(), LineError> {
+    fn check_shape(&self, row: &Row<'_>) -> Result<(), SheetRowError> {
         for column in self.used() {
             let cell = row.cell(column);
             match row.doubt(column) {
-                _ if row.is_cut(column) => return Err(LineError::TooLong { cell: cell.to_owned() }),
-                Some(Doubt::Date) => return Err(LineError::Date { cell: cell.to_owned() }),
-                Some(Doubt::Error | Doubt::Uncalculated) => return Err(LineError::NoResult { cell: cell.to_owned() }),
-                _ if FORMULA_ERRORS.contains(&cell) => return Err(LineError::Formula { cell: cell.to_owned() }),
+                _ if row.is_cut(column) => return Err(SheetRowError::TooLong { cell: cell.to_owned() }),
+                Some(Doubt::Date) => return Err(SheetRowError::Date { cell: cell.to_owned() }),
+                Some(Doubt::Error | Doubt::Uncalculated) => return Err(SheetRowError::NoResult { cell: cell.to_owned() }),
+                _ if FORMULA_ERRORS.contains(&cell) => return Err(SheetRowError::Formula { cell: cell.to_owned() }),
                 _ if ["\"", "''", "〃", "”", "ditto"].contains(&cell) => {
-                    return Err(LineError::Ditto);
+                    return Err(SheetRowError::Ditto);
                 }
                 Some(Doubt::NumberAsName) if !self.columns[CATEGORY..].contains(&Some(column)) => {
-                    return Err(LineError::Number { cell: cell.to_owned() });
+                    return Err(SheetRowError::Number { cell: cell.to_owned() });
                 }
                 _ => {}
             }
@@ -288,10 +288,10 @@ impl Header {
         let is_split = behind_seats.contains(['-', '.']) && ranges::seats(behind_seats).is_ok();
         let separator = char::from(written.separator);
         if row.is_too_wide || row.cells.iter().skip(self.headings.len()).any(|cell| !cell.is_empty()) {
-            return Err(LineError::TooManyCells { separator });
+            return Err(SheetRowError::TooManyCells { separator });
         }
         if is_split {
-            return Err(LineError::SplitSeats { cell: behind_seats.to_owned(), separator });
+            return Err(SheetRowError::SplitSeats { cell: behind_seats.to_owned(), separator });
         }
         Ok(())
     }

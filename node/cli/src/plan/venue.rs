@@ -40,7 +40,7 @@ pub(super) enum FileLocation {
 /// What is wrong with a file.
 #[derive(Debug, Error)]
 pub(super) struct Fault {
-    place: Option<FileLocation>,
+    location: Option<FileLocation>,
     reason: String,
     /// Where a repeated seat was first.
     first: Option<FileLocation>,
@@ -50,7 +50,7 @@ pub(super) struct Fault {
 pub(super) struct Seat {
     pub(super) name: String,
     pub(super) at: Option<Point>,
-    pub(super) place: FileLocation,
+    pub(super) location: FileLocation,
 }
 
 /// Seats side by side.
@@ -120,7 +120,7 @@ pub(super) struct Category {
 
 impl FileLocation {
     pub(super) fn fault(self, reason: impl Display) -> Fault {
-        Fault { place: Some(self), reason: reason.to_string(), first: None }
+        Fault { location: Some(self), reason: reason.to_string(), first: None }
     }
 
     /// Turns a byte of `text` into a line and a column.
@@ -143,22 +143,26 @@ impl Display for FileLocation {
 
 impl From<String> for Fault {
     fn from(reason: String) -> Self {
-        Self { place: None, reason, first: None }
+        Self { location: None, reason, first: None }
     }
 }
 
 impl Fault {
     /// Counts the lines and columns of its places in `text`.
     pub(super) fn in_text(self, text: &str) -> Self {
-        Self { place: self.place.map(|place| place.in_text(text)), first: self.first.map(|place| place.in_text(text)), ..self }
+        Self {
+            location: self.location.map(|location| location.in_text(text)),
+            first: self.first.map(|location| location.in_text(text)),
+            ..self
+        }
     }
 }
 
 impl Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let place = self.place.map(|place| format!("{place}: ")).unwrap_or_default();
-        let first = self.first.map(|place| format!(", first in {place}")).unwrap_or_default();
-        write!(f, "{place}{}{first}", self.reason)
+        let location = self.location.map(|location| format!("{location}: ")).unwrap_or_default();
+        let first = self.first.map(|location| format!(", first in {location}")).unwrap_or_default();
+        write!(f, "{location}{}{first}", self.reason)
     }
 }
 
@@ -223,16 +227,16 @@ impl Draft {
     pub(super) fn add(&mut self, row: &str, category: &str, seats: Vec<Seat>) -> Result<(), Fault> {
         for seat in &seats {
             if self.places.len() == MAX_FILE_SEATS {
-                return Err(seat.place.fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
+                return Err(seat.location.fault(format!("the file has more than {MAX_FILE_SEATS} seats")));
             }
             if seat.at.iter().flatten().any(|coordinate| coordinate.abs() > MAX_COORDINATE) {
-                return Err(seat.place.fault(format!("a position is beyond {MAX_COORDINATE}")));
+                return Err(seat.location.fault(format!("a position is beyond {MAX_COORDINATE}")));
             }
             let full_name = format!("{row}-{}", seat.name);
             if let Some(first) = self.places.get(&full_name) {
-                return Err(Fault { first: Some(*first), ..seat.place.fault(format!("the seat {} is there twice", shown(&full_name))) });
+                return Err(Fault { first: Some(*first), ..seat.location.fault(format!("the seat {} is there twice", shown(&full_name))) });
             }
-            self.places.insert(full_name, seat.place);
+            self.places.insert(full_name, seat.location);
         }
         let category = if self.is_named_off_sale(category) { OFF_SALE } else { category };
         let mut seats = seats.into_iter();
@@ -272,7 +276,7 @@ impl Draft {
         let without_position = self.runs.iter().flat_map(|run| &run.seats).find(|seat| seat.at.is_none());
         match (focus, without_position) {
             (Some(_), Some(seat)) => {
-                return Err(seat.place.fault("these seats have no positions: leave out --focus, and put the best rows first"));
+                return Err(seat.location.fault("these seats have no positions: leave out --focus, and put the best rows first"));
             }
             // The bits of numbers from 0 on are in their order.
             (Some(focus), None) => self.runs.sort_by_cached_key(|run| run.distance_from(focus).to_bits()),
@@ -283,7 +287,7 @@ impl Draft {
             match groups.iter().position(|group| group[0].category == run.category) {
                 Some(at) => groups[at].push(run),
                 None if groups.len() == MAX_CATEGORIES => {
-                    return Err(run.seats[0].place.fault(format!("the file has more than {MAX_CATEGORIES} categories")));
+                    return Err(run.seats[0].location.fault(format!("the file has more than {MAX_CATEGORIES} categories")));
                 }
                 None => groups.push(vec![run]),
             }
@@ -330,7 +334,11 @@ impl Category {
         let row = |run: &Run| run.row(&run.seats.iter().filter_map(|seat| seat.at).collect::<Vec<_>>());
         Self::new(name, NewPlan::new(runs.iter().map(row).collect())).map_err(|error| {
             let seat = runs.get(error.row.unwrap_or(0)).and_then(|run| run.seats.get(error.seat.unwrap_or(0)));
-            Fault { place: seat.map(|seat| seat.place), reason: format!("in the category {}, {}", shown(name), error.fault), first: None }
+            Fault {
+                location: seat.map(|seat| seat.location),
+                reason: format!("in the category {}, {}", shown(name), error.fault),
+                first: None,
+            }
         })
     }
 
@@ -368,15 +376,24 @@ impl Venue {
     }
 
     /// The `wanted` category, or the only one.
-    pub(super) fn one(&self, wanted: Option<&str>) -> Result<&Category, String> {
+    pub(super) fn one(&self, wanted: Option<&str>) -> Result<&Category, NoCategory> {
         let all = shown_list(&self.categories.iter().map(|category| category.name.clone()).collect::<Vec<_>>(), "; ");
         match (wanted, self.categories.as_slice()) {
             (None, [only]) => Ok(only),
-            (None, _) => Err(format!("it has the categories {all}: choose one with --category, or use `holdfast plan import`")),
+            (None, _) => Err(NoCategory::Several { all }),
             (Some(wanted), categories) => {
                 let found = categories.iter().find(|category| category.name.chars().eq(wanted.nfc()));
-                found.ok_or_else(|| format!("no seat has the category {}. The categories are {all}", shown(wanted)))
+                found.ok_or_else(|| NoCategory::Unknown { wanted: shown(wanted), all })
             }
         }
     }
+}
+
+/// Why a venue has no single category to return. `all` lists its categories.
+#[derive(Debug, Error)]
+pub(super) enum NoCategory {
+    #[error("it has the categories {all}: choose one with --category, or use `holdfast plan import`")]
+    Several { all: String },
+    #[error("no seat has the category {wanted}. The categories are {all}")]
+    Unknown { wanted: String, all: String },
 }

@@ -56,8 +56,8 @@ pub(crate) struct Builds {
 
 #[derive(Default)]
 struct Build {
-    /// The latest time up to which one of its readers has proven the state complete.
-    proven: AtomicU64,
+    /// The latest time up to which one of its readers knows the state to be complete.
+    complete_until: AtomicU64,
     built: OnceCell<Result<Built, Reply>>,
 }
 
@@ -96,19 +96,19 @@ impl Builds {
         &self.lane
     }
 
-    /// The answer of the next build for this question. `work` of one of its readers runs on a blocking thread, with the latest `proven`
-    /// of them all: a cluster time up to which the state is proven complete.
+    /// The answer of the next build for this question. `work` of one of its readers runs on a blocking thread, with the latest `complete_until`
+    /// of them all: a cluster time up to which the state is known to be complete.
     pub(crate) async fn next(
         &self,
         key: (SkuId, Question),
-        proven: Stamp,
+        complete_until: Stamp,
         work: impl FnOnce(Stamp) -> Result<Built, Reply> + Send + 'static,
     ) -> Result<Built, Reply> {
         let build = {
             let mut waiting = locked(&self.waiting);
             let build = waiting.entry(key.clone()).or_default();
             // Under the lock, which orders it before the start of the build.
-            build.proven.fetch_max(proven.0, Ordering::Relaxed);
+            build.complete_until.fetch_max(complete_until.0, Ordering::Relaxed);
             Arc::clone(build)
         };
         // If the reader that runs this leaves, the next one takes over.
@@ -116,8 +116,8 @@ impl Builds {
             let joinable = Joinable { builds: self, key: &key, build: &build };
             let turn = self.lane.turn_in_time(key.1.subject(key.0)).await?;
             drop(joinable);
-            let proven = Stamp(build.proven.load(Ordering::Relaxed));
-            turn.run(move || work(proven)).await?
+            let complete_until = Stamp(build.complete_until.load(Ordering::Relaxed));
+            turn.run(move || work(complete_until)).await?
         };
         build.built.get_or_init(|| run).await.clone()
     }
@@ -139,16 +139,16 @@ mod tests {
 
     use super::*;
 
-    /// Returns the number of its build, and the proof that this had.
-    async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, proven: u64) -> (Bytes, u64) {
+    /// Returns the number of its build, and the read index that this had.
+    async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, complete_until: u64) -> (Bytes, u64) {
         let count = Arc::clone(count);
-        let work = move |proven| Ok(Built::new(&count.fetch_add(1, Ordering::Relaxed), Some(proven), ""));
-        let built = builds.next((SkuId(1), Question::Roll { from }), Stamp(proven), work).await.unwrap();
+        let work = move |complete_until| Ok(Built::new(&count.fetch_add(1, Ordering::Relaxed), Some(complete_until), ""));
+        let built = builds.next((SkuId(1), Question::Roll { from }), Stamp(complete_until), work).await.unwrap();
         (built.body, built.as_of.unwrap().0)
     }
 
     #[tokio::test(start_paused = true)]
-    async fn readers_share_the_build_that_begins_after_them_and_its_latest_proof() {
+    async fn readers_share_the_build_that_begins_after_them_and_its_latest_read_index() {
         let (builds, count) = (Builds::new(Lane::new(1, 1)), Arc::default());
         let taken = builds.lane.turn(SkuId(1)).await;
         let mut readers: Vec<_> = [(0, 5), (0, 9), (0, 7), (1, 3)].map(|(from, at)| Box::pin(read(&builds, &count, from, at))).into();

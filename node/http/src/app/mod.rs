@@ -154,7 +154,7 @@ impl Seal {
     }
 }
 
-/// A log position up to which this node's state is proven complete.
+/// A log position up to which this node's state is known to be complete.
 #[derive(Clone, Copy)]
 pub(crate) struct ReachedReadIndex {
     index: LogIndex,
@@ -162,7 +162,7 @@ pub(crate) struct ReachedReadIndex {
 }
 
 impl ReachedReadIndex {
-    /// Adds the position to an `unknown-sku` problem that was found after the proof: the SKU did not exist there, or was removed in the
+    /// Adds the position to an `unknown-sku` problem that was found after the read index: the SKU did not exist there, or was removed in the
     /// moment since.
     pub(crate) fn confirm(self, reply: Reply) -> Reply {
         if reply.kind == ProblemType::UnknownSku { reply.at(self.index, self.stamp) } else { reply }
@@ -225,14 +225,14 @@ impl<P: Port> App<P> {
     /// Waits until this node has applied everything that was committed before the call. Required before it answers that something does not
     /// exist.
     pub(crate) async fn wait_for_read_index(&self) -> Result<ReachedReadIndex, Reply> {
-        if !self.port.ask_freshness().await && !planted::is(Planted::NotFoundWithoutProof) {
+        if !self.port.request_read_index().await && !planted::is(Planted::NotFoundWithoutReadIndex) {
             return Err(problem::of_unavailable(Unavailable::Stale));
         }
         let inventory = self.port.inventory();
         Ok(ReachedReadIndex { index: inventory.last_index(), stamp: inventory.clock() })
     }
 
-    /// Like [`wait_for_read_index`](Self::wait_for_read_index), but a proof of a moment ago is enough.
+    /// Like [`wait_for_read_index`](Self::wait_for_read_index), but a read index of a moment ago is enough.
     pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
         if self.port.is_fresh() { Ok(()) } else { self.wait_for_read_index().await.map(drop) }
     }

@@ -127,19 +127,19 @@ pub(crate) enum Left {
 }
 
 impl Mailbox {
-    /// Whether the stream still needs the event at `place`.
-    pub(crate) fn wants(&self, place: LogPosition) -> bool {
-        place >= self.from && self.lock().left.is_none()
+    /// Whether the stream still needs the event at `log_position`.
+    pub(crate) fn wants(&self, log_position: LogPosition) -> bool {
+        log_position >= self.from && self.lock().left.is_none()
     }
 
-    /// Adds the frame of the event at `place`. Never waits: if there is no room for it, the stream must read it for itself.
-    pub(crate) fn put(&self, place: LogPosition, (frame, bytes): (Frame, usize)) {
+    /// Adds the frame of the event at `log_position`. Never waits: if there is no room for it, the stream must read it for itself.
+    pub(crate) fn put(&self, log_position: LogPosition, (frame, bytes): (Frame, usize)) {
         let mut content = self.lock();
         if content.left.is_some() {
             return;
         }
         if content.bytes > 0 && content.bytes + bytes > MAX_WAITING_BYTES {
-            content.left = Some(Left::Behind(place));
+            content.left = Some(Left::Behind(log_position));
         } else {
             content.bytes += bytes;
             content.frames.push_back((frame, bytes));

@@ -223,7 +223,7 @@ impl<P: Port> FastOrders<P> {
         })
     }
 
-    /// The complete request of `end` bytes, if the gate lets it in and `read` finds nothing wrong. Otherwise the library's handler judges
+    /// The complete request of `end` bytes, if the gate lets it in and `read` finds nothing wrong. Otherwise hyper's handler judges
     /// it again and answers what is wrong.
     fn let_in(
         &self,

@@ -78,7 +78,7 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
         return if under.starts_with(bytes) { Read::Incomplete } else { Read::NotPlain };
     }
     let rest = &bytes[under.len()..];
-    // The HTTP library also accepts lines that end with a line feed alone.
+    // hyper also accepts lines that end with a line feed alone.
     let end = match rest.iter().take(MAX_PATH_BYTES).position(|byte| matches!(byte, b'\r' | b'\n')) {
         Some(end) if rest[end] == b'\r' => end,
         None if rest.len() < MAX_PATH_BYTES => return Read::Incomplete,
@@ -103,7 +103,7 @@ pub(crate) fn lines<'a>(head: &'a [u8], name: &'static str) -> impl DoubleEndedI
 /// Parses the header fields after a valid first line.
 fn read_fields<'a, T>(bytes: &'a [u8], take: impl Fn(Fields<'a>, usize) -> Option<T>) -> Read<T> {
     let mut fields = [httparse::EMPTY_HEADER; MAX_HEADERS];
-    // The HTTP library uses the same parser, so both accept the same heads.
+    // hyper uses the same parser, so both accept the same heads.
     let mut request = httparse::Request::new(&mut fields);
     match request.parse(bytes) {
         Ok(httparse::Status::Complete(head)) => {

@@ -57,8 +57,8 @@ fn open<P: Port>(caller: &Caller<P>, places: &Arc<Semaphore>, query: EventQuery,
     let now = *caller.port.applied().borrow();
     let next = start(headers, query.from, now)?;
     let counted = caller.take_share(Share::Stream)?;
-    let place = Arc::clone(places).try_acquire_owned().map_err(|_| too_many())?;
-    let open = OpenStream::new(caller.metrics.event_streams.clone(), place);
+    let permit = Arc::clone(places).try_acquire_owned().map_err(|_| too_many())?;
+    let open = OpenStream::new(caller.metrics.event_streams.clone(), permit);
     let refused = caller.clone().until_refused(&FOLLOW_EVENTS, headers.get(AUTHORIZATION).cloned()).map(move |()| drop(counted));
     let mut response = match query.buyer {
         None => {
@@ -91,7 +91,7 @@ fn answer(start: LogPosition, frames: impl Stream<Item = Frame> + Send + 'static
     response
 }
 
-/// The id after which a stream continues at `place`. The log begins at index 1, so index 0 needs none before it.
+/// The id after which a stream continues at `log_position`. The log begins at index 1, so index 0 needs none before it.
 fn before((LogIndex(index), position): LogPosition) -> EventId {
     position.checked_sub(1).map_or(EventId { index: index.saturating_sub(1), position: u16::MAX }, |position| EventId { index, position })
 }
@@ -117,11 +117,11 @@ mod tests {
     #[test]
     fn a_stream_continues_after_the_last_event_id() {
         let at = |text: &'static str| HeaderMap::from_iter([(HeaderName::from_static(LAST_EVENT_ID), HeaderValue::from_static(text))]);
-        let place = |index, position| (LogIndex(index), position);
-        assert_eq!(start(&at("7-3"), Some(1), LogIndex(9)).unwrap(), place(7, 4));
-        assert_eq!(start(&at("7-65535"), None, LogIndex(9)).unwrap(), place(8, 0));
-        assert_eq!(start(&HeaderMap::new(), Some(5), LogIndex(9)).unwrap(), place(5, 0));
-        assert_eq!(start(&HeaderMap::new(), None, LogIndex(9)).unwrap(), place(10, 0));
+        let log_position = |index, position| (LogIndex(index), position);
+        assert_eq!(start(&at("7-3"), Some(1), LogIndex(9)).unwrap(), log_position(7, 4));
+        assert_eq!(start(&at("7-65535"), None, LogIndex(9)).unwrap(), log_position(8, 0));
+        assert_eq!(start(&HeaderMap::new(), Some(5), LogIndex(9)).unwrap(), log_position(5, 0));
+        assert_eq!(start(&HeaderMap::new(), None, LogIndex(9)).unwrap(), log_position(10, 0));
         assert_eq!(start(&at("yesterday"), None, LogIndex(9)).unwrap_err().kind, ProblemType::Malformed);
     }
 }

@@ -18,7 +18,7 @@ use crate::skus::state_word;
 
 /// An event that the feed reports.
 pub(super) struct Happened {
-    pub(super) place: LogPosition,
+    pub(super) log_position: LogPosition,
     pub(super) at: Stamp,
     pub(super) what: What,
 }
@@ -86,13 +86,13 @@ pub(super) enum Reported {
 /// [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), by which `leap` skips history.
 pub(super) fn reported<P: Port>(
     app: &App<P>,
-    place: LogPosition,
+    log_position: LogPosition,
     (kind, next): (EventKind, Option<&EventKind>),
     lacks: &Lacks,
     annotations: &mut Annotations,
 ) -> io::Result<Reported> {
     let mut of_order = |order: OrderRef, known, status, how| {
-        let content = content(app, order, known, (place, next), lacks, annotations);
+        let content = content(app, order, known, (log_position, next), lacks, annotations);
         if let Some(dropped) = app.dropped_with(order.index) {
             return Ok(Reported::Event(What::Gap(dropped, Some((order, status)))));
         }
@@ -100,7 +100,7 @@ pub(super) fn reported<P: Port>(
             content.retired = retired(app, &content.order, &how);
             return Ok(Reported::Event(What::Order(Box::new(content), status, how)));
         }
-        let (accepted, end) = ((order.index, order.position), after(after(place)));
+        let (accepted, end) = ((order.index, order.position), after(after(log_position)));
         let may_arrive = lacks.awaited().iter().any(|range| range.meets(accepted, end));
         let lost = lacks.lost_in(accepted, end).filter(|_| !may_arrive);
         Ok(lost.map_or(Reported::ContentMissing, |lost| Reported::Event(What::Gap(lacks.name(&lost), Some((order, status))))))
@@ -121,7 +121,7 @@ pub(super) fn reported<P: Port>(
         EventKind::Amended { order, status, .. } => return of_order(order, None, status, How::Amended),
         EventKind::Adjusted { sku, delta, stock, reason, reference } => {
             let change = FeedChange::stock_adjusted(name(app, sku), delta, stock, reason.into(), reference.map(Into::into));
-            (sku, with_blocked(app, change, sku, (place, next))?)
+            (sku, with_blocked(app, change, sku, (log_position, next))?)
         }
         EventKind::SoldOut { sku } => (sku, FeedChange::sold_out(name(app, sku))),
         EventKind::BackInStock { sku } => (sku, FeedChange::back_in_stock(name(app, sku), None)),
@@ -150,48 +150,48 @@ fn with_blocked<P: Port>(
     app: &App<P>,
     change: FeedChange,
     sku: SkuId,
-    (place, next): (LogPosition, Option<&EventKind>),
+    (log_position, next): (LogPosition, Option<&EventKind>),
 ) -> io::Result<FeedChange> {
     let Some(seating) = app.names.seating(sku, || app.port.inventory()).filter(|seating| seating.map == sku) else { return Ok(change) };
-    let read = if next.is_none() { app.port.orders().events(after(place), 1)? } else { Vec::new() };
+    let read = if next.is_none() { app.port.orders().events(after(log_position), 1)? } else { Vec::new() };
     Ok(match next.or(read.first().map(|(_, _, event)| &event.kind)) {
         Some(EventKind::Blocked { seats, blocked, .. }) => change.with_seats(seating.names(seats), *blocked),
         _ => change,
     })
 }
 
-/// An order after the event at `place`. `known`: what the event has of it, which it has as long as the order is held. None if a missing page
+/// An order after the event at `log_position`. `known`: what the event has of it, which it has as long as the order is held. None if a missing page
 /// may have a part of it. Options in an accepted gap are left out.
 fn content<P: Port>(
     app: &App<P>,
     at: OrderRef,
     known: Option<Arc<core::Order>>,
-    (place, next): (LogPosition, Option<&EventKind>),
+    (log_position, next): (LogPosition, Option<&EventKind>),
     lacks: &Lacks,
     annotations: &mut Annotations,
 ) -> io::Result<Option<Content>> {
-    let mut behind = |place| {
-        let lost = || lacks.lost_in(place, after(after(place))).map(|_| OrderOptions::NONE);
-        annotations.behind(place).map(|options| options.or_else(lost))
+    let mut behind = |log_position| {
+        let lost = || lacks.lost_in(log_position, after(after(log_position))).map(|_| OrderOptions::NONE);
+        annotations.behind(log_position).map(|options| options.or_else(lost))
     };
     let accepted = (at.index, at.position);
     let before = match known {
-        Some(order) if place == accepted => Some(Content::new(order, OrderOptions::NONE)),
+        Some(order) if log_position == accepted => Some(Content::new(order, OrderOptions::NONE)),
         Some(order) => behind(accepted)?.map(|options| Content::new(order, options)),
-        None => stored(app, at, place, lacks)?,
+        None => stored(app, at, log_position, lacks)?,
     };
-    let added = next.map_or_else(|| behind(place), |next| Ok(Some(next.annotation())))?;
+    let added = next.map_or_else(|| behind(log_position), |next| Ok(Some(next.annotation())))?;
     Ok(before.zip(added).map(|(mut content, added)| {
         content.options.extend(added.iter().cloned());
         content
     }))
 }
 
-/// An order from the order log, as it was after the event at `place`. None if a missing page may have the order, its payment, or a partial
+/// An order from the order log, as it was after the event at `log_position`. None if a missing page may have the order, its payment, or a partial
 /// return of it. Lines only shrink, so none had one if the state still has the same lines.
-fn stored<P: Port>(app: &App<P>, order: OrderRef, place: LogPosition, lacks: &Lacks) -> io::Result<Option<Content>> {
-    let stored = app.port.orders().order_at(order, place)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
-    if lacks.missing.iter().any(|range| range.meets((order.index, order.position), place)) {
+fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &Lacks) -> io::Result<Option<Content>> {
+    let stored = app.port.orders().order_at(order, log_position)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
+    if lacks.missing.iter().any(|range| range.meets((order.index, order.position), log_position)) {
         let inventory = app.port.inventory();
         let is_whole = |Content { order, options, .. }: &Content| {
             inventory.is_current(order, options.seats()) == Some(true) && !orders::awaits_options(&inventory, order.at, options, lacks)
@@ -213,7 +213,7 @@ pub(super) fn frame<P: Port>(app: &App<P>, event: &Happened) -> Option<(Frame, u
 }
 
 fn gap_event<P: Port>(app: &App<P>, event: &Happened, gap: HistoryGap, changed: Option<(OrderRef, Status)>) -> Option<GapEvent> {
-    let mut told = GapEvent::new(EventId { index: event.place.0.0, position: event.place.1 }, Time(event.at.0), gap);
+    let mut told = GapEvent::new(EventId { index: event.log_position.0.0, position: event.log_position.1 }, Time(event.at.0), gap);
     if let Some((order, status)) = changed {
         (told.order_id, told.status) = (Some(app.seal().ok()?.token(order)), Some(status_word(status)));
     }
@@ -222,7 +222,7 @@ fn gap_event<P: Port>(app: &App<P>, event: &Happened, gap: HistoryGap, changed: 
 
 /// The contract's struct. None for a gap.
 pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<ChangeEvent> {
-    let (index, position) = event.place;
+    let (index, position) = event.log_position;
     let change = change(app, index, &event.what)?;
     let mut shown = ChangeEvent::new(EventId { index: index.0, position }, Time(event.at.0), change);
     shown.retired = matches!(event.what, What::Stock { is_retired: true, .. });

@@ -24,8 +24,13 @@ pub(super) struct Chunk {
 impl Chunk {
     /// One event in place of all events of a gap.
     fn of_gap(gap: HistoryGap) -> Self {
-        let (place, at) = ((LogIndex(gap.through), u16::MAX), Stamp(gap.accepted_at.map_or(0, |at| at.0)));
-        Self { events: vec![Happened { place, at, what: What::Gap(gap, None) }], next: after(place), stamp: None, rest: Rest::More }
+        let (log_position, at) = ((LogIndex(gap.through), u16::MAX), Stamp(gap.accepted_at.map_or(0, |at| at.0)));
+        Self {
+            events: vec![Happened { log_position, at, what: What::Gap(gap, None) }],
+            next: after(log_position),
+            stamp: None,
+            rest: Rest::More,
+        }
     }
 }
 
@@ -62,13 +67,13 @@ pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk
     let mut annotations = app.port.orders().annotations();
     let mut read = read.into_iter().peekable();
     while let Some((index, at, event)) = read.next() {
-        let place = (index, event.position);
-        match reported(app, place, (event.kind, read.peek().map(|(_, _, next)| &next.kind)), &lacks, &mut annotations)? {
-            Reported::Event(what) => chunk.events.push(Happened { place, at, what }),
+        let log_position = (index, event.position);
+        match reported(app, log_position, (event.kind, read.peek().map(|(_, _, next)| &next.kind)), &lacks, &mut annotations)? {
+            Reported::Event(what) => chunk.events.push(Happened { log_position, at, what }),
             Reported::Nothing => {}
-            Reported::ContentMissing => return Ok(Chunk { next: place, rest: Rest::Gap, ..chunk }),
+            Reported::ContentMissing => return Ok(Chunk { next: log_position, rest: Rest::Gap, ..chunk }),
         }
-        (chunk.next, chunk.stamp) = (after(place), Some(at));
+        (chunk.next, chunk.stamp) = (after(log_position), Some(at));
     }
     if missing.iter().any(|range| range.meets(chunk.next, after(chunk.next))) {
         chunk.rest = if lacks.lost_in(chunk.next, after(chunk.next)).is_some() { Rest::More } else { Rest::Gap };
@@ -82,7 +87,7 @@ pub(super) fn end<P: Port>(app: &App<P>) -> LogPosition {
     (LogIndex(applied.0.saturating_add(1)), 0)
 }
 
-/// The place behind `place`.
+/// The place behind `log_position`.
 pub(crate) fn after((index, position): LogPosition) -> LogPosition {
     position.checked_add(1).map_or((LogIndex(index.0.saturating_add(1)), 0), |position| (index, position))
 }

@@ -39,7 +39,7 @@ fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::
     let (mut last, mut next) = (VecDeque::new(), behind_gap.unwrap_or_default().max((from, 0)));
     for _ in 0..LATEST_CHUNKS {
         let chunk = history::read(app, next)?;
-        last.extend(chunk.events.into_iter().filter(|event| event.place.0 < before));
+        last.extend(chunk.events.into_iter().filter(|event| event.log_position.0 < before));
         last.drain(..last.len().saturating_sub(LATEST_EVENTS));
         next = chunk.next;
         if chunk.rest != Rest::More || next.0 >= before {

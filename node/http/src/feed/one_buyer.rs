@@ -65,8 +65,8 @@ impl<P: Port> OneBuyer<P> {
             match subscription.mailbox.next().await {
                 Ok(frame) => return Some(frame),
                 Err(Left::Closed) => return None,
-                Err(Left::Behind(place)) => {
-                    self.at = Position::new(place);
+                Err(Left::Behind(log_position)) => {
+                    self.at = Position::new(log_position);
                     self.subscription = None;
                 }
             }
@@ -112,7 +112,7 @@ impl<P: Port> OneBuyer<P> {
 fn step<P: Port>(app: &App<P>, buyer: &str, mut at: Position) -> io::Result<(Vec<Frame>, Position, Rest)> {
     if at.no_leap_before.is_none_or(|time| at.since > Some(time)) {
         match leap::over(app, buyer, at.next, at.since)? {
-            Leap::To(place) => (at.next, at.no_leap_before) = (place, None),
+            Leap::To(log_position) => (at.next, at.no_leap_before) = (log_position, None),
             Leap::NotBefore(time) => at.no_leap_before = Some(time),
         }
     }

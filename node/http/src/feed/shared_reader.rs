@@ -46,10 +46,10 @@ async fn read_on<P: Port>(app: &Arc<App<P>>, mut next: LogPosition) -> Option<()
 fn hand_out<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<(LogPosition, Rest)> {
     let chunk = history::read(app, from)?;
     for (event, mailbox) in app.feeds.subscriptions.advance(chunk.next, &chunk.events, |event| (event.buyer(), event.is_for_all())) {
-        if mailbox.wants(event.place)
+        if mailbox.wants(event.log_position)
             && let Some(frame) = happened::frame(app, event)
         {
-            mailbox.put(event.place, frame);
+            mailbox.put(event.log_position, frame);
         }
     }
     Ok((chunk.next, chunk.rest))

@@ -308,8 +308,8 @@ async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
 fn skipped_to(node: &Node, buyer: &str, from: u64, since: Option<u64>) -> u64 {
     let app = App::new(Arc::clone(&node.shop.node), Metrics::new(), HttpLimits::default());
     match leap::over(&*app, buyer, (LogIndex(from), 0), since.map(Stamp)).unwrap() {
-        Leap::To(place) if place == history::end(&*app) => u64::MAX,
-        Leap::To(place) => place.0.0,
+        Leap::To(log_position) if log_position == history::end(&*app) => u64::MAX,
+        Leap::To(log_position) => log_position.0.0,
         Leap::NotBefore(_) => from,
     }
 }

@@ -79,8 +79,8 @@ impl<P: Port> Gate<P> {
 
     fn deny(&self, call: &Call, refusal: Refusal) -> Reply {
         self.app.metrics.access_refusals.add(refusal.label(), 1);
-        // The first proof ends a start: the node has caught up with the log then.
-        let is_starting = matches!(refusal, Refusal::Unproven) && self.app.port.fresh_as_of().is_none();
+        // The first read index ends a start: the node has caught up with the log then.
+        let is_starting = matches!(refusal, Refusal::NoReadIndex) && self.app.port.fresh_as_of().is_none();
         let reply = if is_starting { Reply::starting() } else { refusal.reply() };
         self.app.count_refused(call, &reply);
         reply
@@ -113,10 +113,10 @@ impl<P: Port> Gate<P> {
         let mode = keyring.mode();
         // In every mode: elsewhere the cluster may ask for keys by now.
         if call.needs_read_index() && !self.app.port.has_recent_read_index() {
-            return Err(Refusal::Unproven);
+            return Err(Refusal::NoReadIndex);
         }
         if self.app.port.policy_version() != version {
-            // The proof may be newer than the keys: the machine may have slept in between.
+            // The read index may be newer than the keys: the machine may have slept in between.
             return self.admit(call, authorization);
         }
         let is_enforced = call.is_enforced_in(mode);
@@ -176,7 +176,7 @@ impl<P: Port> Gate<P> {
 
     /// Says in the log that everybody who reaches `addresses` may make every call, once a majority has confirmed that this is so.
     pub async fn warn_if_open(self: Arc<Self>, addresses: Vec<SocketAddr>, stop: CancellationToken) {
-        let proof = async {
+        let read_index = async {
             while !self.app.port.has_recent_read_index() {
                 sleep(READ_INDEX_CHECK_EVERY).await;
             }
@@ -184,7 +184,7 @@ impl<P: Port> Gate<P> {
         tokio::select! {
             biased;
             () = stop.cancelled() => return,
-            () = proof => {}
+            () = read_index => {}
         }
         if !addresses.is_empty() && self.policy.keyring(&self.app.port).mode() == Mode::Open {
             let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();

@@ -30,7 +30,7 @@ pub(super) struct KnownPolicy {
     /// Whether this node asks for keys in every mode. Only with a `root`.
     requires_keys: bool,
     /// The version at which mode `open` was found. Always [`NEVER`] on a node with an access secret, which must not believe in `open` without a
-    /// proof.
+    /// read index.
     open_at: AtomicU64,
     /// The version at which all limits on orders were found to be off.
     unlimited_at: AtomicU64,
@@ -72,7 +72,7 @@ impl KnownPolicy {
         !self.requires_keys || document.mode() == Mode::Keys
     }
 
-    /// Whether nobody needs a key, and this node need not prove that this is still so.
+    /// Whether nobody needs a key, and this node need not confirm that this is still so.
     pub(super) fn is_open(&self, port: &impl Port) -> bool {
         self.open_at.load(Ordering::Acquire) == port.policy_version()
     }

@@ -6,7 +6,7 @@
 //!   the node to itself, so a handler that uses the node without a `Caller` does not compile.
 //! * In mode `open` every request is served as before there were keys. A look at the mode costs two atomic reads.
 //! * Every node refuses a revoked key after [`POLICY_HOLDS_AFTER`](crate::limits::POLICY_HOLDS_AFTER), also one that is cut off:
-//!   without a majority's proof that its policy is current, it answers only what needs no key, and its own status.
+//!   without a read index that shows that its policy is current, it answers only what needs no key, and its own status.
 //! * No key and no token gets into a log, a metric or a refusal.
 //!
 //! | module | holds |

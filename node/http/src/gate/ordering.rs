@@ -77,23 +77,23 @@ impl<P: Port> Caller<P> {
         &self,
         limited: Option<&Limited>,
         deadline: Deadline,
-        ask: &BuyerRequest,
+        submitted: &BuyerRequest,
         lines: &[Line],
     ) -> Result<Admitted<'_>, Reply> {
         if let Some(too_late) = self.too_late(deadline) {
-            return Ok(Admitted::Answered(Box::new(self.recorded(ask).unwrap_or(too_late))));
+            return Ok(Admitted::Answered(Box::new(self.recorded(submitted).unwrap_or(too_late))));
         }
         let judged = match limited {
             _ if self.port.sheds(Work::Order) => Err(shed()),
             None => return Ok(Admitted::ToDesk(None)),
             Some(limited) => self
                 .check_standing(&limited.limits, lines.iter().map(|line| line.sku))
-                .and_then(|()| self.charge(limited, deadline, ask.buyer.zip(ask.key))),
+                .and_then(|()| self.charge(limited, deadline, submitted.buyer.zip(submitted.key))),
         };
         match judged {
             // Boxed, because every waiting order would have the memory for it.
             Ok(pass) => Ok(Admitted::ToDesk(pass.map(Box::new))),
-            Err(ruled) => self.recorded(ask).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(ruled)),
+            Err(ruled) => self.recorded(submitted).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(ruled)),
         }
     }
 
@@ -123,10 +123,10 @@ impl<P: Port> Caller<P> {
     }
 
     /// The answer to a request whose key has an order.
-    fn recorded(&self, ask: &BuyerRequest) -> Option<Answer> {
+    fn recorded(&self, submitted: &BuyerRequest) -> Option<Answer> {
         let state = self.port.inventory();
-        let record = state.find_key(ask.key?)?;
-        if Some(record.fingerprint) == ask.fingerprint {
+        let record = state.find_key(submitted.key?)?;
+        if Some(record.fingerprint) == submitted.fingerprint {
             return Some(Answer::Replayed { order: record.order });
         }
         Some(Answer::Refused { refusal: core::Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })

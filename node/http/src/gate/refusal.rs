@@ -28,7 +28,7 @@ pub(crate) enum Refusal {
     /// A buyer asks for an order of another one. The answer is that of an order that does not exist.
     OthersOrder,
     /// No majority has confirmed lately that this node's policy is current.
-    Unproven,
+    NoReadIndex,
 }
 
 impl Refusal {
@@ -54,7 +54,7 @@ impl Refusal {
             Self::OtherBuyer | Self::OthersOrder => "other-buyer",
             Self::Signature(_) => "signature",
             Self::Standing => "standing",
-            Self::Unproven => "stale",
+            Self::NoReadIndex => "stale",
         }
     }
 
@@ -68,7 +68,7 @@ impl Refusal {
             Self::Role(_, has) => format!("{has} does not allow it"),
             Self::ShopsOnly(what) => format!("{what} needs a shop's key"),
             Self::OtherBuyer | Self::OthersOrder => "a buyer's token, and the order of another buyer".to_owned(),
-            Self::Unproven => "no proof that the policy is current".to_owned(),
+            Self::NoReadIndex => "no proof that the policy is current".to_owned(),
         }
     }
 
@@ -96,7 +96,7 @@ impl Refusal {
                 Reply::new(ProblemType::Forbidden, "The token is that of another buyer. A buyer places and sees only orders of their own.")
             }
             Self::OthersOrder => Reply::unknown_order(),
-            Self::Unproven => of_unavailable(Unavailable::Stale),
+            Self::NoReadIndex => of_unavailable(Unavailable::Stale),
         }
     }
 }

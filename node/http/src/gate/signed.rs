@@ -74,7 +74,7 @@ impl<P: Port> Gate<P> {
     fn refuse_signature(&self, call: Option<&Call>, bad: BadSignature) -> Reply {
         let refusal = match bad {
             // The key may be newer than this node's policy, and its clock may be off.
-            _ if !self.app.port.has_recent_read_index() => Refusal::Unproven,
+            _ if !self.app.port.has_recent_read_index() => Refusal::NoReadIndex,
             BadSignature::Credential(refused) => Refusal::Credential(refused),
             bad => Refusal::Signature(bad),
         };

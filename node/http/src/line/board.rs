@@ -77,8 +77,8 @@ pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
 }
 
 pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply> {
-    // The proof is read before the state: a later one would not cover it.
-    let (now, proven) = (app.port.time().now, app.port.fresh_as_of());
+    // The read index is read before the state: a later one would not cover it.
+    let (now, complete_until) = (app.port.time().now, app.port.fresh_as_of());
     let inventory = app.port.inventory();
     let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;
     let draw = draw(&board);
@@ -102,7 +102,7 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
         max_places: board.terms.max_places,
         draw,
         index: inventory.last_index().0,
-        as_of_ms: proven.unwrap_or_default().max(inventory.clock()).0,
+        as_of_ms: complete_until.unwrap_or_default().max(inventory.clock()).0,
     });
     shown.beacon_format = board.terms.order.format().map(|format| match format {
         core::BeaconFormat::Ascending(count) => BeaconFormat::Ascending(count),

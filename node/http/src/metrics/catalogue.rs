@@ -86,7 +86,7 @@ metrics! {
     REFILLS = "holdfast_refills_total", Counter, "",
         "Refills that this node requested.";
     PROBES = "holdfast_freshness_probes_total", Counter, "",
-        "Freshness proofs that this node requested.";
+        "Read indexes that this node requested.";
     SESSIONS = "holdfast_sessions_opened_total", Counter, "",
         "Sessions that this node opened since it started. Each one after the first follows a reclaim.";
     NODE_ID = "holdfast_node_id", Gauge, "",

@@ -37,8 +37,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let limited =
         caller.limited_by(&headers).map(|limited| if postponed.form == Form::Joined { *limited } else { limited.without_puzzle() });
     let admitted = admit(caller, limited.as_ref(), deadline, &mut drafts);
-    let (asks, drafts) = split(drafts);
-    let (answers, charged) = submit(caller, asks, admitted).await;
+    let (requests, drafts) = split(drafts);
+    let (answers, charged) = submit(caller, requests, admitted).await;
     let allowance = Allowance::tightest(charged.into_iter().chain(drafts.iter().filter_map(|draft| draft.as_ref().err()?.allowance)));
     let is_not_selling = !answers.is_empty() && answers.iter().all(|answered| matches!(answered.answer, Answer::Draining));
     let settled = settle(caller, &drafts, answers).await;
@@ -56,8 +56,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
 fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, deadline: Deadline, drafts: &mut Drafts) -> Vec<Admitted<'a>> {
     let mut admitted = Vec::with_capacity(drafts.len());
     for place in drafts {
-        let Ok((draft, ask)) = place else { continue };
-        match draft.purchase.admit(caller, limited, deadline, ask, &draft.lines) {
+        let Ok((draft, submitted)) = place else { continue };
+        match draft.purchase.admit(caller, limited, deadline, submitted, &draft.lines) {
             Ok(way) => admitted.push(way),
             Err(reply) => *place = Err(reply),
         }
@@ -66,10 +66,10 @@ fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, deadline
 }
 
 /// The answers to the admitted orders, and what the limits leave after each that was charged.
-async fn submit<P: Port>(app: &App<P>, mut asks: Vec<BuyerRequest>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
+async fn submit<P: Port>(app: &App<P>, mut requests: Vec<BuyerRequest>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
     let mut ways = admitted.iter();
-    asks.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
-    let (mut of_desk, mut charged) = (app.port.submit_many(asks).await.into_iter(), Vec::new());
+    requests.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
+    let (mut of_desk, mut charged) = (app.port.submit_many(requests).await.into_iter(), Vec::new());
     let answers = admitted.into_iter().map(|way| match way {
         Admitted::Answered(answer) => (*answer).into(),
         Admitted::ToDesk(pass) => {
@@ -83,8 +83,9 @@ async fn submit<P: Port>(app: &App<P>, mut asks: Vec<BuyerRequest>, admitted: Ve
 
 /// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.
 async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
-    let level =
-        |draft: &Result<(Draft, BuyerRequest), Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |(_, ask)| ask.request.level());
+    let level = |draft: &Result<(Draft, BuyerRequest), Reply>| {
+        draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |(_, submitted)| submitted.request.level())
+    };
     if let Err(reply) = app.reach(drafts.iter().map(level).max().unwrap_or_default()).await {
         let reached = app.port.inventory().level();
         drafts.iter_mut().filter(|draft| level(draft) > reached).for_each(|draft| *draft = Err(reply.clone()));
@@ -92,9 +93,9 @@ async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
 }
 
 fn split(drafts: Drafts) -> (Vec<BuyerRequest>, Vec<Result<Draft, Reply>>) {
-    let mut asks = Vec::with_capacity(drafts.len());
-    let kept = drafts.into_iter().map(|draft| draft.map(|(draft, ask)| (asks.push(ask), draft).1)).collect();
-    (asks, kept)
+    let mut requests = Vec::with_capacity(drafts.len());
+    let kept = drafts.into_iter().map(|draft| draft.map(|(draft, submitted)| (requests.push(submitted), draft).1)).collect();
+    (requests, kept)
 }
 
 /// What became of an order that was submitted.

@@ -48,7 +48,7 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, apply_before
         (drafts, postponed) = parse(caller, bytes, apply_before).await?;
     }
     postponed.read_index = Some(read_index);
-    Ok((drafts.into_iter().map(|draft| draft.map_err(|reply| postponed.proven(reply))).collect(), postponed))
+    Ok((drafts.into_iter().map(|draft| draft.map_err(|reply| postponed.with_read_index(reply))).collect(), postponed))
 }
 
 /// Goods without a plan count too: they may just have entered a sale that has one.
@@ -92,10 +92,10 @@ fn drafts<P: Port>(app: &App<P>, bytes: &Bytes, apply_before: Stamp) -> Result<(
 fn draft<P: Port>(app: &App<P>, bytes: &Bytes, order: Checked<'_>, apply_before: Stamp) -> Result<(Draft, BuyerRequest), Reply> {
     let Checked { key, buyer, asked, lines, mut terms } = order;
     terms.entitlement.settle(app, None, &mut terms.options);
-    let (purchase, ask) = Purchase::read(app, (&key, &buyer), (&asked, &lines), terms, apply_before)?;
+    let (purchase, submitted) = Purchase::read(app, (&key, &buyer), (&asked, &lines), terms, apply_before)?;
     let buyer = match buyer {
         Cow::Borrowed(buyer) => bytes.slice_ref(buyer.as_bytes()),
         Cow::Owned(buyer) => Bytes::from(buyer),
     };
-    Ok((Draft { buyer, lines, purchase }, ask))
+    Ok((Draft { buyer, lines, purchase }, submitted))
 }

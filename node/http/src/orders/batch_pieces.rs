@@ -33,9 +33,9 @@ pub(super) enum Form {
 }
 
 impl Form {
-    /// The result at `place` for the problem of a single order.
-    pub(super) fn placed(self, place: usize, reply: Reply) -> Reply {
-        if self == Self::Joined { reply } else { reply.within(&format!("{ORDERS_POINTER}{place}")) }
+    /// The result at `index` for the problem of a single order.
+    pub(super) fn placed(self, index: usize, reply: Reply) -> Reply {
+        if self == Self::Joined { reply } else { reply.within(&format!("{ORDERS_POINTER}{index}")) }
     }
 }
 
@@ -87,16 +87,16 @@ fn without_spaces(mut text: &[u8]) -> &[u8] {
     text
 }
 
-/// Parses and checks the order at `place`. The result depends only on the arguments, and on what `find` returns for each SKU.
+/// Parses and checks the order at `index`. The result depends only on the arguments, and on what `find` returns for each SKU.
 pub(super) fn check(
     form: Form,
-    place: usize,
+    index: usize,
     piece: &[u8],
     bounds: OrderBounds,
     find: impl FnMut(&str) -> Option<SkuId>,
 ) -> Result<Checked<'_>, Reply> {
     let mut room = [0; POINTER_BYTES];
-    let at = if form == Form::Joined { "" } else { pointer(place, &mut room) };
+    let at = if form == Form::Joined { "" } else { pointer(index, &mut room) };
     let (key, order) = match plain_order::read(piece) {
         Some(plain) => plain,
         None => json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split(),
@@ -118,10 +118,10 @@ pub(super) fn check(
 }
 
 /// The pointer of an order. Only a problem shows it, so it gets no allocation.
-fn pointer(place: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
+fn pointer(index: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
     let mut free = &mut room[..];
     free.put_slice(ORDERS_POINTER.as_bytes());
-    put_number(&mut free, place as u64);
+    put_number(&mut free, index as u64);
     let used = POINTER_BYTES - free.len();
     std::str::from_utf8(&room[..used]).unwrap_or_default()
 }

@@ -21,7 +21,7 @@ use crate::request::deadline::Deadline;
 
 /// A confirm that has passed the checks of its form.
 struct Confirm {
-    place: usize,
+    index: usize,
     order: OrderRef,
     said: Said,
 }
@@ -41,10 +41,10 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let listed = confirms_body::read(&bytes)?;
     let seal = caller.seal()?;
     let (mut confirms, mut faulty) = (Vec::with_capacity(listed.len()), Vec::new());
-    for (place, KeyedConfirm { id, payment, .. }) in listed.into_iter().enumerate() {
+    for (index, KeyedConfirm { id, payment, .. }) in listed.into_iter().enumerate() {
         match payment::options(payment.as_deref()).and_then(|options| Ok((options, seal.open(&id)?))) {
-            Ok((options, order)) => confirms.push(Confirm { place, order, said: Said { options, ..Said::default() } }),
-            Err(reply) => faulty.push((place, Err(reply))),
+            Ok((options, order)) => confirms.push(Confirm { index, order, said: Said { options, ..Said::default() } }),
+            Err(reply) => faulty.push((index, Err(reply))),
         }
     }
     let (holds, others) = {
@@ -53,7 +53,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     };
     let (mut outcomes, others) = join(together(caller, holds, deadline), singly(caller, others, deadline)).await;
     outcomes.extend(others.into_iter().chain(faulty));
-    outcomes.sort_unstable_by_key(|(place, _)| *place);
+    outcomes.sort_unstable_by_key(|(index, _)| *index);
 
     let is_not_selling = outcomes.iter().all(|(_, outcome)| outcome.as_ref().is_err_and(|reply| reply.is_not_selling));
     let mut results = Results::new(outcomes.len());
@@ -78,17 +78,17 @@ fn is_whole_hold(inventory: &Inventory, order: OrderRef) -> bool {
 
 async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
     let (level, count) = (caller.port.inventory().level(), holds.len());
-    let (mut asks, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
+    let (mut requests, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
     for confirm in holds {
         match transition::prepare(caller, confirm.order, deadline, Step::Confirm, &confirm.said).await {
-            Ok((ask, found, _, said)) if ask.request.level() <= level => {
-                asks.push(ask);
+            Ok((submitted, found, _, said)) if submitted.request.level() <= level => {
+                requests.push(submitted);
                 asked.push((confirm, found, said));
             }
             _ => left.push(confirm),
         }
     }
-    let (mut answers, mut outcomes) = (caller.port.submit_many(asks).await.into_iter(), Vec::with_capacity(count));
+    let (mut answers, mut outcomes) = (caller.port.submit_many(requests).await.into_iter(), Vec::with_capacity(count));
     for (confirm, found, said) in asked {
         match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
             Answer::Refused { refusal: Refusal::OrderChanged | Refusal::OrderState { status: Status::Cancelled }, .. } => {
@@ -101,7 +101,7 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: D
                     }
                     stepped => stepped,
                 };
-                outcomes.push((confirm.place, outcome));
+                outcomes.push((confirm.index, outcome));
             }
         }
     }
@@ -111,8 +111,8 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: D
 
 async fn singly<P: Port>(caller: &Caller<P>, confirms: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
     let mut taken = Vec::with_capacity(confirms.len());
-    for Confirm { place, order, said } in confirms {
-        taken.push(Box::pin(async move { (*place, transition::take(caller, *order, deadline, Step::Confirm, said).await) }));
+    for Confirm { index, order, said } in confirms {
+        taken.push(Box::pin(async move { (*index, transition::take(caller, *order, deadline, Step::Confirm, said).await) }));
     }
     join_all(taken).await
 }

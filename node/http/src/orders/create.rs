@@ -64,8 +64,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
     let prepared = match prepare(caller, &bytes, &key, deadline) {
         // Goods may just have entered a sale with a plan.
         Err(reply) if reply.kind == ProblemType::UnknownSku || reply.kind == ProblemKind::NoPlan => {
-            let proven = caller.wait_for_read_index().await?;
-            prepare(caller, &bytes, &key, deadline).map_err(|reply| proven.confirm(reply))?
+            let read_index = caller.wait_for_read_index().await?;
+            prepare(caller, &bytes, &key, deadline).map_err(|reply| read_index.confirm(reply))?
         }
         prepared => prepared?,
     };
@@ -81,7 +81,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
 
 /// A checked request, and the content that its answer repeats.
 pub(crate) struct Prepared {
-    pub(crate) ask: BuyerRequest,
+    pub(crate) submitted: BuyerRequest,
     pub(crate) content: Content,
 }
 
@@ -101,8 +101,8 @@ pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline
     let mut terms = Terms::of("", &order)?;
     replace::read(app, &order, &mut terms.options)?;
     terms.entitlement.settle(app, app.presale_of_token(lines.iter().map(|line| line.sku)), &mut terms.options);
-    let (purchase, ask) = Purchase::read(app, (key, &order.buyer), (&order.lines, &lines), terms, deadline.apply_before)?;
-    Ok(Prepared { ask, content: Content { buyer: order.buyer.into_owned(), lines, purchase, deadline } })
+    let (purchase, submitted) = Purchase::read(app, (key, &order.buyer), (&order.lines, &lines), terms, deadline.apply_before)?;
+    Ok(Prepared { submitted, content: Content { buyer: order.buyer.into_owned(), lines, purchase, deadline } })
 }
 
 /// The order of a successful request.
@@ -135,7 +135,7 @@ pub(crate) struct Accepted {
 /// Submits a checked request if the caller may place it, and returns its order.
 pub(crate) async fn place<P: Port>(
     caller: &Caller<P>,
-    Prepared { ask, content }: Prepared,
+    Prepared { submitted, content }: Prepared,
     limited: Option<&Limited>,
 ) -> Result<Placed, Reply> {
     let terms = &content.purchase.terms;
@@ -148,12 +148,14 @@ pub(crate) async fn place<P: Port>(
         caller.may_name_presale()?;
     }
     let at_box_office = caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())?;
-    caller.reach(if at_box_office { Level::L12_CHAINS } else { ask.request.level() }).await?;
-    let admitted = content.purchase.admit(caller, limited, content.deadline, &ask, &content.lines)?;
+    caller.reach(if at_box_office { Level::L12_CHAINS } else { submitted.request.level() }).await?;
+    let admitted = content.purchase.admit(caller, limited, content.deadline, &submitted, &content.lines)?;
     let (Answered { answer, given }, pass) = match admitted {
         // Boxed, because every waiting order would have the memory for it.
-        Admitted::ToDesk(pass) if is_change || at_box_office => (Box::pin(replace::submit(caller, ask, terms, at_box_office)).await?, pass),
-        Admitted::ToDesk(pass) => (caller.port.submit(ask).await, pass),
+        Admitted::ToDesk(pass) if is_change || at_box_office => {
+            (Box::pin(replace::submit(caller, submitted, terms, at_box_office)).await?, pass)
+        }
+        Admitted::ToDesk(pass) => (caller.port.submit(submitted).await, pass),
         Admitted::Answered(answer) => ((*answer).into(), None),
     };
     let allowance = pass.and_then(|pass| pass.settle(&answer));

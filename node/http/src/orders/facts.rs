@@ -40,7 +40,7 @@ pub(super) fn of<P: Port>(
     }
     let events = app.port.orders().order_history(order.at)?.map(|order_history| order_history.events).unwrap_or_default();
     let mut last = status;
-    for event in events.iter().filter(|event| event.place.0 <= index) {
+    for event in events.iter().filter(|event| event.log_position.0 <= index) {
         match event.change {
             OrderChange::Status(status) => {
                 note(&mut facts, status, Time(event.stamp.0));

@@ -56,7 +56,7 @@ fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {
         OrderChange::Amended => "amended",
     };
     let lines = lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
-    let mut shown = HistoryEvent::new(format!("order-{word}"), Time(event.stamp.0), event.place.0.0, lines);
+    let mut shown = HistoryEvent::new(format!("order-{word}"), Time(event.stamp.0), event.log_position.0.0, lines);
     shown.payment = event.options.payment().map(str::to_owned);
     let link = |order: Option<OrderRef>| Some(app.seal().ok()?.token(order?));
     (shown.replaces, shown.replaced_by) = (link(event.options.replaces()), link(event.options.replaced_by()));

@@ -19,7 +19,7 @@ use holdfast_storage::{BuyerChain, ListPage, Query};
 use http::HeaderValue;
 
 use self::answer::answer;
-use super::ask::ANONYMOUS;
+use super::buyer_request::ANONYMOUS;
 use super::listed_metadata::Listed;
 use super::search::{Needle, Searched};
 use super::terms::read_reference;

@@ -1,10 +1,10 @@
 //! The calls for orders.
 
 mod any_age;
-mod ask;
 pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
+mod buyer_request;
 mod chain;
 mod confirms;
 mod confirms_body;

@@ -8,7 +8,7 @@ use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
 use holdfast_inventory::{Line, Lines, Order, OrderOption, Part, Request, SeatPreference, Seated, Transition};
 use http::HeaderMap;
 
-use super::ask::ANONYMOUS;
+use super::buyer_request::ANONYMOUS;
 use super::find::Found;
 use super::transition::{Said, Step};
 use crate::app::App;

@@ -31,7 +31,7 @@ pub(super) struct Postponed {
 }
 
 struct Refusal {
-    place: usize,
+    index: usize,
     /// The order in the body.
     piece: Range<usize>,
     kind: ProblemKind,
@@ -45,10 +45,10 @@ impl Postponed {
         Self { body, form, bounds, refusals: Vec::new(), read_index: None }
     }
 
-    /// Adds the order at `place`. `piece` is a slice of the body.
-    pub(super) fn push(&mut self, place: usize, piece: &[u8], kind: ProblemKind, skus: &[SkuId]) {
+    /// Adds the order at `index`. `piece` is a slice of the body.
+    pub(super) fn push(&mut self, index: usize, piece: &[u8], kind: ProblemKind, skus: &[SkuId]) {
         let start = piece.as_ptr().addr() - self.body.as_ptr().addr();
-        self.refusals.push(Refusal { place, piece: start..start + piece.len(), kind, skus: skus.into() });
+        self.refusals.push(Refusal { index, piece: start..start + piece.len(), kind, skus: skus.into() });
     }
 
     /// Whether an order names a SKU that this node does not know.
@@ -58,13 +58,13 @@ impl Postponed {
 
     /// The place of each refusal, and a problem with its type and its stamp.
     pub(super) fn outlines(&self) -> impl Iterator<Item = (usize, Reply)> {
-        self.refusals.iter().map(|refusal| (refusal.place, self.proven(Reply::new(refusal.kind, ""))))
+        self.refusals.iter().map(|refusal| (refusal.index, self.with_read_index(Reply::new(refusal.kind, ""))))
     }
 
     /// A problem as the read index leaves it.
-    pub(super) fn proven(&self, reply: Reply) -> Reply {
+    pub(super) fn with_read_index(&self, reply: Reply) -> Reply {
         match &self.read_index {
-            Some(Ok(proven)) => proven.confirm(reply),
+            Some(Ok(read_index)) => read_index.confirm(reply),
             Some(Err(stale)) if reply.kind == ProblemType::UnknownSku => stale.clone(),
             _ => reply,
         }
@@ -93,7 +93,7 @@ impl Postponed {
 
     fn problem(&self, refusal: &Refusal) -> Reply {
         let mut skus = refusal.skus.iter().copied();
-        let checked = batch_pieces::check(self.form, refusal.place, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
-        self.proven(checked.err().unwrap_or_else(Reply::internal))
+        let checked = batch_pieces::check(self.form, refusal.index, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
+        self.with_read_index(checked.err().unwrap_or_else(Reply::internal))
     }
 }

@@ -15,7 +15,7 @@ use holdfast_inventory::{Answer, BuyerRequest, KeyHash, Line, Lines, OrderOption
 
 use super::find::{Found, find_whole};
 use super::terms::Terms;
-use super::{ask, seat_preferences};
+use super::{buyer_request, seat_preferences};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::port::Port;
@@ -43,13 +43,13 @@ impl Purchase {
         apply_before: Stamp,
     ) -> Result<(Self, BuyerRequest), Reply> {
         let named = seat_preferences::read(app, asked, lines, &mut terms.options);
-        let ask = ask::order(app, key, buyer, lines.clone(), &terms, apply_before)?;
+        let submitted = buyer_request::order(app, key, buyer, lines.clone(), &terms, apply_before)?;
         let named = match named {
-            Err(reply) if ask.key.is_none_or(|key| app.port.inventory().find_key(key).is_none()) => return Err(reply),
+            Err(reply) if submitted.key.is_none_or(|key| app.port.inventory().find_key(key).is_none()) => return Err(reply),
             named => named.map_err(Box::new),
         };
         let asked = if asked.iter().any(NewLine::has_wish) { asked.iter().map(owned).collect() } else { Box::default() };
-        Ok((Self { key: ask.key, terms, asked, named }, ask))
+        Ok((Self { key: submitted.key, terms, asked, named }, submitted))
     }
 
     /// Admits the order or refuses it. One whose seat preferences could not be read never goes to the Desk, which would pick any seats.
@@ -58,11 +58,11 @@ impl Purchase {
         caller: &'a Caller<P>,
         limited: Option<&Limited>,
         deadline: Deadline,
-        ask: &BuyerRequest,
+        submitted: &BuyerRequest,
         lines: &[Line],
     ) -> Result<Admitted<'a>, Reply> {
         if self.named.is_ok() {
-            return caller.admit_order(limited, deadline, ask, lines);
+            return caller.admit_order(limited, deadline, submitted, lines);
         }
         let state = caller.port.inventory();
         Ok(Admitted::Answered(Box::new(Answer::Refused { refusal: Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })))

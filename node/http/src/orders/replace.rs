@@ -54,20 +54,25 @@ pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &m
 }
 
 /// Submits a change, again if the old order was changed after this node had read it.
-pub(super) async fn submit<P: Port>(caller: &Caller<P>, ask: BuyerRequest, terms: &Terms, at_box_office: bool) -> Result<Answered, Reply> {
-    let (mut asked, at_any_age) = (ask.request.options().clone(), terms.any_age);
+pub(super) async fn submit<P: Port>(
+    caller: &Caller<P>,
+    submitted: BuyerRequest,
+    terms: &Terms,
+    at_box_office: bool,
+) -> Result<Answered, Reply> {
+    let (mut asked, at_any_age) = (submitted.request.options().clone(), terms.any_age);
     asked.extend(if at_box_office { caller.author().map(OrderOption::Audited) } else { caller.audit_option(&asked) });
-    let (old, request) = (asked.replaces(), ask.request.clone().with(asked));
-    let Some(old) = old else { return Ok(caller.port.submit(BuyerRequest { request, ..ask }).await) };
+    let (old, request) = (asked.replaces(), submitted.request.clone().with(asked));
+    let Some(old) = old else { return Ok(caller.port.submit(BuyerRequest { request, ..submitted }).await) };
     let signed = caller.signed(request);
     let lines = if let Request::Order(order) = signed.bare() { &order.lines[..] } else { &[] };
     for _ in 0..if at_any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
         let mut options = signed.options().clone();
         // A retry needs no old order, whose page may be lost by now.
-        if ask.key.is_none_or(|key| caller.port.inventory().find_key(key).is_none()) {
+        if submitted.key.is_none_or(|key| caller.port.inventory().find_key(key).is_none()) {
             options.extend(about_old(caller, old, lines, terms).await?);
         }
-        let answered = caller.port.submit(BuyerRequest { request: signed.clone().with(options), ..ask }).await;
+        let answered = caller.port.submit(BuyerRequest { request: signed.clone().with(options), ..submitted }).await;
         match answered.answer {
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
             Answer::Refused { refusal: Refusal::UnknownOrder | Refusal::Replaced | Refusal::OrderState { .. }, .. } => {

@@ -17,7 +17,7 @@ use crate::request::text::normalized;
 struct Share {
     map: SkuId,
     /// What the party must agree on: the journey, `apart`, and whether it names seats.
-    asks: (Journey, bool, bool),
+    requests: (Journey, bool, bool),
     seats: usize,
 }
 
@@ -66,7 +66,7 @@ impl Reader {
         }
         let journey = ends.journey(at, &line.sku, &seating)?;
         let seats = self.named.add(&format!("{at}/seats"), &line.seats, &line.sku, &seating)?;
-        self.join(at, line, Share { map: seating.map, asks: (journey, line.apart, !seats.is_empty()), seats: line.quantity as usize })?;
+        self.join(at, line, Share { map: seating.map, requests: (journey, line.apart, !seats.is_empty()), seats: line.quantity as usize })?;
         let journey = (journey != seating.route()).then_some(journey);
         if let Some(preference) = self.preferences.iter_mut().find(|preference| preference.sku == sku) {
             preference.seats.extend(seats);
@@ -83,7 +83,7 @@ impl Reader {
     fn join(&mut self, at: &str, line: &NewLine<'_>, new: Share) -> Result<(), Reply> {
         let mut together = new.seats;
         for earlier in self.shares.iter().filter(|earlier| earlier.map == new.map) {
-            if earlier.asks != new.asks {
+            if earlier.requests != new.requests {
                 return Err(seat_problems::party_differs(&line.sku, at));
             }
             together += earlier.seats;

@@ -191,9 +191,9 @@ pub(crate) async fn take<P: Port>(
 
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, said: &Said) -> Result<Stepped, Reply> {
     for _ in 0..if said.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let (ask, found, returned, said) = prepare(caller, order, deadline, step, said).await?;
-        caller.reach(ask.request.level()).await?;
-        match caller.port.submit(ask).await.answer {
+        let (submitted, found, returned, said) = prepare(caller, order, deadline, step, said).await?;
+        caller.reach(submitted.request.level()).await?;
+        match caller.port.submit(submitted).await.answer {
             // Units were returned, or the buyer was erased, after this node had read the order. The deadline ends the attempts too.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
             // The order was replaced after this node had read it.

@@ -28,15 +28,16 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam, query: Que
 
 async fn run<P: Port>(app: &App<P>, name: &str, query: &MapQuery) -> Result<Response, Reply> {
     let is_full = |map: &SeatMap| map.available == 0;
-    let (map, is_local) = read_as_asked(app, name, query.consistency, |sku, proven| ready(look(app, sku, query, proven)), is_full).await?;
+    let (map, is_local) =
+        read_as_asked(app, name, query.consistency, |sku, complete_until| ready(look(app, sku, query, complete_until)), is_full).await?;
     let mut response = json_answer(StatusCode::OK, &map);
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(if is_local && !is_full(&map) { BRIEFLY } else { NO_STORE }));
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(map.as_of_ms));
     Ok(response)
 }
 
-/// `proven` is a cluster time up to which the state is proven complete.
-fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, proven: Stamp) -> Result<SeatMap, Reply> {
+/// `complete_until` is a cluster time up to which the state is known to be complete.
+fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, complete_until: Stamp) -> Result<SeatMap, Reply> {
     let inventory = app.port.inventory();
     let name = name_of(&inventory, sku);
     let seating = inventory.seating(sku).ok_or_else(|| seat_problems::no_plan(&name, "path"))?;
@@ -46,7 +47,7 @@ fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, proven: Stamp) -> R
     (shown.sku, shown.plan) = (name_of(&inventory, seating.map), seating.plan.id().to_string());
     (shown.seats, shown.available) = (seating.plan.seat_count(), map.count);
     (shown.from, shown.to) = seating.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
-    (shown.index, shown.as_of_ms) = (inventory.last_index().0, proven.max(inventory.clock()).0);
+    (shown.index, shown.as_of_ms) = (inventory.last_index().0, complete_until.max(inventory.clock()).0);
     (shown.free, shown.blocked) = (SeatBits::from_bytes(map.free), query.blocked.then(|| SeatBits::from_bytes(map.blocked)));
     shown.held = query.held.then(|| SeatBits::from_bytes(map.held));
     Ok(shown)

@@ -56,7 +56,7 @@ pub(crate) async fn named<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Re
 }
 
 /// The number of the SKU called `name`; `pointer` is the name's place in the request. A node that does not know the SKU gets a freshness
-/// proof before it answers `unknown-sku`.
+/// read index before it answers `unknown-sku`.
 pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> Result<SkuId, Reply> {
     let name = normal(name).map_err(|error| Reply::malformed_at(pointer, format!("The SKU's name {error}.")))?;
     // Not from the cache of names, which may have a removed SKU.
@@ -64,8 +64,8 @@ pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> R
     if let Some(id) = find() {
         return Ok(id);
     }
-    let proven = app.wait_for_read_index().await?;
-    find().ok_or_else(|| proven.confirm(Reply::unknown_sku(&name)))
+    let read_index = app.wait_for_read_index().await?;
+    find().ok_or_else(|| read_index.confirm(Reply::unknown_sku(&name)))
 }
 
 /// The problem for a SKU that was removed after its number was found.

@@ -47,7 +47,7 @@ fn stops(names: &[String]) -> Result<Option<Stops>, Reply> {
     Ok((!stops.is_empty()).then(|| stops.into()))
 }
 
-/// The plan with this id; `pointer` is the id's place in the request. A node that does not know it gets a freshness proof first.
+/// The plan with this id; `pointer` is the id's place in the request. A node that does not know it gets a read index first.
 pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -> Result<Arc<Plan>, Reply> {
     let id: PlanId =
         id.parse().map_err(|_| Reply::malformed_at(pointer, "This is not the id of a plan. Copy its 32 hexadecimal digits."))?;

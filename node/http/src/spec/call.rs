@@ -61,9 +61,9 @@ pub(crate) enum Listener {
 /// How the gate treats a call, besides its [`Permission`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Guard {
-    /// A node with an access secret refuses the call while it cannot prove that its access policy is current.
+    /// A node with an access secret refuses the call while it cannot confirm that its access policy is current.
     Usual,
-    /// The call shows what is wrong with a node, which therefore answers without that proof.
+    /// The call shows what is wrong with a node, which therefore answers without confirming its policy.
     AboutTheNode,
     /// A probe, which `starting` answers while the node starts. That module says what the answer is.
     Probe,
@@ -184,7 +184,7 @@ impl Call {
         self.listener == Listener::Both || listener == Listener::Admin
     }
 
-    /// Whether the node refuses the call without a proof that its access policy is current.
+    /// Whether the node refuses the call without a read index that shows that its access policy is current.
     pub(crate) fn needs_read_index(&self) -> bool {
         self.may != Permission::Anyone && self.guard != Guard::AboutTheNode
     }

@@ -75,7 +75,7 @@ async fn a_malformed_order_of_a_batch_gets_a_problem_and_the_others_proceed() {
 }
 
 #[tokio::test]
-async fn an_unknown_sku_in_a_batch_needs_a_freshness_proof() {
+async fn an_unknown_sku_in_a_batch_needs_a_read_index() {
     let shop = Shop::selling(9);
     let orders = [keyed("k1", "ann", "hat", 1), keyed("k2", "ann", "tee", 1)];
     let reply = send(&shop, &orders).await;

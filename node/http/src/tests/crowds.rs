@@ -140,8 +140,8 @@ async fn a_large_sale_is_sold_out_only_by_fresh_state() {
     shop.node.read_index_comes.store(false, Ordering::Relaxed);
     assert_eq!(shop.api(get(DAY)).await.problem(), "stale");
     shop.node.read_index_comes.store(true, Ordering::Relaxed);
-    let proven = shop.api(get(DAY)).await;
-    assert_eq!((&proven.body["sold_out"], proven.header("cache-control")), (&value!(true), "no-store"));
+    let current = shop.api(get(DAY)).await;
+    assert_eq!((&current.body["sold_out"], current.header("cache-control")), (&value!(true), "no-store"));
 }
 
 #[tokio::test]

@@ -51,7 +51,7 @@ pub(crate) struct Fake {
     pub(crate) unavailable: Mutex<Option<Unavailable>>,
     /// Number of requests and commands that reached the node.
     pub(crate) reached: AtomicUsize,
-    /// Whether the node has a freshness proof, and whether it can get one.
+    /// Whether the node has a read index, and whether it can get one.
     pub(crate) is_fresh: AtomicBool,
     pub(crate) read_index_comes: AtomicBool,
     /// Whether a member runs a build that knows no higher level.
@@ -199,17 +199,17 @@ impl Fake {
         }
     }
 
-    pub(crate) fn judge(&self, ask: BuyerRequest) -> Answered {
+    pub(crate) fn judge(&self, request: BuyerRequest) -> Answered {
         assert!(!self.is_broken.load(Ordering::Relaxed), "planted");
         self.reached.fetch_add(1, Ordering::Relaxed);
         if let Some(answer) = self.script.lock().unwrap().pop_front() {
             return answer.into();
         }
         if self.has_rival.swap(false, Ordering::Relaxed) {
-            self.judge(ask.clone());
+            self.judge(request.clone());
         }
         let seq = Seq(self.seq.fetch_add(1, Ordering::Relaxed) + 1);
-        let batch = Command::Batch(Batch { session: self.session, seq, requests: vec![ask.request] });
+        let batch = Command::Batch(Batch { session: self.session, seq, requests: vec![request.request] });
         let applied = self.log(batch);
         let (index, stamp) = (applied.index, applied.stamp);
         let CommandOutcome::Batch(batch) = &applied.outcome else { panic!("{:?}", applied.outcome) };

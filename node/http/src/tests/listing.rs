@@ -88,7 +88,7 @@ pub(super) async fn a_status_on_a_missing_page_is_not_answered() {
 }
 
 #[tokio::test]
-pub(super) async fn an_unknown_sku_needs_a_freshness_proof() {
+pub(super) async fn an_unknown_sku_needs_a_read_index() {
     let shop = Shop::selling(9);
     for reply in
         [shop.get("/v1/orders?sku=hat").await, shop.get("/v1/skus/hat").await, shop.buy("k", &one("ann").replace("tee", "hat")).await]

@@ -10,7 +10,7 @@ use crate::planted::{Planted, plant};
 fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
     let tests: [Catch<Planted>; 12] = [
         (Planted::DroppedIsUnknown, super::retention::a_dropped_order_is_gone_and_calls_for_no_refund, "calls for a refund"),
-        (Planted::NotFoundWithoutProof, listing::an_unknown_sku_needs_a_freshness_proof, "failed: is_stale"),
+        (Planted::NotFoundWithoutReadIndex, listing::an_unknown_sku_needs_a_read_index, "failed: is_stale"),
         (Planted::ReadBeforeApply, buying::an_order_is_read_where_its_entry_is_applied_and_nowhere_else, "not applied"),
         (Planted::ToldOverMissingPages, listing::a_status_on_a_missing_page_is_not_answered, "failed: is_stale"),
         (Planted::RefusalCountedAsAccepted, watching::metrics_count_what_was_answered, r#""accepted"} 1 not in"#),

@@ -51,7 +51,7 @@ async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_reques
 }
 
 #[tokio::test]
-async fn writes_are_rerouted_until_a_starting_node_has_its_first_proof() {
+async fn writes_are_rerouted_until_a_starting_node_has_its_first_read_index() {
     let (front, fast) = (Entrance::default(), Entrance::default());
     let mut client = connect(front.clone(), fast.clone());
     let (order, read) = (post("k", REROUTE, &one("ann")), format!("GET /v1/time HTTP/1.1\r\nHost: shop\r\n{REROUTE}\r\n"));

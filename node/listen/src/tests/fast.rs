@@ -145,7 +145,7 @@ async fn a_request_that_is_not_fast_reaches_the_router_with_every_byte() {
 }
 
 #[tokio::test]
-async fn the_library_refuses_a_request_that_stays_incomplete() {
+async fn hyper_refuses_a_request_that_stays_incomplete() {
     let server = start(ListenConfig { header_timeout: Duration::from_millis(50), ..bounds() }).await;
     let mut dawdles = connect(&server).await;
     send(&mut dawdles, "ask:").await;

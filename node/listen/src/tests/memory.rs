@@ -65,8 +65,8 @@ async fn small_requests_go_on_while_a_slow_body_holds_all_memory() {
         let refused = rest(&mut send(&server, &in_the_loop).await).await;
         assert!(refused.starts_with("HTTP/1.1 503 ") && refused.contains("retry-after: ") && refused.contains("no memory"), "{refused}");
     }
-    for in_the_library in [request(100_000, 9_000), chunked(9_000)] {
-        answer(&mut send(&server, &in_the_library).await, &MemoryFull.to_string()).await;
+    for in_hyper in [request(100_000, 9_000), chunked(9_000)] {
+        answer(&mut send(&server, &in_hyper).await, &MemoryFull.to_string()).await;
     }
     assert_eq!(rest(&mut send(&server, &format!("GET / HTTP/1.1\r\nX: {}", "x".repeat(12_000))).await).await, "");
     assert_eq!((memory.used_bytes(), memory.refusals()), (ROOM, 5));

@@ -45,7 +45,7 @@ async fn a_connection_stays_in_the_loop_whatever_ordinary_requests_it_brings() {
     let mut client = connect(router(), NoFastPath);
     let nothing = HELLO.replace("/hello", "/nothing");
     for _ in 0..3 {
-        // The HTTP library would close the connection after its second plain request.
+        // hyper would close the connection after its second plain request.
         assert!(!ask(&mut client, HELLO, "hello").await.contains("connection"));
         let echoed = ask(&mut client, "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc", "abc").await;
         assert!(echoed.contains("\r\ncontent-length: 3\r\n"), "{echoed}");

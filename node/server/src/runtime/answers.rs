@@ -52,7 +52,7 @@ impl Runtime {
             Ok(Message::Health) => Reply::Health(self.condition(raft).await),
             Ok(Message::Facts) => self.sent_facts(raft).await,
             Ok(Message::Charges(charges)) => self.add_charges(&charges),
-            Ok(Message::Standing) => self.standings(raft),
+            Ok(Message::Status) => self.statuses(raft),
             Ok(Message::RaiseLevel(to)) => self.log_level(raft, to, None).await,
             Ok(Message::RaiseLevelBy(to, by)) => self.log_level(raft, to, Some(by)).await,
             Ok(Message::Space { is_short }) => self.take_space(from, is_short),

@@ -82,19 +82,19 @@ impl Runtime {
     }
 
     /// Submits one request to the Desk.
-    pub(crate) fn admit(&self, ask: BuyerRequest, waiter: Waiter) {
+    pub(crate) fn admit(&self, request: BuyerRequest, waiter: Waiter) {
         self.note_asked();
         let time = self.clock.cluster();
-        self.with_desk_timed(&ADMIT_TIME, |desk, records, now| desk.admit(now, time, ask, waiter, records));
+        self.with_desk_timed(&ADMIT_TIME, |desk, records, now| desk.admit(now, time, request, waiter, records));
     }
 
     /// Submits many requests to the Desk under one lock.
-    pub(crate) fn admit_many(&self, asks: Vec<BuyerRequest>, many: &Arc<Many>) {
+    pub(crate) fn admit_many(&self, submitted: Vec<BuyerRequest>, many: &Arc<Many>) {
         self.note_asked();
         let time = self.clock.cluster();
         self.with_desk_timed(&ADMIT_MANY_TIME, |desk, records, now| {
-            for (place, ask) in asks.into_iter().enumerate() {
-                desk.admit(now, time, ask, Waiter::OfMany(place, Arc::clone(many)), records);
+            for (item, request) in submitted.into_iter().enumerate() {
+                desk.admit(now, time, request, Waiter::OfMany(item, Arc::clone(many)), records);
             }
         });
     }

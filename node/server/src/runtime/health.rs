@@ -35,9 +35,9 @@ impl Runtime {
             return Heard::Said(self.condition(raft).await);
         }
         let knows_question = || raft.known_level(node) >= Some(Level::L5_REPAIRS);
-        // If the member's build may be too old for `Health`, send `Standing` first. Every build knows that message, and the handshake of
+        // If the member's build may be too old for `Health`, send `Status` first. Every build knows that message, and the handshake of
         // its connection reveals which build the member runs now.
-        if !knows_question() && self.ask_node(raft, node, &Message::Standing, HEALTH_TIMEOUT).await.is_err() {
+        if !knows_question() && self.ask_node(raft, node, &Message::Status, HEALTH_TIMEOUT).await.is_err() {
             return Heard::Nothing;
         }
         if !knows_question() {

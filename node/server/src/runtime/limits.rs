@@ -35,7 +35,7 @@ pub const READ_TIMEOUT: Duration = Duration::from_secs(2);
 pub const READ_TRY_TIMEOUT: Duration = Duration::from_secs(1);
 /// The cluster's status omits what only the leader knows if the leader does not respond within this time. `holdfast status` waits only a
 /// little longer.
-pub const STANDING_TIMEOUT: Duration = Duration::from_millis(500);
+pub const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 /// An overview leaves out the counters of a member that does not answer within this time.
 pub const COUNTERS_TIMEOUT: Duration = Duration::from_millis(500);
 /// Pause before the next request to the leader while there is none.

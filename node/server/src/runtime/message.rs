@@ -26,7 +26,7 @@ pub(crate) enum Message {
     /// The sender's status.
     Report(NodeReport),
     /// Requests the status of all members, for `GET /v1/cluster`.
-    Standing,
+    Status,
     /// Requests a higher level of the cluster.
     RaiseLevel(Level),
     /// Like `RaiseLevel`, but records the operator in the audit log. Sent only at [`Level::L3_ACCESS`] or above.
@@ -80,7 +80,7 @@ pub(crate) struct ReportReply {
 
 /// The status of a member, as the leader knows it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Standing {
+pub(crate) struct ReportedStatus {
     /// The member's id.
     pub node: NodeId,
     /// Whether the member reported lately.
@@ -111,8 +111,8 @@ pub(crate) enum Reply {
     ReadIndex(LogIndex),
     /// The reply to [`Message::Report`].
     Report(ReportReply),
-    /// The reply to [`Message::Standing`].
-    Standing(Vec<Standing>),
+    /// The reply to [`Message::Status`].
+    Status(Vec<ReportedStatus>),
     /// The receiver is not the leader. The message had no effect.
     NotLeader(Option<NodeId>),
     /// The receiver was the leader, and the outcome is unknown.

@@ -15,7 +15,7 @@
 //! | `links`, `answers`, `message` | messages to the leader and from other nodes |
 //! | `clock`, `steering`, `alarm` | time and how the leader keeps it; timers |
 //! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
-//! | `port`, `standing`, `counters` | the interface of the HTTP handlers, and the cluster's status |
+//! | `port`, `status`, `counters` | the interface of the HTTP handlers, and the cluster's status |
 //! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; raises the cluster's level |
 //! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
 //! | `space`, `superseded` | stopping new orders before the disks are full; stopping all when a restored cluster has replaced this one |
@@ -43,7 +43,7 @@ mod proposals;
 mod readiness;
 mod settings;
 mod space;
-mod standing;
+mod status;
 mod steering;
 mod superseded;
 mod views;

@@ -34,9 +34,9 @@ impl Serving {
 }
 
 impl Port for Serving {
-    async fn submit(&self, ask: BuyerRequest) -> Answered {
+    async fn submit(&self, request: BuyerRequest) -> Answered {
         let (sender, receiver) = oneshot::channel();
-        self.runtime.admit(ask, Waiter::One(sender));
+        self.runtime.admit(request, Waiter::One(sender));
         // The Desk answers every request. A dropped sender means that the node is stopping.
         receiver.await.unwrap_or_else(|_| Answer::OutcomeUnknown.into())
     }
@@ -45,13 +45,13 @@ impl Port for Serving {
         holdfast_node_process::confined::own_program()
     }
 
-    async fn submit_many(&self, asks: Vec<BuyerRequest>) -> Vec<Answered> {
-        let count = asks.len();
+    async fn submit_many(&self, requests: Vec<BuyerRequest>) -> Vec<Answered> {
+        let count = requests.len();
         if count == 0 {
             return Vec::new();
         }
         let (many, receiver) = Many::new(count);
-        self.runtime.admit_many(asks, &many);
+        self.runtime.admit_many(requests, &many);
         drop(many);
         receiver.await.unwrap_or_else(|_| vec![Answer::OutcomeUnknown.into(); count])
     }
@@ -81,10 +81,10 @@ impl Port for Serving {
         }
     }
 
-    async fn ask_freshness(&self) -> bool {
+    async fn request_read_index(&self) -> bool {
         let asked = self.runtime.clock.moment();
         let mut read_indexes = self.runtime.last_read_index.subscribe();
-        let proved = async {
+        let arrived = async {
             loop {
                 self.runtime.probe_wanted.notify_one();
                 drop(timeout(limits::READ_TRY_TIMEOUT, read_indexes.changed()).await);
@@ -93,7 +93,7 @@ impl Port for Serving {
                 }
             }
         };
-        timeout(limits::READ_TIMEOUT, proved).await.is_ok()
+        timeout(limits::READ_TIMEOUT, arrived).await.is_ok()
     }
 
     fn inventory(&self) -> RwLockReadGuard<'_, Inventory> {
@@ -117,7 +117,7 @@ impl Port for Serving {
     }
 
     fn cluster_id(&self) -> u128 {
-        super::standing::cluster_id(&self.raft)
+        super::status::cluster_id(&self.raft)
     }
 
     fn is_fresh(&self) -> bool {

@@ -20,7 +20,7 @@ impl Waiter {
     pub(crate) fn answer(self, answer: Answered) {
         match self {
             Waiter::One(sender) => drop(sender.send(answer)),
-            Waiter::OfMany(place, many) => many.put(place, answer),
+            Waiter::OfMany(index, many) => many.put(index, answer),
         }
     }
 }
@@ -46,9 +46,9 @@ impl Many {
         (Arc::new(Self { inner: Mutex::new(inner) }), receiver)
     }
 
-    fn put(&self, place: usize, answer: Answered) {
+    fn put(&self, index: usize, answer: Answered) {
         let mut inner = locked(&self.inner);
-        if inner.answers[place].replace(answer).is_none() {
+        if inner.answers[index].replace(answer).is_none() {
             inner.missing -= 1;
         }
         if inner.missing == 0

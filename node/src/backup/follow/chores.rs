@@ -31,17 +31,17 @@ pub(super) async fn take_base(client: &Client, cluster: Option<ClusterId>, folde
 /// Reads the newest base and the log files after it, and sets unreadable ones aside. Returns whether all are sound.
 pub(super) fn check(folder: &Folder, stop: &CancellationToken) -> Result<bool, Failure> {
     let Some(base) = folder.newest_base() else { return Ok(false) };
-    let mut is_sound = judge(&folder.base(base), folder.check_base(base))?;
+    let mut is_sound = keep_if_sound(&folder.base(base), folder.check_base(base))?;
     for span in folder.chain() {
         if stop.is_cancelled() {
             return Ok(false);
         }
-        is_sound &= judge(&folder.log(span), folder.check_log(span))?;
+        is_sound &= keep_if_sound(&folder.log(span), folder.check_log(span))?;
     }
     Ok(is_sound)
 }
 
-fn judge(path: &Path, checked: Result<(), BackupError>) -> Result<bool, Failure> {
+fn keep_if_sound(path: &Path, checked: Result<(), BackupError>) -> Result<bool, Failure> {
     match checked {
         Ok(()) => Ok(true),
         // A restore could not use it either, whatever the cause.

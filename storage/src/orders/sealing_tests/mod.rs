@@ -73,8 +73,8 @@ fn a_walk_through_references_finds_what_has_moved_to_new_layers_meanwhile() {
     rig.raise();
     (1..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
     let (mut walk, mut found) = (Hashed::new(&rig.core, of_reference(&story::name(1))), vec![END]);
-    while let Some(place) = walk.before(found[found.len() - 1]).unwrap() {
-        found.push(place);
+    while let Some(log_position) = walk.before(found[found.len() - 1]).unwrap() {
+        found.push(log_position);
         match found.len() {
             2 | 4 => rig.rotate(),
             3 => rig.round(),

@@ -67,7 +67,7 @@ impl Court<'_> {
         let has_presales = |sku| shop.get(sku).is_some_and(|offer| !offer.presales().is_empty());
         tally.saw(match refusal {
             Refusal::SoldOut { sku, .. } if shop.is_sale(sku) && judged => Seen::SaleSoldOutJudged,
-            Refusal::SoldOut { sku, .. } if shop.is_sale(sku) => Seen::SaleSoldOutProven,
+            Refusal::SoldOut { sku, .. } if shop.is_sale(sku) => Seen::SaleSoldOutAfterReadIndex,
             Refusal::InsufficientStock { sku, .. } if shop.is_sale(sku) => Seen::SaleInsufficient,
             Refusal::BuyerLimit { sku, limit, .. } if shop.get(sku).is_some_and(|offer| offer.settings.per_buyer_limit != Some(limit)) => {
                 Seen::PresaleLimit

@@ -96,7 +96,7 @@ impl<'a> Drafts<'a> {
             return Some(entry.with(action, reason));
         };
         Some(match name {
-            Ok(sku) => self.judged(row, Entry { sku, ..entry }),
+            Ok(sku) => self.with_action(row, Entry { sku, ..entry }),
             Err(error) => entry.with(Action::Wrong, error.to_string()),
         })
     }
@@ -118,7 +118,7 @@ impl<'a> Drafts<'a> {
         })
     }
 
-    fn judged(&self, row: &Row<'_>, mut entry: Entry) -> Entry {
+    fn with_action(&self, row: &Row<'_>, mut entry: Entry) -> Entry {
         if self.header.variants.iter().any(|column| row.is_cut(*column)) && self.reason(row, Effect::OffSale).is_some() {
             return entry.with(Action::Wrong, VARIANTS_UNREAD);
         }

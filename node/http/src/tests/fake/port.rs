@@ -20,8 +20,8 @@ use crate::port::{Answered, ClusterView, Condition, Heard, MemberView, Port, Rai
 use crate::throttle::Meter;
 
 impl Port for Arc<Fake> {
-    async fn submit(&self, ask: BuyerRequest) -> Answered {
-        self.judge(ask)
+    async fn submit(&self, request: BuyerRequest) -> Answered {
+        self.judge(request)
     }
 
     /// One that always fails. The tests of the whole system have the real one.
@@ -29,8 +29,8 @@ impl Port for Arc<Fake> {
         Ok("/bin/false".into())
     }
 
-    async fn submit_many(&self, asks: Vec<BuyerRequest>) -> Vec<Answered> {
-        asks.into_iter().map(|ask| self.judge(ask)).collect()
+    async fn submit_many(&self, requests: Vec<BuyerRequest>) -> Vec<Answered> {
+        requests.into_iter().map(|request| self.judge(request)).collect()
     }
 
     async fn operate(&self, command: Command<'static>) -> Result<(LogIndex, Stamp, CommandOutcome), Unavailable> {
@@ -57,7 +57,7 @@ impl Port for Arc<Fake> {
 
     async fn await_notice(&self) {}
 
-    async fn ask_freshness(&self) -> bool {
+    async fn request_read_index(&self) -> bool {
         let comes = self.read_index_comes.load(Ordering::Relaxed);
         self.is_fresh.fetch_or(comes, Ordering::Relaxed);
         comes

@@ -8,7 +8,7 @@ use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{MemberStatus, RaftNode, StampSource};
 
 use super::clock::keeper::offset_ms;
-use super::message::{self, Message, Reply};
+use super::message::{Message, Reply, ReportedStatus};
 use super::{Runtime, limits};
 use crate::disk_space::{directory_bytes, free_bytes};
 use crate::free_memory;
@@ -21,8 +21,8 @@ impl Runtime {
     /// The cluster as this node sees it. Fields that only the leader knows are `None` if the leader does not answer. This node always
     /// reports itself as alive.
     pub(crate) async fn cluster(&self, raft: &RaftNode) -> ClusterView {
-        let standings = match self.ask_leader(&Message::Standing, limits::STANDING_TIMEOUT).await {
-            Ok(Reply::Standing(standings)) => Some(standings),
+        let statuses = match self.ask_leader(&Message::Status, limits::STATUS_TIMEOUT).await {
+            Ok(Reply::Status(statuses)) => Some(statuses),
             _ => None,
         };
         let status = raft.status();
@@ -31,7 +31,7 @@ impl Runtime {
         let (used_bytes, free_bytes, memory_free_bytes) = holdfast_raft::blocking(measure).await.unwrap_or_default();
         let links = raft.links();
         let records = Arc::clone(read(raft.inventory()).member_records());
-        let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &records, node, member, standings.as_deref()));
+        let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &records, node, member, statuses.as_deref()));
         let joining = records.iter().filter(|record| records.standing(record.node) == Some(Standing::Joining));
         let joining = joining.filter(|record| !status.members.contains_key(&record.node)).map(joining_view);
         let mut members: Vec<MemberView> = members.chain(joining).collect();
@@ -39,7 +39,7 @@ impl Runtime {
         ClusterView {
             cluster_id: cluster_id(raft),
             // An isolated leader still answers its own request. Only a recent read index shows that a majority follows it.
-            leader: status.leader.filter(|_| standings.is_some() && self.has_recent_read_index()),
+            leader: status.leader.filter(|_| statuses.is_some() && self.has_recent_read_index()),
             term: status.term,
             committed: status.committed,
             applied: status.applied,
@@ -61,11 +61,11 @@ impl Runtime {
         records: &MemberRecords,
         node: NodeId,
         member: &MemberStatus,
-        standings: Option<&[message::Standing]>,
+        statuses: Option<&[ReportedStatus]>,
     ) -> MemberView {
         let is_self = node == self.config.node;
         let session = read(raft.inventory()).session_of(node).filter(|session| session.open).map(|session| session.id);
-        let known = standings.and_then(|standings| standings.iter().find(|standing| standing.node == node));
+        let known = statuses.and_then(|statuses| statuses.iter().find(|known| known.node == node));
         let record = records.get(node);
         // A member that has moved has its current addresses in its member record.
         let moved = record.and_then(|record| record.addresses.as_ref());
@@ -77,19 +77,19 @@ impl Runtime {
             admin: address(|moved| &moved.admin, &member.node.admin),
             peer: address(|moved| &moved.peer, &member.node.peer),
             disk: (member.node.disk != 0).then_some(member.node.disk),
-            is_alive: if is_self { Some(true) } else { known.map(|standing| standing.is_alive) },
-            lag: known.and_then(|standing| standing.lag),
+            is_alive: if is_self { Some(true) } else { known.map(|known| known.is_alive) },
+            lag: known.and_then(|known| known.lag),
             lag_ms: member.lag_ms,
             session,
-            clock_offset_ms: known.and_then(|standing| standing.clock_offset_ms),
-            version: if is_self { Some(env!("CARGO_PKG_VERSION").into()) } else { known.and_then(|standing| standing.version.clone()) },
+            clock_offset_ms: known.and_then(|known| known.clock_offset_ms),
+            version: if is_self { Some(env!("CARGO_PKG_VERSION").into()) } else { known.and_then(|known| known.version.clone()) },
             standing: records.standing(node).unwrap_or(Standing::Member),
             is_drained: record.is_some_and(|record| record.drained),
         }
     }
 
     /// The status of all members. Only the leader has it.
-    pub(crate) fn standings(&self, raft: &RaftNode) -> Reply {
+    pub(crate) fn statuses(&self, raft: &RaftNode) -> Reply {
         let view = *raft.leader().borrow();
         if !view.is_self {
             return Reply::NotLeader(view.leader);
@@ -99,9 +99,9 @@ impl Runtime {
         let cluster = self.clock.stamp();
         let members = read(raft.inventory()).members().to_vec();
         let reports = locked(&self.reports);
-        let standing = |node: NodeId| {
+        let status_of = |node: NodeId| {
             let report = reports.recent(node, now);
-            message::Standing {
+            ReportedStatus {
                 node,
                 is_alive: report.is_some() || node == self.config.node,
                 lag: report.map(|report| committed.0.saturating_sub(report.applied.0)),
@@ -109,7 +109,7 @@ impl Runtime {
                 version: report.map(|report| report.version.clone()),
             }
         };
-        Reply::Standing(members.into_iter().map(standing).collect())
+        Reply::Status(members.into_iter().map(status_of).collect())
     }
 }
 

@@ -261,7 +261,7 @@ impl<W> Desk<W> {
 
     /// Ends a request: releases its idempotency key and sends the response to its caller.
     pub(super) fn finish(&mut self, pending: Pending<W>, answer: Answer) {
-        if let Some(key) = pending.ask.key {
+        if let Some(key) = pending.submitted.key {
             self.keys.remove(key);
         }
         if let Some(waiter) = pending.waiter {
@@ -281,8 +281,8 @@ impl<W> Desk<W> {
 
 /// Returns the response for a request whose idempotency key the state already knows. Only orders and partial returns have keys.
 pub(super) fn recorded<W>(pending: &Pending<W>, records: &impl Records) -> Option<Answer> {
-    let record = records.find(pending.ask.key?)?;
-    if Some(record.fingerprint) == pending.ask.fingerprint {
+    let record = records.find(pending.submitted.key?)?;
+    if Some(record.fingerprint) == pending.submitted.fingerprint {
         return Some(Answer::Replayed { order: record.order });
     }
     // Use the index at which the record was read. That entry may not have been passed to the Desk yet.

@@ -1,4 +1,4 @@
-//! Serves what the loop hands over with the HTTP library.
+//! Serves with hyper the connections that the loop hands over.
 
 use std::cell::Cell;
 use std::convert::Infallible;
@@ -38,7 +38,7 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
     let (given, is_later) = (Cell::new(answer), Cell::new(false));
     let service = service_fn(move |request: Request<Incoming>| {
         phase.request_began();
-        // The first request is why the library has this connection. After a later one that the loop could serve, the client shall go back.
+        // The first request is why hyper has this connection. After a later one that the loop could serve, the client shall go back.
         let goes_back = is_later.replace(true) && plain::is_plain(&request, &config);
         let stays_open = request.version() == Version::HTTP_11
             && request.headers().get(CONNECTION).is_none_or(|wish| !wish.as_bytes().eq_ignore_ascii_case(b"close"));
@@ -71,7 +71,7 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
             Ok::<_, Infallible>(answer.map(|content| body::announced(content, phase)))
         }
     });
-    // The limit of 100 headers is the library's default. With any other value it allocates for each request.
+    // The limit of 100 headers is hyper's default. With any other value it allocates for each request.
     // A client that has closed its sending side still gets its answer. `TimedStream` notices when that of an event stream has gone.
     let connection =
         http1::Builder::new().half_close(true).header_read_timeout(None).max_buf_size(max_head_bytes).serve_connection(io, service);
