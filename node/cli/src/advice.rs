@@ -34,6 +34,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::Released(ProblemType::OrderState), Some("/confirm")) => "On the command line, that is --confirm.".to_owned(),
         (ProblemKind::OrderErased, _) => "On the command line, leave out the units.".to_owned(),
         (ProblemKind::Released(ProblemType::UnknownOrder), Some("/any_age")) => "On the command line, add --any-age.".to_owned(),
+        (ProblemKind::Released(ProblemType::SkuExists), _) => "`holdfast sku set` changes a SKU.".to_owned(),
         (ProblemKind::Released(ProblemType::Capacity), None) => {
             "`holdfast settings show` has the capacities that can be raised.".to_owned()
         }

@@ -118,6 +118,8 @@ impl Failure {
                     format!(
                         " Put a key into the environment variable {KEY_VARIABLE}; `holdfast key root` makes one from the access secret."
                     )
+                } else if problem.kind() == Some(ProblemType::Unauthorized) {
+                    format!(" The command sent the text of the environment variable {KEY_VARIABLE} as its key.")
                 } else if problem.kind() == Some(ProblemType::NotFound) {
                     format!(" {CHECK_ADMIN}")
                 } else {
