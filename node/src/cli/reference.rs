@@ -15,7 +15,7 @@ const HEAD: &str = "# The command line
 The program `holdfast` runs nodes and is the tool for operators and buyers. `--help` after any command prints its options.
 
 Errors are one sentence on standard error. With `--json` they are a [problem](problems.md) instead: the node's own, or one of type
-`about:blank` and status 0 if no node answered with one.
+`about:blank` and status 0 if no node gave a final answer. Wrong options print the usage as text, also with `--json`.
 
 If the cluster [asks for keys](../operating/access.md), every command sends the one in the environment variable `HOLDFAST_KEY`.
 
