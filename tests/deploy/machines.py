@@ -5,9 +5,10 @@ the package's units, those of the load balancer and the monitoring, those that a
 """
 
 import os
+import select
 import shutil
 import subprocess
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from harness import PATIENCE_SECONDS, TOP, Site, run, until
@@ -116,8 +117,19 @@ class Machine:
         until(f"systemd on {name}", self.has_booted)
 
     def lose(self) -> None:
-        self.process.kill()
-        self.process.wait(PATIENCE_SECONDS)
+        """Returns when no process of the machine runs. They outlive `self.process` for a moment, and the first one ends last."""
+        with ExitStack() as stack:
+            firsts = []
+            with suppress(FileNotFoundError, ProcessLookupError):
+                for first in self.children():
+                    firsts.append(os.pidfd_open(int(first)))
+                    stack.callback(os.close, firsts[-1])
+            self.process.kill()
+            self.process.wait(PATIENCE_SECONDS)
+            assert not firsts or select.select(firsts, [], [], PATIENCE_SECONDS)[0], "the machine still runs"
+
+    def children(self) -> list[str]:
+        return Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
 
     def has_booted(self) -> bool:
         assert self.process.poll() is None, "the machine has ended"
@@ -127,6 +139,6 @@ class Machine:
 
     def types(self, commands: str) -> str:
         """The output of commands of root, which must succeed."""
-        (first,) = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
+        (first,) = self.children()
         shell = ["sh", "-ec", f"cd /{self.home.relative_to(self.root)}\n{commands}"]
         return run("nsenter", "--all", f"--target={first}", *shell, seconds=2 * PATIENCE_SECONDS, env={"PATH": PATH})
