@@ -5,6 +5,7 @@ What is made up is changed only where it fits the schema: what is to be refused 
 
 import json
 import re
+import time
 from urllib.parse import quote, unquote
 
 import schemathesis
@@ -66,6 +67,8 @@ def is_beyond_its_format(case):
     """The formats int32 and int64 stand for numbers without a sign too, which go twice as far."""
     query = case.query or {}
     numbers = [(query.get("offset"), 31), (query.get("before"), 63), (fields(case.body).get("max_hold_ttl_ms"), 63)]
+    if case.path.startswith("/v1/backup/"):
+        numbers += [(fields(case.body).get(name), bits) for name, bits in [("id", 31), ("after", 63), ("index", 63), ("keep_for_ms", 63)]]
     return any(is_text(DIGITS, str(number)) and int(number) >> bits == 1 for number, bits in numbers)
 
 
@@ -75,6 +78,11 @@ def breaks_a_rule_without_schema(case):
         # It is of a sale or of one SKU.
         names = [query[name] for name in ("sale", "sku") if name in query]
         return len(names) > 1 or any(is_text(ANY, name) and name and not SKU.fullmatch(name) for name in names)
+    if case.path == "/v1/cluster/history/drop":
+        # The time must be past, and not before 1970 in UTC.
+        if is_text(TIME, body.get("before")) and not "1971" <= body["before"] < time.strftime("%Y"):
+            return True
+        return any(is_text(ANY, name) and not SKU.fullmatch(name) for name in items(body.get("skus")))
     if case.path.startswith("/v1/exports/"):
         return is_text(ANY, query.get("sku")) and NOT_PLAIN.search(query["sku"]) is not None
     if case.path == "/v1/skus/{sku}/adjustments" and body:
