@@ -1,6 +1,6 @@
 //! Nodes that restart with a wiped disk, with an older copy of their disk, or far behind the log; copies beside the cluster.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::{Cluster, NewAddresses, left_with};
 use holdfast_tests::command_line::enter;
 use holdfast_tests::files::copy_dir;
@@ -134,12 +134,14 @@ async fn production_sells_on_beside_a_test_cluster_of_its_copies() -> Result<()>
 
     let copies: Vec<_> = images.iter().map(|(id, image)| cluster.start_copy(*id, image, NewAddresses::All)).collect::<Result<_>>()?;
     let logs = || images.iter().map(|(_, image)| std::fs::read_to_string(image.with_extension("log")).unwrap_or_default());
-    // A copy cannot move once both others are refused.
+    // A copy that has moved may dial node 3 of production, which refuses it. The other copies can then lack the majority for their moves.
     let has_settled = async || {
         let (refused, others): (Vec<_>, Vec<_>) = logs().partition(|log| log.contains("refused by node"));
-        (refused.len() >= 2 || others.iter().all(|log| log.contains("has its new addresses"))).then_some(())
+        let is_left_alone = |log: &String| !refused.is_empty() && log.contains("no majority of the members answers");
+        others.iter().all(|log| log.contains("has its new addresses") || is_left_alone(log)).then_some(())
     };
-    wait::until("the moves or refusals of the copies", READY_WITHIN, has_settled).await?;
+    let told = || logs().collect::<Vec<_>>().join("\n");
+    wait::until("the moves or refusals of the copies", READY_WITHIN, has_settled).await.with_context(told)?;
     report.orders.extend(sell(&cluster, "meanwhile", 100).await?.orders);
     drop(copies);
 
