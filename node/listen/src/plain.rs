@@ -49,6 +49,12 @@ pub(crate) fn read(bytes: &[u8], config: &ListenConfig) -> Parsed<Box<PlainReque
     Parsed::Complete(Box::new(PlainRequest { request: head.map(|()| body), is_last }), end)
 }
 
+/// Whether `bytes` end within a head that may still become that of a plain request.
+pub(crate) fn is_partial_head(bytes: &[u8]) -> bool {
+    let mut fields = [httparse::EMPTY_HEADER; MAX_PLAIN_HEADERS];
+    bytes.len() <= MAX_PLAIN_HEAD_BYTES && httparse::Request::new(&mut fields).parse(bytes) == Ok(httparse::Status::Partial)
+}
+
 /// Whether the loop would read this request, which hyper has read.
 pub(crate) fn is_plain<B>(request: &Request<B>, config: &ListenConfig) -> bool {
     let fields = request.headers();

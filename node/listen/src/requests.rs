@@ -133,7 +133,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
                 Poll::Ready(Some(next)) => return Poll::Ready(next),
                 Poll::Ready(None) => {}
                 Poll::Pending => {
-                    return self.waits.poll(self.begun, cx).map(|why| Next::End(self.end(why)));
+                    return self.waits.poll(self.begun, &self.rest, cx).map(|why| Next::End(self.end(why)));
                 }
             }
         }

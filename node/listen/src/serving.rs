@@ -8,7 +8,7 @@
 //! hyper, and takes half here. hyper gets a connection only for what the loop cannot bound:
 //!
 //! * requests that are not [`plain`](super::plain), above all bodies of unknown length or of megabytes. They are read and refused piece by
-//!   piece, and a request that stays incomplete is one of them;
+//!   piece, and a request whose body stays incomplete is one of them;
 //! * answers of unknown length, such as the event feed. It notices when the client of a feed has gone.
 //!
 //! It cannot give a connection back: the unread rest of a refused body would look like the next request. Instead it closes the connection

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use tokio::time::{Instant, Sleep, sleep_until};
 
-use crate::ListenConfig;
 use crate::limits::FAST_PATH_PATIENCE;
 use crate::signal::SignalReceiver;
+use crate::{ListenConfig, plain};
 
 /// Why a wait for bytes ended.
 #[derive(Clone, Copy, Debug)]
@@ -25,17 +25,18 @@ pub(crate) struct Waits<'a> {
     /// Requests answered so far, and how many of them when the timer was set.
     served: u64,
     seen: u64,
-    first: Duration,
+    /// Time for the first byte of a connection, and for each head.
+    head: Duration,
     idle: Duration,
-    /// Time for the rest of an incomplete request.
+    /// Time for an incomplete request that hyper must judge, or whose body hyper must wait for.
     rest: Duration,
 }
 
 impl<'a> Waits<'a> {
     pub(crate) fn new(config: &ListenConfig, finish: &'a mut SignalReceiver) -> Self {
-        let (first, idle) = (config.header_timeout, config.idle_timeout);
-        let rest = FAST_PATH_PATIENCE.min(first).min(config.body_timeout);
-        Self { finish, timer: None, served: 0, seen: 0, first, idle, rest }
+        let (head, idle) = (config.header_timeout, config.idle_timeout);
+        let rest = FAST_PATH_PATIENCE.min(head).min(config.body_timeout);
+        Self { finish, timer: None, served: 0, seen: 0, head, idle, rest }
     }
 
     /// Notes that a request has its answer. Returns whether that answer is the last one, because the listener shuts down.
@@ -44,12 +45,14 @@ impl<'a> Waits<'a> {
         self.finish.is_announced()
     }
 
-    /// Ready if there is nothing more to wait for. `begun` is the time of an incomplete request's first bytes.
-    pub(crate) fn poll(&mut self, begun: Option<Instant>, cx: &mut Context<'_>) -> Poll<WaitEnd> {
+    /// Ready if there is nothing more to wait for. `begun` is the time of an incomplete request's first bytes, and `received` are its bytes.
+    pub(crate) fn poll(&mut self, begun: Option<Instant>, received: &[u8], cx: &mut Context<'_>) -> Poll<WaitEnd> {
         if self.finish.poll(cx).is_ready() {
             return Poll::Ready(WaitEnd::Stopping);
         }
         match begun {
+            // A slow head stays in the loop, where it takes half the memory that it would take in hyper.
+            Some(begun) if plain::is_partial_head(received) => self.poll_until(begun + self.head, cx),
             Some(begun) => self.poll_until(begun + self.rest, cx),
             None => self.poll_silence(cx),
         }
@@ -73,7 +76,7 @@ impl<'a> Waits<'a> {
     /// Waits for the next request. A connection has one timer, which is reset only when it fires or a request is incomplete. So a silent
     /// connection ends after one to two idle timeouts.
     fn poll_silence(&mut self, cx: &mut Context<'_>) -> Poll<WaitEnd> {
-        let limit = if self.served == 0 { self.first } else { self.idle };
+        let limit = if self.served == 0 { self.head } else { self.idle };
         let timer = self.timer.get_or_insert_with(|| Box::pin(sleep_until(Instant::now() + limit)));
         while timer.as_mut().poll(cx).is_ready() {
             if self.seen == self.served {

@@ -8,6 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::time::timeout;
 
 use super::{SOON, bounds, connect, rest};
+use crate::limits::FAST_PATH_PATIENCE;
 use crate::signal::Signal;
 use crate::{NoFastPath, connection};
 
@@ -57,6 +58,30 @@ async fn a_connection_stays_in_the_loop_whatever_ordinary_requests_it_brings() {
     assert_eq!(large.matches('~').count(), 3 << 20);
     assert_eq!(large.matches("connection: close").count(), 1, "only with the last answer");
     assert_eq!(rest(&mut client).await, "", "closed as the last request asked");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_head_stays_in_the_loop_and_a_slow_body_goes_to_hyper() {
+    let echo = "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nhi";
+    for (missing, goes_to_hyper) in [("\r\nhi", false), ("hi", true)] {
+        let mut client = connect(router(), NoFastPath);
+        client.write_all(echo.strip_suffix(missing).unwrap().as_bytes()).await.unwrap();
+        tokio::time::sleep(2 * FAST_PATH_PATIENCE).await;
+        ask(&mut client, missing, "hi").await;
+        assert_eq!(ask(&mut client, HELLO, "hello").await.contains("connection: close"), goes_to_hyper, "{missing:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_head_that_trickles_in_has_the_header_timeout_from_its_first_byte() {
+    let mut client = connect(router(), NoFastPath);
+    let (began, limit) = (tokio::time::Instant::now(), bounds().header_timeout);
+    client.write_all(b"GET /hello HTTP/1.1\r\nX: ").await.unwrap();
+    for _ in 0..3 {
+        tokio::time::sleep(limit / 4).await;
+        client.write_all(b"x").await.unwrap();
+    }
+    assert_eq!((rest(&mut client).await.as_str(), began.elapsed()), ("", limit));
 }
 
 #[tokio::test]
