@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{PresaleAvailability, SaleState, Seating, SkuKind, Time};
+use crate::{Halt, PresaleAvailability, SaleState, Seating, SkuKind, Time};
 
 /// Query of `GET /v1/skus/{sku}/availability`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -88,9 +88,12 @@ pub struct AvailabilityInfo {
     /// When the sale ends or ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closes_at: Option<Time>,
-    /// Whether an operator has closed the SKU or a sale above it.
+    /// Whether an operator has closed, paused or called off the SKU or a sale above it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub stopped: bool,
+    /// Set while it or a sale above it is paused or called off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub halt: Option<Halt>,
     /// Earlier openings for entitled buyers. `state` is `not_open` while one of them runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presales: Vec<PresaleAvailability>,
@@ -146,9 +149,12 @@ pub struct SkuAvailability {
     /// When the sale ends or ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closes_at: Option<Time>,
-    /// Whether an operator has closed the SKU or a sale above it.
+    /// Whether an operator has closed, paused or called off the SKU or a sale above it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub stopped: bool,
+    /// Set while it or a sale above it is paused or called off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub halt: Option<Halt>,
     /// Most units that one buyer may have, if there is a limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_buyer_limit: Option<u32>,
@@ -167,7 +173,7 @@ impl From<AvailabilityInfo> for SkuAvailability {
     /// The entry of a SKU in the availability of a sale above it.
     fn from(whole: AvailabilityInfo) -> Self {
         let AvailabilityInfo { sku, kind, sale, title, available, unlimited, held, sold_out, is_final, state, .. } = whole;
-        let AvailabilityInfo { opens_at, closes_at, stopped, per_buyer_limit, hold_ttl_ms, seating, picture, .. } = whole;
+        let AvailabilityInfo { opens_at, closes_at, stopped, halt, per_buyer_limit, hold_ttl_ms, seating, picture, .. } = whole;
         Self {
             sku,
             kind,
@@ -182,6 +188,7 @@ impl From<AvailabilityInfo> for SkuAvailability {
             opens_at,
             closes_at,
             stopped,
+            halt,
             per_buyer_limit,
             hold_ttl_ms,
             seating,

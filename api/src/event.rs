@@ -52,6 +52,9 @@ pub struct ChangeEvent {
     /// has its own field `retired`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub retired: bool,
+    /// Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub imported: bool,
 }
 
 /// What happened. `type` equals the `event:` line of the feed.
@@ -263,7 +266,7 @@ impl FeedChange {
 impl ChangeEvent {
     /// The event at this position in history.
     pub fn new(EventId { index, position }: EventId, at: Time, change: FeedChange) -> Self {
-        Self { index, position, at, change, retired: false }
+        Self { index, position, at, change, retired: false, imported: false }
     }
 
     /// The event's position in history.
@@ -314,7 +317,7 @@ mod tests {
 
     #[test]
     fn an_event_says_its_type_beside_its_place() {
-        let event = ChangeEvent { index: 7, position: 0, at: Time(0), retired: false, change: FeedChange::SoldOut { sku: "s".into() } };
+        let event = ChangeEvent::new(EventId { index: 7, position: 0 }, Time(0), FeedChange::SoldOut { sku: "s".into() });
         let text = r#"{"index":7,"position":0,"at":"1970-01-01T00:00:00.000Z","type":"sold-out","sku":"s"}"#;
         assert_eq!(serde_json::to_string(&event).unwrap(), text);
         assert_eq!(serde_json::from_str::<ChangeEvent>(text).unwrap(), event);

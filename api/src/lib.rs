@@ -25,6 +25,8 @@
 //! | `upload`, `export` | the files that it reads and writes |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
+//! | `halt`, `removal` | pausing, putting off and calling off a sale; removing many buyers from a line |
+//! | `entered` | orders that staff enter or import |
 //! | `erasure` | erasing a buyer |
 //! | `gap`, `retention` | gaps in the history of orders; dropping its oldest part |
 //! | `compat` | released types that have a successor |
@@ -51,12 +53,14 @@ mod cluster;
 mod cluster_health;
 mod compat;
 mod credential;
+mod entered;
 mod erasure;
 mod event;
 mod export;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod gap;
+mod halt;
 pub mod headers;
 mod health;
 pub mod hex;
@@ -82,6 +86,7 @@ mod problem;
 mod problem_kind;
 mod problem_reference;
 mod problem_type;
+mod removal;
 mod report;
 mod retention;
 mod retirement;
@@ -109,10 +114,12 @@ pub use cluster::*;
 pub use cluster_health::*;
 pub use compat::*;
 pub use credential::*;
+pub use entered::*;
 pub use erasure::*;
 pub use event::*;
 pub use export::*;
 pub use gap::*;
+pub use halt::*;
 pub use health::*;
 pub use idempotency_key::*;
 pub use line::*;
@@ -133,6 +140,7 @@ pub use problem::*;
 pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
+pub use removal::*;
 pub use report::*;
 pub use retention::*;
 pub use retirement::*;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{BeaconFormat, SaleState, Time, whole};
+use crate::{BeaconFormat, Halt, SaleState, Time, whole};
 
 /// How a line decides whose turn it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -135,6 +135,12 @@ pub struct LineBoard {
     /// Places that a shop or an operator has removed; absent if there is none. The roll says which.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed: Option<u32>,
+    /// Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub passed: Option<u64>,
+    /// Set while the sale is paused or called off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub halt: Option<Halt>,
     /// Whether nothing limits the units. Then `available` is a huge number.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
@@ -233,7 +239,17 @@ impl LineBoard {
 
 impl From<Board> for LineBoard {
     fn from(board: Board) -> Self {
-        Self { board, beacon_format: None, shortest_offer_ms: None, removed: None, unlimited: false, together: None, choices: Vec::new() }
+        Self {
+            board,
+            beacon_format: None,
+            shortest_offer_ms: None,
+            removed: None,
+            passed: None,
+            halt: None,
+            unlimited: false,
+            together: None,
+            choices: Vec::new(),
+        }
     }
 }
 

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 pub use self::metadata::parse_metadata;
 pub use self::request::{NewKeyedOrder, NewOrder};
 pub use crate::whole::optional_whole;
-use crate::{LineInfo, ReturnLine, Time};
+use crate::{Channel, LineInfo, ReturnLine, Time};
 
 /// What a shop notes on an order: the fields of a JSON object.
 pub type Metadata = serde_json::Map<String, serde_json::Value>;
@@ -103,7 +103,7 @@ pub struct OrderInfo {
     pub lines: Vec<LineInfo>,
     /// Cluster time at which the order was accepted.
     pub created_at: Time,
-    /// Cluster time at which the hold expires. Present only while the order is held.
+    /// Cluster time at which the hold expires. Present only while the order is held. During a pause it is now plus the time left.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Time>,
     /// Id of the node that accepted the order; 0 if a line served it.
@@ -133,6 +133,12 @@ pub struct OrderInfo {
     /// The SKUs of its lines that were retired or removed, so that their names may belong to other SKUs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub retired: Vec<String>,
+    /// How staff have entered the order. Absent for an order of a shop or a buyer, and in answers to steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<Channel>,
+    /// When an entered order was first placed, if staff have said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub placed_at: Option<Time>,
 }
 
 impl OrderInfo {
@@ -155,6 +161,8 @@ impl OrderInfo {
             replaced_by: None,
             erased: false,
             retired: Vec::new(),
+            channel: None,
+            placed_at: None,
         }
     }
 }
@@ -229,6 +237,8 @@ mod tests {
     fn an_order_reads_as_the_contract_says_and_tolerates_more() {
         let order = OrderInfo {
             id: "ord1".into(),
+            channel: None,
+            placed_at: None,
             status: OrderStatus::Held,
             buyer: "b".into(),
             lines: vec![LineInfo::new("tee-m", 2)],

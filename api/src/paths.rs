@@ -12,6 +12,14 @@ pub const ADJUSTMENTS: &str = "/v1/skus/{sku}/adjustments";
 pub const CLOSE: &str = "/v1/skus/{sku}/close";
 /// Resume the sale of a SKU.
 pub const OPEN: &str = "/v1/skus/{sku}/open";
+/// Pause a sale, and with it its holds.
+pub const PAUSE: &str = "/v1/skus/{sku}/pause";
+/// End a pause.
+pub const RESUME: &str = "/v1/skus/{sku}/resume";
+/// Put a sale off.
+pub const POSTPONE: &str = "/v1/skus/{sku}/postpone";
+/// Call a sale off.
+pub const CALL_OFF: &str = "/v1/skus/{sku}/call-off";
 /// Retire a SKU whose sale is over.
 pub const RETIRE: &str = "/v1/skus/{sku}/retire";
 /// Audit a SKU: where every unit is.
@@ -34,6 +42,8 @@ pub const ROLL: &str = "/v1/skus/{sku}/line/roll";
 pub const DRAW: &str = "/v1/skus/{sku}/line/draw";
 /// List the places of a line, and remove that of a buyer.
 pub const PLACES: &str = "/v1/skus/{sku}/line/places";
+/// Remove many buyers from a line.
+pub const REMOVALS: &str = "/v1/skus/{sku}/line/removals";
 /// Read, lower and leave a place in a line.
 pub const PLACE: &str = "/v1/places/{place}";
 /// Create and list orders.
@@ -54,6 +64,8 @@ pub const RELEASE: &str = "/v1/orders/{id}/release";
 pub const CANCEL: &str = "/v1/orders/{id}/cancel";
 /// Extend the hold of an order, once.
 pub const EXTEND: &str = "/v1/orders/{id}/extend";
+/// Find the orders that need no import.
+pub const IMPORT_LOOKUP: &str = "/v1/imports/lookup";
 /// Erase a buyer.
 pub const ERASURES: &str = "/v1/erasures";
 /// The change feed.

@@ -148,7 +148,7 @@ pub struct PaymentBar {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct SalesChannel {
-    /// `presale`, `line`, `public`, or `moved` for orders that replaced one of another sale.
+    /// `presale`, `line`, `public`, `box_office`, `import`, or `moved` for orders that replaced one of another sale.
     pub channel: String,
     /// Their presale. For orders from below level 12: those in whose hours they were placed, joined by ` or `.
     #[serde(default, skip_serializing_if = "Option::is_none")]

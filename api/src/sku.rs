@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{Presale, PresaleInfo, Seating, SkuKind, Time, whole};
+use crate::{Halt, Presale, PresaleInfo, Seating, SkuKind, Time, whole};
 
 /// Body of `POST /v1/skus`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -208,9 +208,12 @@ pub struct SkuInfo {
     /// Whether its stock is "no limit", which only a train, a sale and the SKUs in it can have. Then `stock` is the cluster's `stock.max_stock`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
-    /// Whether an operator has closed this SKU itself.
+    /// Whether an operator has closed, paused or called off this SKU itself.
     #[serde(default, skip_serializing_if = "is_false")]
     pub stopped: bool,
+    /// Set while it or a sale above it is paused or called off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub halt: Option<Halt>,
     /// Earlier openings for entitled buyers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presales: Vec<PresaleInfo>,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{LineOrder, Seating, SkuOverview, Time, whole};
+use crate::{Halt, LineOrder, Seating, SkuOverview, Time, whole};
 
 /// Query of `GET /v1/overview/skus`. Without `sale` and `sku`, the rows are the SKUs that lie in no sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -121,12 +121,27 @@ pub struct SkuRow {
     /// Its seats, if it has a plan itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seating: Option<Seating>,
+    /// Set while it or a sale above it is paused or called off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub halt: Option<Halt>,
 }
 
 impl SkuRow {
     /// The row of goods that lie in no sale, of which `left` units can be bought.
     pub fn new(own: SkuOverview, left: Option<u64>) -> Self {
         let total = left.map(|left| left.saturating_add(own.held).saturating_add(own.confirmed));
-        Self { own, is_sale: false, sale: None, goods: 1, closes_at: None, left, total, presale: None, line: None, seating: None }
+        Self {
+            own,
+            is_sale: false,
+            sale: None,
+            goods: 1,
+            closes_at: None,
+            left,
+            total,
+            presale: None,
+            line: None,
+            seating: None,
+            halt: None,
+        }
     }
 }

@@ -1,9 +1,12 @@
 //! The reads behind the console and the shop page.
 
-use holdfast_api::{CallerInfo, Holdings, OrderHistory, ReportProgress, SkuSort, SkuTable, SkuTableQuery, paths};
+use holdfast_api::{
+    CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, ReportProgress, SkuSort, SkuTable, SkuTableQuery, paths,
+};
 
 use crate::call::Call;
 use crate::endpoints::Listener;
+use crate::fate::Effect;
 use crate::orders::with_query;
 use crate::{Client, ClientError};
 
@@ -22,6 +25,11 @@ impl Client {
     /// The events of an order, oldest first.
     pub async fn order_history(&self, id: &str) -> Result<OrderHistory, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::ORDER_HISTORY, id))).await
+    }
+
+    /// Finds the ids that were imported already, or are ids of this cluster's own orders. Linearizable.
+    pub async fn known_imports(&self, lookup: &ImportLookup) -> Result<KnownImports, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::None, paths::IMPORT_LOOKUP.to_owned()).with_body(lookup)?).await
     }
 
     /// Lets a node work on the report of a sale for a moment. Repeat the call until its answer has the report.

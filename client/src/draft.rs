@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-use holdfast_api::{KeyError, Metadata, NewKeyedOrder, NewLine, NewOrder, key_header, parse_key};
+use holdfast_api::{Entered, KeyError, Metadata, NewKeyedOrder, NewLine, NewOrder, key_header, parse_key};
 use thiserror::Error;
 
 use crate::cluster_clock::millis;
@@ -154,6 +154,13 @@ impl OrderDraft {
         self
     }
 
+    /// Enters the order as a merchant or an operator. It must be [`confirmed`](Self::confirmed). Not in a batch.
+    #[must_use]
+    pub fn entered(mut self, entered: Entered) -> Self {
+        self.order.entered = Some(entered);
+        self
+    }
+
     /// Uses this key instead: one that you stored before a restart, for example.
     ///
     /// A client knows the attempts of its own earlier calls with this key, but not those of another process. For
@@ -178,7 +185,12 @@ impl OrderDraft {
     /// Whether it has none of the fields that a batch refuses.
     pub(crate) fn fits_batch(&self) -> bool {
         let order = &self.order;
-        order.replaces.is_none() && order.if_units.is_none() && order.restock.is_none() && !order.any_age && !order.house
+        order.replaces.is_none()
+            && order.if_units.is_none()
+            && order.restock.is_none()
+            && !order.any_age
+            && !order.house
+            && order.entered.is_none()
     }
 
     pub(crate) fn keyed_body(&self) -> NewKeyedOrder<'_> {

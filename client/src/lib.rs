@@ -107,7 +107,7 @@
 //! |---|---|
 //! | `config`, `limits` | settings; fixed bounds |
 //! | `holdfast` | the calls as the SDKs name them |
-//! | `client`, `orders`, `place`, `place_many`, `sales`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
+//! | `client`, `orders`, `place`, `place_many`, `sales`, `mishaps`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
 //! | `compat` | released methods that have a successor |
 //! | `call`, `verdict`, `copies`, `subject`, `fate`, `open_steps`, `successes`, `pace`, `puzzle` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `join` | concurrent calls in one request |
@@ -138,6 +138,7 @@ mod join;
 mod json;
 pub mod limits;
 mod line;
+mod mishaps;
 mod monitors;
 mod open_steps;
 #[cfg(feature = "oracle")]

@@ -24,7 +24,9 @@ impl Client {
     /// Returns [`ClientError::Refused`] only if no attempt of this draft, in this call or an earlier one, can still take effect. After
     /// [`ClientError::Unknown`], or if the call was dropped, place the same draft again.
     pub async fn place_info(&self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
-        let mut call = Call::write(Listener::Api, Effect::Bounded, paths::ORDERS.to_owned())
+        // Without a key, only the admin listener takes an order that staff enter.
+        let is_for_admin = draft.order.entered.is_some() && self.shared.endpoints(Listener::Admin).current().is_some();
+        let mut call = Call::write(if is_for_admin { Listener::Admin } else { Listener::Api }, Effect::Bounded, paths::ORDERS.to_owned())
             .with_body(&draft.order)?
             .with_header(headers::IDEMPOTENCY_KEY, draft.key.header());
         call.key = Some(draft.key.as_str().to_owned());

@@ -502,6 +502,20 @@ tests:
               summary: "The draw of tee waits for its number, and nobody is served."
               manual: "docs/operating/alerts.md#holdfastdrawwaits"
       - {eval_time: 19m, alertname: HoldfastDrawWaits, exp_alerts: []}
+  # A pause lasts for 62 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_longest_pause_seconds{node="1"}', values: '0+60x62 0x2'}
+    alert_rule_test:
+      - {eval_time: 59m, alertname: HoldfastSalePaused, exp_alerts: []}
+      - eval_time: 61m
+        alertname: HoldfastSalePaused
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "A sale has been paused for an hour."
+              manual: "docs/operating/alerts.md#holdfastsalepaused"
+      - {eval_time: 64m, alertname: HoldfastSalePaused, exp_alerts: []}
   # The level is raised after 63 minutes.
   - interval: 1m
     input_series:

@@ -166,6 +166,13 @@ groups:
           summary: "The draw of {{ $labels.sku }} waits for its number, and nobody is served."
           manual: docs/operating/alerts.md#holdfastdrawwaits
 
+      - alert: HoldfastSalePaused
+        expr: max by (job, cluster) (holdfast_longest_pause_seconds) >= 3600
+        labels: { severity: page }
+        annotations:
+          summary: "A sale has been paused for an hour."
+          manual: docs/operating/alerts.md#holdfastsalepaused
+
       - alert: HoldfastMemberLags
         # `exported_node` is the member that lags; `node` is the leader, which reports it.
         expr: max by (job, cluster, exported_node) (holdfast_raft_member_lag_seconds) > 30

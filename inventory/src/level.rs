@@ -89,6 +89,10 @@ impl Level {
     /// audit entry of a drop of history [names the SKUs](crate::OperatorCommand::DropHistoryWith) whose orders the operator agreed to lose.
     ///
     /// The state has [monitors](crate::Monitor). A log file of a backup names the state that it continues, and the audit log has restores.
+    ///
+    /// A sale can be [paused or called off](crate::Halt), and [put off](crate::OperatorCommand::Postpone). Buyers can be
+    /// [barred](crate::OperatorCommand::Bar) from a line, and a removed buyer cannot join the same draw again. Staff can
+    /// [enter](crate::Entered) orders that pass rules of a sale.
     pub const L13_JOURNALS: Self = Self(13);
 
     /// The newest level that this build knows.

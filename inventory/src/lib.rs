@@ -24,6 +24,7 @@
 //! | `gaps` | lost history that an operator has accepted |
 //! | `access` | the access policy; operators' commands and their entries in the audit log |
 //! | `sale` | sales (SKUs with other SKUs under them): implied order lines, presales, limits |
+//! | `halt` | pauses and call-offs |
 //! | `seat` | seating plans, train journeys and the seats of orders |
 //! | `line` | the waiting line of a SKU: its settings, places and public board; the draw |
 //! | `upkeep` | maintenance: changes of parameters and their bounds; erasing buyers, and how history shows their orders |
@@ -48,6 +49,7 @@ mod event;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod gaps;
+mod halt;
 mod ids;
 mod level;
 mod line;
@@ -80,6 +82,7 @@ pub use command::*;
 pub use desk::{Answer, BuyerRequest, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, Records, SessionNow, SkuDemand};
 pub use event::*;
 pub use gaps::*;
+pub use halt::*;
 pub use ids::*;
 pub use level::*;
 pub use line::*;

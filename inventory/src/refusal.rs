@@ -194,6 +194,13 @@ pub enum Refusal {
     },
     /// A replacement asks to keep off sale the units that the old order has and the new order lacks, but there are no such units.
     NothingGivenUp,
+    /// The buyer was removed from the waiting line, and may not join it.
+    Removed {
+        /// The place that was removed.
+        place: PlaceRef,
+        /// False if the buyer may join again once the draw has closed.
+        for_good: bool,
+    },
 }
 
 impl Refusal {
@@ -201,7 +208,7 @@ impl Refusal {
     /// which the old order is checked before the new order's lines.
     pub fn precedence(&self) -> u8 {
         match self {
-            Refusal::KeyReused | Refusal::OtherPlace { .. } => 0,
+            Refusal::KeyReused | Refusal::OtherPlace { .. } | Refusal::Removed { .. } => 0,
             Refusal::TooLate => 1,
             Refusal::Capacity { .. } => 2,
             Refusal::UnknownSku { .. }

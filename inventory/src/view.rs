@@ -28,8 +28,10 @@ pub struct SkuView {
     pub opens_at: Option<Stamp>,
     /// First stamp at which the SKU no longer sells.
     pub closes_at: Option<Stamp>,
-    /// Whether an operator has stopped the sale of this SKU.
+    /// Whether an operator has stopped, paused or called off the sale of this SKU.
     pub stopped: bool,
+    /// Whether it is paused or called off.
+    pub is_halted: bool,
     /// Most units that one buyer may have, held and confirmed.
     pub per_buyer_limit: Option<u32>,
     /// How long an order is held. Zero: orders are confirmed at once.
@@ -80,9 +82,10 @@ impl SkuView {
     }
 
     /// Whether the SKU sells at `stamp`. If it is both not yet open and closed or stopped, the result is `NotOpen`, as in
-    /// `Refusal::precedence`.
+    /// `Refusal::precedence`. A SKU that is paused or called off is closed in any case.
     pub fn sale_state(&self, stamp: Stamp) -> SaleState {
         match (self.opens_at, self.closes_at) {
+            _ if self.is_halted => SaleState::Closed,
             (Some(opens_at), _) if stamp < opens_at => SaleState::NotOpen { opens_at },
             (_, Some(closes_at)) if stamp >= closes_at => SaleState::Closed,
             _ if self.stopped => SaleState::Closed,
@@ -108,6 +111,7 @@ mod tests {
             opens_at: Some(Stamp(100)),
             closes_at: Some(Stamp(200)),
             stopped: false,
+            is_halted: false,
             per_buyer_limit: None,
             hold_ttl: Millis(0),
             late_confirm: LateConfirm::Refuse,

@@ -12,3 +12,5 @@ pub const ALARM_FREE_SHARE: f64 = 0.5;
 pub const WARN_CAPACITY_PERCENT: u64 = 80;
 /// A member that does not say how it is within this time counts as silent. Enough to connect over a long distance.
 pub const HEALTH_TIMEOUT: Duration = Duration::from_secs(1);
+/// A pause that has lasted this long may be forgotten.
+pub const ALARM_PAUSE: Duration = Duration::from_hours(1);

@@ -175,7 +175,7 @@ impl From<Change> for FeedChange {
 }
 
 impl From<ChangeEvent> for Event {
-    fn from(ChangeEvent { index, position, at, change, retired: _ }: ChangeEvent) -> Self {
+    fn from(ChangeEvent { index, position, at, change, retired: _, imported: _ }: ChangeEvent) -> Self {
         Self { index, position, at, change: change.into() }
     }
 }

@@ -196,6 +196,7 @@ impl From<Sku> for SkuInfo {
             sale: None,
             unlimited: false,
             stopped: false,
+            halt: None,
             presales: Vec::new(),
             seating: None,
             picture: None,

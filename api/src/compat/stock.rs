@@ -143,6 +143,7 @@ impl From<Availability> for AvailabilityInfo {
             unlimited: false,
             closes_at: None,
             stopped: false,
+            halt: None,
             presales: Vec::new(),
             seating: None,
             picture: None,

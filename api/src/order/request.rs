@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{Metadata, is_false, metadata, present};
-use crate::{NewLine, whole};
+use crate::{Entered, NewLine, whole};
 
 /// Declares [`NewOrder`] and [`NewKeyedOrder`] with the options that both have.
 macro_rules! order_requests {
@@ -53,6 +53,10 @@ macro_rules! order_requests {
             /// With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token.
             #[serde(default, skip_serializing_if = "is_false")]
             pub house: bool,
+            /// With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats
+            /// alike. Only for merchants and operators.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            pub entered: Option<Entered>,
         }
 
         /// One order of a batch, with its own key.
@@ -81,7 +85,7 @@ macro_rules! order_requests {
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
             pub hold_ttl_ms: Option<u64>,
             $($(#[$($attribute)*])* pub $option: $type,)*
-            /// A batch refuses this field and the next four. Without them it would take such an order for a plain one.
+            /// A batch refuses this field and the next five. Without them it would take such an order for a plain one.
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
             #[schema(ignore, value_type = Option<String>)]
             pub(crate) replaces: Option<Cow<'a, str>>,
@@ -97,6 +101,9 @@ macro_rules! order_requests {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[schema(ignore)]
             pub(crate) restock: Option<bool>,
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(ignore)]
+            pub(crate) entered: Option<Entered>,
         }
 
         impl<'a> NewOrder<'a> {
@@ -113,15 +120,16 @@ macro_rules! order_requests {
                     any_age: false,
                     restock: None,
                     house: false,
+                    entered: None,
                 }
             }
 
-            /// The same order for a batch. A batch refuses one with `replaces`, `if_units`, `any_age`, `restock` or `house`.
+            /// The same order for a batch. A batch refuses one with `replaces`, `if_units`, `any_age`, `restock`, `house` or `entered`.
             pub fn keyed(self, key: impl Into<Cow<'a, str>>) -> NewKeyedOrder<'a> {
-                let Self { buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, any_age, restock, house } = self;
+                let Self { buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, any_age, restock, house, entered } = self;
                 let idempotency_key = key.into();
                 NewKeyedOrder {
-                    idempotency_key, buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, house, any_age, restock,
+                    idempotency_key, buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, house, any_age, restock, entered,
                 }
             }
         }

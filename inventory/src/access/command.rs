@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::words::{of_member, of_params, of_terms, settings, utc};
+use super::words::{of_halt, of_member, of_params, of_terms, settings, utc};
 use super::{AuditAction, SetPolicy, Who};
 use crate::{
-    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, Label, Level, LineCommand, LogIndex, MemberCommand, Monitor,
-    MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Version,
+    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Gap, HaltChange, Label, Level, LineCommand, LogIndex, MemberCommand,
+    Monitor, MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Ticket, Version,
 };
 
 /// A command that an operator issues, as carried by [`Command::By`]. The serialized layout is frozen: append variants, but never add a
@@ -146,6 +146,31 @@ pub enum OperatorCommand {
     SetMonitors(Vec<Monitor>),
     /// Remove all monitors with this name.
     RemoveMonitors(Box<str>),
+    /// Pause, resume or call off a SKU and everything under it.
+    Halt {
+        /// The SKU or sale.
+        sku: SkuId,
+        /// What to do.
+        change: HaltChange,
+    },
+    /// Move a SKU's opening to a later time, and its closing time, its presales and the hours of the SKUs under it by as much.
+    Postpone {
+        /// The SKU or sale.
+        sku: SkuId,
+        /// The new opening.
+        opens_at: Stamp,
+        /// If set, the command is refused unless the SKU's settings still have this version.
+        if_version: Option<Version>,
+    },
+    /// Remove buyers from a waiting line so that they cannot join it again, or take that back.
+    Bar {
+        /// The SKU that has the line.
+        sku: SkuId,
+        /// Any ticket of each buyer, at most [`MAX_BARRED_AT_ONCE`](crate::MAX_BARRED_AT_ONCE). Names would outlast an erasure in the log.
+        tickets: Vec<Ticket>,
+        /// Whether to take the removal back.
+        undo: bool,
+    },
 }
 
 impl OperatorCommand {
@@ -174,7 +199,12 @@ impl OperatorCommand {
             | Self::RemovePlan { .. }
             | Self::AddLabelledPlan { .. } => Level::L11_CHANGES,
             Self::DropHistory { .. } => Level::L12_CHAINS,
-            Self::DropHistoryWith { .. } | Self::SetMonitors(_) | Self::RemoveMonitors(_) => Level::L13_JOURNALS,
+            Self::DropHistoryWith { .. }
+            | Self::SetMonitors(_)
+            | Self::RemoveMonitors(_)
+            | Self::Halt { .. }
+            | Self::Postpone { .. }
+            | Self::Bar { .. } => Level::L13_JOURNALS,
         }
     }
 
@@ -231,6 +261,11 @@ impl OperatorCommand {
             },
             Self::SetMonitors(monitors) => AuditAction::new("monitor report", monitors.first().map_or("", |first| &first.name), ""),
             Self::RemoveMonitors(name) => AuditAction::new("monitor remove", name, ""),
+            Self::Halt { sku, change } => AuditAction::new(of_halt(*change), &name(*sku), ""),
+            Self::Postpone { sku, opens_at, .. } => AuditAction::new("sku postpone", &name(*sku), &format!("opens_at={}", utc(*opens_at))),
+            Self::Bar { sku, tickets, undo } => {
+                AuditAction::new(if *undo { "line restore" } else { "line remove" }, &name(*sku), &format!("buyers={}", tickets.len()))
+            }
             Self::AddPlan(rows) => added(rows, &[]),
             Self::AddLabelledPlan { rows, labels } => added(rows, labels),
             Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {

@@ -1,8 +1,8 @@
 //! Formats the arguments of commands for the audit log. All replicas must write the same text, so changing a word requires a new level.
 
 use crate::{
-    LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange, SettingsPatch, SkuId,
-    SkuOption, SkuOptions, Stamp,
+    HaltChange, LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange, SettingsPatch,
+    SkuId, SkuOption, SkuOptions, Stamp,
 };
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
@@ -19,6 +19,14 @@ pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
         RecordChange::Vote(false) => ("member demote", String::new()),
         RecordChange::Weight(weight) => ("member weight", weight.to_string()),
         RecordChange::Addresses(addresses) => ("member move", addresses.peer.to_string()),
+    }
+}
+
+pub(super) fn of_halt(change: HaltChange) -> &'static str {
+    match change {
+        HaltChange::Pause => "sku pause",
+        HaltChange::Resume => "sku resume",
+        HaltChange::CallOff => "sku call-off",
     }
 }
 

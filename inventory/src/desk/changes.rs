@@ -1,4 +1,5 @@
-//! The Desk's handling of *changes*: replacements of orders, orders for blocked (house) seats, and cancels that keep units off sale.
+//! The Desk's handling of *changes*: replacements of orders, orders for blocked (house) seats, orders that staff enter, and cancels that
+//! keep units off sale.
 //!
 //! The Desk's cached views contain neither the old order nor the blocked seats, so the Desk never refuses these requests early. Like a
 //! confirm of an expired hold, a change reserves no units until `apply` reports that they are in other nodes' slices. The request then

@@ -19,6 +19,8 @@ pub struct Board {
     pub served: u32,
     /// Places that were removed.
     pub removed: u32,
+    /// Units of orders that staff have entered past the line.
+    pub passed: u64,
     /// The next position in the serving order: the first one whose turn has not come.
     pub front: Rank,
     /// The hash of the draw's secret, which is published in advance: see [`draw_commitment`](crate::draw_commitment). `None` in a

@@ -66,6 +66,23 @@ pub enum PlaceStatus {
     Gone = 4,
     /// The place was skipped, because its order would have exceeded a limit of the buyer.
     OverLimit = 5,
+    /// The place ended without an order, and its buyer cannot join this line again.
+    Barred = 6,
+}
+
+/// What [barring](crate::OperatorCommand::Bar) a buyer from a waiting line does, or taking that back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Barring {
+    /// The buyer is barred.
+    Barred,
+    /// The place waits again.
+    Restored,
+    /// The place does not wait again, but its buyer may join.
+    Lifted,
+    /// The buyer is already as requested.
+    Unchanged,
+    /// The place has got its order, and stays as it is.
+    Served,
 }
 
 impl PlaceStatus {

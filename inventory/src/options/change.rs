@@ -54,11 +54,11 @@ impl OrderOption {
 }
 
 impl OrderOptions {
-    /// Whether these options replace an order, take house seats or keep returned units off sale.
+    /// Whether these options replace an order, take house seats, keep returned units off sale, or let staff enter an order.
     #[inline]
     pub fn is_change(&self) -> bool {
-        self.iter()
-            .any(|option| matches!(option, OrderOption::Replaces(_) | OrderOption::Former(_) | OrderOption::House | OrderOption::WriteOff))
+        use OrderOption::{Entered, Former, House, Replaces, WriteOff};
+        self.iter().any(|option| matches!(option, Replaces(_) | Former(_) | House | WriteOff | Entered(_)))
     }
 
     /// See [`OrderOption::Replaces`].

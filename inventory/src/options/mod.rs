@@ -8,6 +8,7 @@
 //! that it needs no higher level. Decoding converts that form, so all other code sees only lists.
 
 mod change;
+mod entered;
 mod order;
 mod plain;
 mod sku;
@@ -15,6 +16,7 @@ mod sku;
 use serde::{Deserialize, Serialize};
 
 pub use change::*;
+pub use entered::*;
 pub use order::*;
 pub use sku::*;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Optional, Options};
+use super::{Entered, Optional, Options};
 use crate::{
     Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request, SeatPreference,
     Seated, Seats, SkuId, Stamp, Status, Who, is_presale_name,
@@ -79,6 +79,9 @@ pub enum OrderOption {
     /// The name under which the audit log records a sale at the box office, a sale of house seats or a write-off. The request's
     /// fingerprint excludes this option.
     Audited(Who),
+    /// Staff enter this confirmed order, which may also bring its [`Payment`](Self::Payment). The request's fingerprint excludes this
+    /// option, because a node adds it to a merchant's order only from [`Level::L13_JOURNALS`] on.
+    Entered(Arc<Entered>),
 }
 
 /// The options of a request or an event.
@@ -132,6 +135,7 @@ impl OrderOption {
             Self::NewestOrder(_) => Traits { rank: 17, level: Level::L12_CHAINS, is_kept: false, is_personal: false },
             Self::CartBegan(_) => Traits { rank: 18, level: Level::L12_CHAINS, is_kept: false, is_personal: false },
             Self::Audited(_) => Traits { rank: 19, level: Level::L12_CHAINS, is_kept: false, is_personal: false },
+            Self::Entered(_) => Traits { rank: 20, level: Level::L13_JOURNALS, is_kept: true, is_personal: false },
         }
     }
 }
@@ -156,6 +160,7 @@ impl Optional for OrderOption {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
             Self::SeatPreferences(preferences) => !preferences.is_empty(),
+            Self::Entered(entered) => entered.is_in_bounds(),
             Self::HoldTtl(_)
             | Self::By(_)
             | Self::Forgotten { .. }
@@ -197,7 +202,7 @@ impl OrderOption {
             Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) | Self::Replaces(_) | Self::Former(_) | Self::CartBegan(_) => {
                 matches!(request, Request::Order(_))
             }
-            Self::House => matches!(request, Request::Order(order) if order.confirm),
+            Self::House | Self::Entered(_) => matches!(request, Request::Order(order) if order.confirm),
             Self::WriteOff | Self::Audited(_) => {
                 matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
             }
@@ -316,6 +321,7 @@ impl OrderOptions {
 
     /// Whether `request` may have these options.
     pub(crate) fn fit(&self, request: &Request<'_>) -> bool {
-        self.is_well_formed() && self.iter().all(|option| option.fits(request))
+        let is_entered_payment = |option: &OrderOption| matches!(option, OrderOption::Payment(_)) && self.entered().is_some();
+        self.is_well_formed() && self.iter().all(|option| option.fits(request) || is_entered_payment(option))
     }
 }

@@ -66,4 +66,16 @@ pub enum SaleRefusal {
     /// applies only once somebody has joined the line.
     #[error("no presale can run beside a line")]
     PresaleWithLine,
+    /// A sale that is called off would be paused or resumed.
+    #[error("it is called off")]
+    CalledOff,
+    /// The state already keeps [`MAX_PAUSES`](crate::MAX_PAUSES) pauses of the SKU for holds that are still live.
+    #[error("it was paused too often")]
+    TooManyPauses,
+    /// A sale would be put off to a time that has passed, or that is before its opening.
+    #[error("the new opening is not later")]
+    NotLater {
+        /// The later of the present opening and the cluster time.
+        than: Stamp,
+    },
 }

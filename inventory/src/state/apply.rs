@@ -82,6 +82,8 @@ impl Inventory {
     fn tick(&mut self, cx: &mut EntryContext) -> CommandOutcome {
         self.note_time(cx);
         self.forget_buyers(cx);
+        self.forget_pauses(cx);
+        self.forget_imports();
         CommandOutcome::Done
     }
 

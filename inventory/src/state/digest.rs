@@ -93,6 +93,8 @@ impl Inventory {
         }
         self.maps.hash_into(&mut hash);
         self.hash_if_set(&mut hash);
+        self.pauses.hash_into(&mut hash);
+        self.imports.hash_into(&mut hash);
         hash.wide()
     }
 

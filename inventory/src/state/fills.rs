@@ -39,6 +39,8 @@ pub struct Fills {
     pub erased: Fill,
     /// Member records, including those of removed members.
     pub member_records: Fill,
+    /// Ids of imported orders.
+    pub imports: Fill,
 }
 
 impl Fill {
@@ -64,6 +66,7 @@ impl Inventory {
             parts_by_tokens: Fill { used: parts, limit: MAX_PARTS_BY_TOKENS as u64 },
             erased: Fill { used: self.erased.len() as u64, limit: more.max_erased_orders },
             member_records: Fill { used: self.member_records.iter().count() as u64, limit: MAX_EVER.into() },
+            imports: self.fill_of_imports(),
         }
     }
 

@@ -41,7 +41,11 @@ impl Hashes {
                 OrderOption::Reference(text) => hash.u64(2).bytes(text.as_bytes()),
                 OrderOption::Metadata(text) => hash.u64(3).bytes(text.as_bytes()),
                 // These options are left out: a retry is the same order regardless of its sender and its token.
-                OrderOption::By(_) | OrderOption::Presale(_) | OrderOption::CartBegan(_) | OrderOption::Audited(_) => &mut hash,
+                OrderOption::By(_)
+                | OrderOption::Presale(_)
+                | OrderOption::CartBegan(_)
+                | OrderOption::Audited(_)
+                | OrderOption::Entered(_) => &mut hash,
                 OrderOption::Former(_) if !planted::is(Planted::HashReadAt) => &mut hash,
                 later => hash.u64(0).bytes(&codec::encode(later)),
             };
@@ -52,6 +56,11 @@ impl Hashes {
     /// Fingerprint of the id of a payment.
     pub fn payment(&self, id: &str) -> Fingerprint {
         Fingerprint(Keyed::new(&self.0, Domain::Payment).bytes(id.as_bytes()).narrow())
+    }
+
+    /// Hash of an imported order's id in the shop `source`.
+    pub fn import(&self, source: &str, id: &str) -> KeyHash {
+        KeyHash(Keyed::new(&self.0, Domain::Import).bytes(source.as_bytes()).bytes(id.as_bytes()).wide())
     }
 
     /// Fingerprint of the name of a presale.

@@ -50,6 +50,7 @@ pub(super) enum Domain {
     Block = 19,
     Presale = 20,
     SetStock = 21,
+    Import = 22,
 }
 
 /// A hasher that is keyed with the cluster's secret.

@@ -1,6 +1,6 @@
 //! Bounds of the state. Shard, page and chunk sizes shape the bytes of snapshots: changing one changes the format.
 
-use crate::Millis;
+use crate::{Millis, Stamp};
 
 // The outcomes of `apply` depend on the following limits, and all replicas must decide alike. Change one only with a new level.
 
@@ -17,6 +17,10 @@ pub(super) const KEEP_GRANULE: Millis = Millis(60_000);
 pub(super) const MAX_TEXT_CHARS: usize = 200;
 /// Maximum number of remembered adjustments, 100 bytes each. Below [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) the limit is `max_skus`.
 pub(super) const MAX_ADJUSTMENTS: u32 = 1_000_000;
+/// Maximum number of imported orders whose ids the state keeps, 60 bytes each.
+pub(super) const MAX_IMPORTED: u64 = 10_000_000;
+/// The latest time to which a sale can be put off: the end of the year 9999, which is the last that the API can write.
+pub(super) const LAST_STAMP: Stamp = Stamp(253_402_300_799_999);
 /// Maximum number of partial returns whose idempotency key is remembered, 75 bytes each.
 pub(super) const MAX_PARTS: usize = 1_000_000;
 /// Partial returns with a buyer's token are refused while this many are remembered. The rest of the table is reserved for shops.

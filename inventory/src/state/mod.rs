@@ -21,6 +21,8 @@
 //! | `sales` | SKUs above others: paths, the rules of changes, presales, availability |
 //! | `lines` | the lines of SKUs: places, draw, serving |
 //! | `maps` | plans, and the maps of seats: search, parties, steps |
+//! | `pauses` | how pauses move the deadlines of holds |
+//! | `imports` | the ids of imported orders |
 //! | `sweep` | expiry of holds, keys and other records |
 //! | `tables`, `prefetch` | the records, and the collections that hold them; fetching their memory early |
 //! | `snapshot` | writing and reading snapshots |
@@ -37,9 +39,11 @@ mod entry;
 mod fills;
 mod hashes;
 mod hashing;
+mod imports;
 mod limits;
 mod lines;
 mod maps;
+mod pauses;
 mod prefetch;
 mod read;
 mod requests;
@@ -58,7 +62,7 @@ pub use hashes::{Hashes, reference_hash};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
-pub use sales::Paused;
+pub use sales::StoppedGoods;
 pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;
@@ -70,9 +74,11 @@ use crate::{
     AcceptedGaps, BuyerHash, Epoch, Fingerprint, HistoryBegin, KeyHash, Level, LogIndex, MemberRecords, Monitor, MoreParams, NodeId,
     Params, Policy, Secret, Stamp,
 };
+use imports::Imports;
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
 use lines::LineTable;
 use maps::Maps;
+use pauses::Pauses;
 use sales::Sales;
 use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
@@ -153,6 +159,9 @@ pub struct Inventory {
     history_begin: Option<HistoryBegin>,
     /// Sorted by kind and name. Empty below [`Level::L13_JOURNALS`].
     monitors: Arc<[Monitor]>,
+    /// The pauses that may still affect a hold. Empty below [`Level::L13_JOURNALS`], like the next field.
+    pauses: Pauses,
+    imports: Imports,
 }
 
 impl Default for Inventory {
@@ -209,6 +218,8 @@ impl Inventory {
             more_params: MoreParams::default(),
             history_begin: None,
             monitors: Arc::default(),
+            pauses: Pauses::default(),
+            imports: Imports::new(secret),
         }
     }
 }

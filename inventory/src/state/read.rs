@@ -248,10 +248,9 @@ impl Inventory {
         let record = self.orders.get(at)?;
         let Some(status) = record.status() else {
             let held = self.held.get(at)?;
-            let now = if held.until <= self.clock {
-                StatusAt { status: Status::Expired, since: held.until }
-            } else {
-                StatusAt { status: held.status(), since: record.since }
+            let now = match self.status_of_hold(held) {
+                Status::Held { until, .. } if until <= self.clock => StatusAt { status: Status::Expired, since: until },
+                status => StatusAt { status, since: record.since },
             };
             let seats = self.maps.holds.get(at).map_or(&[][..], |seats| seats);
             return Some(OrderNow { status: now, content: Some(&held.order), seats, notes: held.notes.as_ref() });

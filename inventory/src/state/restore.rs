@@ -49,6 +49,7 @@ impl Inventory {
                 sku.stopped = sku.stopped.map(|stopped| stopped.before(by));
             }
         }
+        self.set_pauses_back(by);
         self.set_lines_back(by);
     }
 

@@ -17,6 +17,7 @@ mod level;
 mod lines;
 mod members;
 mod membership_reconciler;
+mod mishaps;
 mod operators;
 mod pains;
 mod parts;

@@ -116,6 +116,7 @@ fn request() -> impl Strategy<Value = Request<'static>> {
         former(),
         Just(OrderOption::House),
         Just(OrderOption::WriteOff),
+        crate::mishaps::any_entered(),
     ];
     let options = prop::option::weighted(0.3, prop::collection::vec(option, 1..3));
     (plain_request(), options).prop_map(|(request, options)| match options {
@@ -233,6 +234,15 @@ fn upkeep() -> impl Strategy<Value = OperatorCommand> {
                 due: Stamp(due),
             }])
         }),
+        (number(), prop::sample::select(vec![HaltChange::Pause, HaltChange::Resume, HaltChange::CallOff]))
+            .prop_map(|(sku, change)| OperatorCommand::Halt { sku: SkuId(sku as u32), change }),
+        (number(), number(), maybe()).prop_map(|(sku, at, version)| OperatorCommand::Postpone {
+            sku: SkuId(sku as u32),
+            opens_at: Stamp(at),
+            if_version: version.map(Version)
+        }),
+        (number(), prop::collection::vec(number().prop_map(|ticket| Ticket(ticket as u32)), 0..4), any::<bool>())
+            .prop_map(|(sku, tickets, undo)| OperatorCommand::Bar { sku: SkuId(sku as u32), tickets, undo }),
         ".{0,1}".prop_map(|name| OperatorCommand::RemoveMonitors(name.into())),
         number().prop_map(|index| OperatorCommand::NoteBackup { index: LogIndex(index) }),
         (number(), number(), maybe(), any::<bool>(), ".{0,3}", number()).prop_map(|(sku, stock, if_stock, close_if_short, reason, key)| {

@@ -16,7 +16,7 @@ use axum::response::Response;
 use holdfast_api::{
     Availability, AvailabilityInfo, Consistency, JourneyQuery, PresaleAvailability, ProblemKind, ProblemType, SaleState, Time,
 };
-use holdfast_inventory::{Inventory, Journey, Paused, Presale, Sku, SkuId, Stamp};
+use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp, StoppedGoods};
 
 use crate::app::App;
 use crate::app::builds::{Built, Question};
@@ -28,7 +28,7 @@ use crate::port::{Port, Unavailable};
 use crate::reply::{NO_STORE, Reply, problem, seat_problems};
 use crate::request::params::{PathParam, QueryOf};
 use crate::request::seats::Ends;
-use crate::skus::{command, is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, seating};
+use crate::skus::{command, halt, is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, seating};
 use crate::spec::response_headers::STAMP;
 use crate::spec::{Listener, Permission, json, query};
 
@@ -191,8 +191,9 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&offer, inventory));
     (shown.closes_at, shown.stopped) = (offer.closes_at.map(|stamp| Time(stamp.0)), offer.stopped);
+    shown.halt = halt::to_api(inventory, sku.id);
     if sku.is_sale() {
-        show_stops(&mut shown, inventory.paused(sku));
+        show_stops(&mut shown, inventory.stopped_goods(sku));
     }
     shown.picture = inventory.picture(sku.id).map(|id| id.to_string());
     if let Some((journey, seats)) = seats {
@@ -203,10 +204,10 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
 }
 
 /// Stopped goods count as empty, but their units can come back. A sale whose goods are all stopped reads like one that is stopped itself.
-fn show_stops(sale: &mut AvailabilityInfo, paused: Paused) {
-    sale.is_final &= !paused.has_units;
-    sale.stopped |= paused.is_whole;
-    if paused.is_whole && sale.state == SaleState::Open {
+fn show_stops(sale: &mut AvailabilityInfo, goods: StoppedGoods) {
+    sale.is_final &= !goods.has_units;
+    sale.stopped |= goods.is_whole;
+    if goods.is_whole && sale.state == SaleState::Open {
         sale.state = SaleState::Closed;
     }
 }

@@ -94,6 +94,11 @@ capacities! {
         way_out: "run `holdfast settings set max_erased_orders=NUMBER`",
         fill: |read| read.state.erased,
     };
+    IMPORTS = Capacity {
+        name: "imports", counts: "ids of imported orders", refuses: "imports of orders", stops_sales: false,
+        way_out: "retire the SKUs of imported orders whose sale is over. Their ids are freed within a day",
+        fill: |read| read.state.imports,
+    };
     KEYS = Capacity {
         name: "keys", counts: "valid access keys", refuses: "new keys and rotations with a grace time", stops_sales: false,
         way_out: "run `holdfast key revoke NAME` for keys that nobody needs",

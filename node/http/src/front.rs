@@ -152,8 +152,9 @@ impl<P: Port> Front<P> {
             && request.uri().query().is_none()
             && !asked::has_tags(&request)
         {
+            let listener = self.listener;
             return match gate.enter(&CREATE_ORDER, request.headers()) {
-                Ok(caller) => Box::pin(async move { Ok(caller.guarded(create::serve(&caller, request)).await) }),
+                Ok(caller) => Box::pin(async move { Ok(caller.guarded(create::serve(&caller, listener, request)).await) }),
                 Err(reply) => Box::pin(async move { Ok(gate.respond(Err(reply))) }),
             };
         }

@@ -156,6 +156,10 @@ pub const UNCACHED_BEFORE_OPENING: Millis = Millis(5_000);
 pub const TICKETS_PER_LOCK: usize = 65_536;
 /// Most draws that alarms name. One more alarm counts the others.
 pub const MAX_DRAW_ALARMS: usize = 10;
+/// Most paused SKUs that alarms name. One more alarm counts the others.
+pub const MAX_PAUSE_ALARMS: usize = 10;
+/// Largest body of a removal from a line or of a look-up of imports, in bytes. It holds the longest names, unless they are escaped.
+pub const MAX_NAMES_BODY_BYTES: usize = 1 << 20;
 /// Most reports whose sums a node keeps, so that the next request reads only newer history.
 pub const MAX_REPORTS: usize = 16;
 /// One request works on a report for this long.

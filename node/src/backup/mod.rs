@@ -17,6 +17,7 @@ mod draft;
 mod follow;
 mod keys;
 mod lines;
+mod lists;
 mod losses;
 pub(crate) mod restore;
 mod seats;

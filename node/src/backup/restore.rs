@@ -20,6 +20,7 @@ use tempfile::TempDir;
 
 use super::keys::Keys;
 use super::lines::Lines;
+use super::lists::Lists;
 use super::seats::Seats;
 use super::source::{Source, Wanted, open};
 use super::summary::Summary;
@@ -40,7 +41,8 @@ pub(crate) struct RestoreArgs {
     /// `holdfast init`, a member that was replaced gives way to its successor.
     #[arg(long, value_name = "FILE", default_value = "cluster.toml")]
     config: PathBuf,
-    /// Where to write a directory `node-ID` for each member. None of them may exist.
+    /// Where to write a directory `node-ID` for each member. None of them may exist. With --until or --before it also gets the lists of
+    /// what is left out.
     #[arg(long, value_name = "DIR", required_unless_present = "check")]
     out: Option<PathBuf>,
     /// Set cluster time back to this machine's clock, if wrong clocks have put it ahead. Holds keep the time that they had left. A cluster
@@ -87,6 +89,9 @@ struct Report {
     time_note: Option<String>,
     /// The sales and SKUs that `--closed` has closed.
     closed: Vec<String>,
+    /// The files with what the folder has after the point.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lists: Option<Lists>,
     access: Keys,
     lines: Lines,
     seats: Seats,
@@ -110,7 +115,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     };
     let mut config = Config::load(&args.config).map_err(of_node)?;
     refuse_members(&config, out)?;
-    let Source { backup, base, summary, room_bytes } = args.source()?;
+    let Source { backup, base, summary, room_bytes, left_out } = args.source()?;
     let supersedes = args.supersede.map(|old| predecessor(old, &backup, &config)).transpose()?;
     let member_notes = successors::put_in(&args.config, &mut config.members, backup.state.member_records());
     refuse_members(&config, out)?;
@@ -139,6 +144,9 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         output::fields(&summary.fields())?;
         output::line("")?;
     }
+    // First, because that frees the later state.
+    let lists = create_dir_durably(out, 0o777).and_then(|()| Lists::write(left_out, out));
+    let lists = lists.map_err(|error| Failure::Failed(format!("cannot write into {}: {error}", out.display())))?;
     let Restored { cluster, index } = write(&config, out, |founders| backup.restore(open(&base, "restoring")?, &new(founders)))
         .map_err(|error| Failure::Failed(format!("cannot restore {} into {}: {error}", args.file.display(), out.display())))?;
     let directories = config.members.iter().map(|member| directory(out, member.id).display().to_string()).collect();
@@ -153,6 +161,7 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
         time_reset,
         time_note,
         closed,
+        lists,
         access,
         lines,
         seats,
@@ -212,7 +221,6 @@ fn refuse_small_disk(room_bytes: u64, config: &Config, out: &Path) -> Result<(),
 
 /// Order: fill and sync all directories inside a temporary one, close them, move them out, sync `out`.
 fn write(config: &Config, out: &Path, fill: impl FnOnce(Vec<Founder>) -> Result<Restored, BackupError>) -> Result<Restored, BackupError> {
-    create_dir_durably(out, 0o777)?;
     let draft = TempDir::with_prefix_in(UNFINISHED, out)?;
     let mut founders = Vec::new();
     for member in &config.members {
@@ -240,6 +248,7 @@ impl Report {
                 format!("{}: open each with `holdfast sku open`", skus.iter().map(|sku| output::word(sku)).collect::<Vec<_>>().join(", ")),
             )
         }));
+        new.extend(self.lists.iter().flat_map(Lists::fields));
         output::fields(&[new, self.access.fields(), self.lines.fields(), self.seats.fields()].concat())?;
         output::line(&format!("\n{WARNING}"))?;
         output::line("Units that were sold after the backup are for sale again.")?;

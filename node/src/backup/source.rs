@@ -10,7 +10,7 @@ use holdfast_inventory::{LogIndex, Stamp};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::values::read_time;
-use holdfast_raft::backup::{Backup, BackupError, Folder, Recovered, Shortfall, Until};
+use holdfast_raft::backup::{Backup, BackupError, Folder, LeftOut, Recovered, Shortfall, Until};
 
 use super::cost::{self, Later, TimeSpan};
 use super::losses;
@@ -46,6 +46,8 @@ pub(super) struct Source {
     pub(super) summary: Summary,
     /// What one data directory is expected to take.
     pub(super) room_bytes: u64,
+    /// What a folder has after the point that is restored.
+    pub(super) left_out: LeftOut,
 }
 
 impl Source {
@@ -61,7 +63,13 @@ impl Source {
         }
         let backup = open(path, "checking the backup").and_then(Backup::read).map_err(|error| refused(path, error))?;
         let summary = Summary::of_read(path, &backup)?;
-        Ok(Self { backup, base: path.to_owned(), summary, room_bytes: path.metadata()?.len() * RESTORE_ROOM_FACTOR })
+        Ok(Self {
+            backup,
+            base: path.to_owned(),
+            summary,
+            room_bytes: path.metadata()?.len() * RESTORE_ROOM_FACTOR,
+            left_out: LeftOut::default(),
+        })
     }
 
     fn of_folder(path: &Path, until: Option<Until>, may_lack_orders: bool, lists_spans: bool) -> Result<Self, Failure> {
@@ -99,9 +107,9 @@ impl Source {
         let included_act = last_act
             .filter(|(at, _)| until == Some(Until::Time(at.stamp)))
             .map(|act| format!("{}. To leave it out, restore with --before {}", cost::act(&act), act.0.index));
-        let (log_files, left_out) = (backup.logs().len(), Later::of(&left_out));
-        let folder = FolderSummary { log_files, log_bytes, unused, lacks, losses, included_act, left_out, spans };
-        Ok(Self { summary: Summary::of_read(&base, &backup)?.and_folder(folder), backup, base, room_bytes })
+        let (log_files, later) = (backup.logs().len(), Later::of(&left_out));
+        let folder = FolderSummary { log_files, log_bytes, unused, lacks, losses, included_act, left_out: later, spans };
+        Ok(Self { summary: Summary::of_read(&base, &backup)?.and_folder(folder), backup, base, room_bytes, left_out })
     }
 }
 

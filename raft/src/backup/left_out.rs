@@ -4,10 +4,16 @@ use std::collections::BTreeSet;
 
 use holdfast_inventory::{Applied, AuditEntry, EntryAt, EventKind, Inventory, OrderRef, Status};
 
+use super::LaterOrders;
+
 /// What a folder has after the point that is restored.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub struct LeftOut {
     paid: BTreeSet<OrderRef>,
+    /// The orders that are lost, and the changes of those that are kept.
+    pub orders: LaterOrders,
+    /// The state after the last entry that was counted. It has the names of the SKUs of those orders, and knows which were erased.
+    pub state: Option<Inventory>,
     /// The erasures of buyers.
     pub erasures: u64,
     /// The first entry of the audit log.
@@ -33,6 +39,7 @@ impl LeftOut {
         if self.first_act.is_none() {
             self.first_act = act_of(applied);
         }
+        self.orders.take(applied);
         for event in &applied.events {
             let (order, status) = match &event.kind {
                 EventKind::Accepted { order, status } => (order.at, *status),

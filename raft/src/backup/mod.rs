@@ -16,7 +16,7 @@
 //! | `write`, `read` | making a backup, of a running or a stopped node; checking one |
 //! | `log_file`, `source` | making and checking a log file; the entries that a node keeps for one |
 //! | `folder`, `recover` | the files of a continuous backup; the state that they give |
-//! | `periods`, `left_out` | the times that a folder can restore; what an earlier time gives up |
+//! | `periods`, `left_out`, `later_orders` | the times that a folder can restore; what an earlier time gives up |
 //! | `restore`, `leap` | writing the data directories of the new cluster; its first log index |
 
 mod file;
@@ -25,6 +25,7 @@ mod folder;
 mod folder_tests;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
+mod later_orders;
 mod leap;
 mod left_out;
 mod log_file;
@@ -40,6 +41,7 @@ mod write;
 
 pub use file::BackupError;
 pub use folder::{Folder, Span};
+pub use later_orders::{LaterChange, LaterOrders, LostOrder};
 pub use left_out::LeftOut;
 pub use log_file::{LogChunks, LogHead};
 pub use manifest::{LogEnd, Manifest};

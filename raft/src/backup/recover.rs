@@ -164,7 +164,7 @@ impl Recovery {
         let unreached = end.filter(|end| *end > last);
         found.left_out.is_partial |= unreached.is_some();
         match wanted {
-            Some(wanted) => found.backup.state = wanted,
+            Some(wanted) => found.left_out.state = Some(std::mem::replace(&mut found.backup.state, wanted)),
             None if until == Some(Until::Index(last)) => {}
             None => found.shortfall = unreached.map(Shortfall::Gap).or(until.map(Shortfall::EndsBefore)),
         }

@@ -48,6 +48,8 @@ export interface Availability {
   closes_at?: Time | null;
   /** Of a train: the stop where the journey begins that the numbers are about. */
   from?: string | null;
+  /** Set while it or a sale above it is paused or called off. */
+  halt?: Halt | null;
   /** How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds. */
   hold_ttl_ms?: number | null;
   /** Whether it is a sale. Absent for goods. */
@@ -66,7 +68,7 @@ export interface Availability {
   seating?: Seating | null;
   /** Of a sale: every SKU under it, in order of creation. */
   skus?: SkuAvailability[];
-  /** Whether an operator has closed the SKU or a sale above it. */
+  /** Whether an operator has closed, paused or called off the SKU or a sale above it. */
   stopped?: boolean;
   /** The SKU's title, if it has one. */
   title?: string | null;
@@ -98,6 +100,9 @@ export interface CancelOrder {
   /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`. */
   restock?: boolean | null;
 }
+
+/** How staff have entered an order. Later releases may add values. */
+export type Channel = "box_office" | "import" | "unknown";
 
 /** Goods that the places in the line of a sale can choose. */
 export interface ChoiceBoard {
@@ -165,6 +170,11 @@ export interface CreateOrder {
   any_age?: boolean;
   /** Confirm the order immediately instead of holding the units. */
   confirm?: boolean;
+  /**
+   * With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats alike.
+   * Only for merchants and operators.
+   */
+  entered?: Entered | null;
   /**
    * How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
    * immediately. In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the
@@ -286,6 +296,26 @@ export interface DrawLine {
   beacon: string;
 }
 
+/**
+ * The field `entered` of a confirmed order, for merchants and operators. Such an order never passes stock, capacity, a taken seat, a
+ * pause or a call-off. It counts towards its buyer's limit, and the audit log has it.
+ */
+export interface Entered {
+  /**
+   * With `imported`: the stock does not include this order, so add its units to its SKUs and to the sales above them. Seats are not
+   * added: `house` takes those that are blocked. Not with `replaces`.
+   */
+  add_units?: boolean;
+  /** Marks it as imported. If an order with this source and id was ever entered, the answer is that order. */
+  imported?: ImportId | null;
+  /** The rules of the sale that the order may pass. */
+  pass?: Rule[];
+  /** The id of its payment: 1–255 visible ASCII characters. */
+  payment?: string | null;
+  /** When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`. */
+  placed_at?: Time | Date | null;
+}
+
 /** Body of `POST /v1/erasures`. The name is in the body, because proxies log paths. */
 export interface EraseBuyer {
   /** The shop's identifier of the buyer: 1–255 visible ASCII characters. */
@@ -321,6 +351,8 @@ export interface EventBackInStock {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -345,6 +377,8 @@ export interface EventLineDrawn {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -363,6 +397,8 @@ export interface EventOrderAmended {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -384,6 +420,8 @@ export interface EventOrderCancelled {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -402,6 +440,8 @@ export interface EventOrderConfirmed {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -420,6 +460,8 @@ export interface EventOrderExpired {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -438,6 +480,8 @@ export interface EventOrderHeld {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -458,6 +502,8 @@ export interface EventOrderReduced {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -476,6 +522,8 @@ export interface EventOrderReleased {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -500,6 +548,8 @@ export interface EventPlaceServed {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -518,6 +568,8 @@ export interface EventSoldOut {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -547,6 +599,8 @@ export interface EventStockAdjusted {
   at: Time;
   /** The seats that were blocked. */
   blocked?: string[];
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /** The operator's own reference. */
   reference?: string | null;
   /**
@@ -567,6 +621,8 @@ export interface EventUnknown {
   position: number;
   /** Cluster time of the event. */
   at: Time;
+  /** Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked. */
+  imported?: boolean;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -619,6 +675,23 @@ export interface GapEvent {
   /** That order's status after the event. */
   status?: OrderStatus | null;
 }
+
+/** A pause or a call-off. While one lasts, `state` is `closed` and `stopped` is true. */
+export interface Halt {
+  /** Whether the sale is paused or called off. */
+  kind: HaltKind;
+  /** The SKU that was paused or called off: this one, or a sale above it. */
+  sku: string;
+  /** When the pause or the call-off began. */
+  since: Time;
+  /** The log index at which it began. A cancel belongs to a call-off if its index is higher. */
+  index: number;
+  /** Whether the paused SKU is also closed, so that it sells again only when it is opened. */
+  stays_closed?: boolean;
+}
+
+/** Whether a sale is paused or called off. Later releases may add values. */
+export type HaltKind = "paused" | "called_off" | "unknown";
 
 /** Where history begins. An operator has dropped the orders, events and audit entries before it. */
 export interface HistoryBegin {
@@ -685,6 +758,14 @@ export interface Holdings {
   place?: LinePlace | null;
   /** The presale that the token entitles to. The availability says whether the SKU has one of this name. */
   presale?: string | null;
+}
+
+/** Where an imported order comes from. The cluster keeps only a keyed hash of it, until the order's SKUs are retired. */
+export interface ImportId {
+  /** The name of the other shop: 1–200 characters. */
+  source: string;
+  /** The order's id there: 1–200 characters. */
+  id: string;
 }
 
 /** Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again. */
@@ -805,6 +886,10 @@ export interface LineBoard {
   beacon_format?: string | null;
   /** In the line of a sale: all its goods, in order of creation. */
   choices?: ChoiceBoard[];
+  /** Set while the sale is paused or called off. */
+  halt?: Halt | null;
+  /** Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order. */
+  passed?: number | null;
   /** Places that a shop or an operator has removed; absent if there is none. The roll says which. */
   removed?: number | null;
   /** The shortest time for which an offer of this line was held, in milliseconds; absent before the first. */
@@ -946,14 +1031,18 @@ export interface Order {
    * accepted.
    */
   index: number;
+  /** How staff have entered the order. Absent for an order of a shop or a buyer, and in answers to steps. */
+  channel?: Channel | null;
   /** Whether the buyer was erased. The order then has no reference, metadata or payment. */
   erased?: boolean;
-  /** Cluster time at which the hold expires. Present only while the order is held. */
+  /** Cluster time at which the hold expires. Present only while the order is held. During a pause it is now plus the time left. */
   expires_at?: Time | null;
   /** What the shop noted on the order. Answers to steps and events do not repeat it. */
   metadata?: Record<string, unknown> | null;
   /** The id of the payment that confirmed the order. */
   payment?: string | null;
+  /** When an entered order was first placed, if staff have said so. */
+  placed_at?: Time | null;
   /** The shop's own number of the order. */
   reference?: string | null;
   /** The id of the order that has replaced this one, which is released or cancelled since. */
@@ -1352,6 +1441,9 @@ export interface RollPage {
   record?: TicketRecord[];
 }
 
+/** A rule of a sale that an entered order may pass. */
+export type Rule = "hours" | "limit" | "presale" | "line";
+
 /** Whether a SKU is on sale. */
 export type SaleState = "open" | "not_open" | "closed";
 
@@ -1463,6 +1555,8 @@ export interface Sku {
   index: number;
   /** The sale closes at this time. Orders at that time or later are refused. */
   closes_at?: Time | null;
+  /** Set while it or a sale above it is paused or called off. */
+  halt?: Halt | null;
   /** Whether it is a sale. Absent for goods. */
   kind?: SkuKind;
   /** The longest hold that an order may ask for, in milliseconds. Absent if it is `hold_ttl_ms`. */
@@ -1479,7 +1573,7 @@ export interface Sku {
   sale?: string | null;
   /** Its seats, if it has a plan itself. */
   seating?: Seating | null;
-  /** Whether an operator has closed this SKU itself. */
+  /** Whether an operator has closed, paused or called off this SKU itself. */
   stopped?: boolean;
   /** Display name. */
   title?: string | null;
@@ -1508,6 +1602,8 @@ export interface SkuAvailability {
   state: SaleState;
   /** When the sale ends or ended. */
   closes_at?: Time | null;
+  /** Set while it or a sale above it is paused or called off. */
+  halt?: Halt | null;
   /** How long an order is held, in milliseconds. Absent for a sale. */
   hold_ttl_ms?: number | null;
   /** Whether it is a sale. Absent for goods. */
@@ -1520,7 +1616,7 @@ export interface SkuAvailability {
   picture?: string | null;
   /** Its seats, if it or a sale above it has a plan. */
   seating?: Seating | null;
-  /** Whether an operator has closed the SKU or a sale above it. */
+  /** Whether an operator has closed, paused or called off the SKU or a sale above it. */
   stopped?: boolean;
   /** The SKU's title, if it has one. */
   title?: string | null;

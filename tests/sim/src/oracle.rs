@@ -165,6 +165,7 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::UnknownPlace
         | Refusal::TicketsUsed { .. }
         | Refusal::PlaceOver { .. }
+        | Refusal::Removed { .. }
         | Refusal::PlaceServed { .. }
         | Refusal::NotGoods { .. }
         | Refusal::NotAChoice { .. }

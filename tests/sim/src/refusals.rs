@@ -42,6 +42,7 @@ impl Seen {
             | Refusal::OtherPlace { .. }
             | Refusal::UnknownPlace
             | Refusal::PlaceOver { .. }
+            | Refusal::Removed { .. }
             | Refusal::PlaceServed { .. } => Self::PlaceRefused,
         }
     }

@@ -180,6 +180,7 @@ impl Court<'_> {
             | Refusal::UnknownPlace
             | Refusal::TicketsUsed { .. }
             | Refusal::PlaceOver { .. }
+            | Refusal::Removed { .. }
             | Refusal::PlaceServed { .. } => {
                 hold!(HonestRefusal, judged && matches!(attempt.wish, Wish::Line(_)), "attempt {at} hears {refusal:?} at {index}");
                 Ok(())

@@ -64,6 +64,7 @@ impl Inventory {
             version: Version(1),
             mode: if stock < few || is_of_sale || map.is_some() { Mode::Pooled } else { Mode::Sliced },
             stopped: None,
+            halt: None,
             stock,
             pool: stock,
             held: 0,

@@ -14,11 +14,13 @@ pub(super) mod create_sku;
 pub(super) mod drop_history;
 pub(super) mod erase;
 pub(super) mod grant;
+pub(super) mod halt;
 pub(super) mod member;
 pub(super) mod monitors;
 pub(super) mod note_backup;
 pub(super) mod open_session;
 pub(super) mod patch_sku;
+pub(super) mod postpone;
 pub(super) mod raise_level;
 pub(super) mod remove_plan;
 pub(super) mod remove_sku;
@@ -89,6 +91,9 @@ impl Inventory {
             OperatorCommand::AddLabelledPlan { rows, labels } => CommandOutcome::Upkeep(self.add_plan(rows, labels.clone())),
             OperatorCommand::Block(block) => CommandOutcome::Sku(self.block(cx, block)),
             OperatorCommand::SetStock(set) => CommandOutcome::Sku(self.set_stock(cx, set)),
+            OperatorCommand::Halt { sku, change } => CommandOutcome::Sku(self.halt(cx, *sku, *change)),
+            OperatorCommand::Postpone { sku, opens_at, if_version } => CommandOutcome::Sku(self.postpone(cx, *sku, *opens_at, *if_version)),
+            OperatorCommand::Bar { sku, tickets, undo } => CommandOutcome::Sku(self.bar(cx, *sku, tickets, *undo)),
             OperatorCommand::RemovePlan { plan, forget_names } => CommandOutcome::Upkeep(self.remove_plan(*plan, *forget_names)),
             OperatorCommand::DropHistory { index, at } | OperatorCommand::DropHistoryWith { index, at, .. } => {
                 CommandOutcome::Upkeep(self.drop_history(cx, *index, *at))
@@ -100,7 +105,7 @@ impl Inventory {
     /// already says whether they changed something.
     fn is_so(&self, command: &OperatorCommand) -> bool {
         match command {
-            OperatorCommand::SetSale { sku, open } => self.skus.get(*sku).is_some_and(|sku| sku.stopped.is_none() == *open),
+            OperatorCommand::SetSale { sku, open } => self.skus.get(*sku).is_some_and(|sku| sku.is_set_to(*open)),
             OperatorCommand::SetStock(set) => self.has_stock(set),
             OperatorCommand::RaiseLevel { to } => *to <= self.level,
             OperatorCommand::SetPolicy(set) => self.has_policy(set),
@@ -127,6 +132,9 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Line(_)
         | OperatorCommand::Block(_)
         | OperatorCommand::SetStock(_)
+        | OperatorCommand::Halt { .. }
+        | OperatorCommand::Postpone { .. }
+        | OperatorCommand::Bar { .. }
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(of_sku)),
         OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => CommandOutcome::Done,

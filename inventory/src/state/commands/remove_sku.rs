@@ -41,6 +41,7 @@ impl Inventory {
             last_change(sku);
             sku.waiting = None;
         });
+        self.set_halt(cx, id, None);
         self.lines.remove(id);
         self.maps.remove(id);
         for session in slices {

@@ -35,7 +35,7 @@ impl Inventory {
     fn validate_change(&self, clock: Stamp, request: &ChangePlace) -> Result<Option<Claim>, Refusal> {
         let claim = self.unserved(clock, request.place, request.apply_before)?;
         let next = match request.change {
-            PlaceChange::Remove if claim.status == PlaceStatus::OverLimit => claim,
+            PlaceChange::Remove if matches!(claim.status, PlaceStatus::OverLimit | PlaceStatus::Barred) => claim,
             PlaceChange::Remove => Claim { status: PlaceStatus::Gone, ..claim },
             PlaceChange::Lower(_) if !claim.status.is_waiting() => return Err(Refusal::PlaceOver { place: request.place }),
             PlaceChange::Lower(quantity) => {

@@ -115,7 +115,7 @@ impl WaitingLine {
 impl Inventory {
     pub(super) fn reach(&self, goods: SkuId) -> Reach {
         self.upwards(goods).fold(Reach { free: u64::MAX, opens_at: Stamp(0), closes_at: None }, |reach, sku| {
-            let closes_at = sku.stopped.map(|_| Stamp(0)).or(sku.settings.closes_at);
+            let closes_at = sku.is_stopped().then_some(Stamp(0)).or(sku.settings.closes_at);
             Reach {
                 free: reach.free.min(self.most_at_once(sku)),
                 opens_at: reach.opens_at.max(sku.settings.opens_at.unwrap_or_default()),
@@ -141,10 +141,11 @@ impl Inventory {
     }
 
     /// The most units of `goods` that could become free if all holds were returned. Zero once the SKU or a sale above it is past its
-    /// closing time.
+    /// closing time or called off.
     pub(super) fn prospect(&self, goods: SkuId) -> u64 {
         let units = self.upwards(goods).map(|sku| match sku.settings.closes_at {
             Some(closes_at) if closes_at <= self.clock => 0,
+            _ if sku.is_called_off() => 0,
             _ if planted::is(Planted::FinalDespiteHolds) => sku.pool,
             _ if sku.held == 0 => self.most_at_once(sku),
             _ => sku.pool + sku.held,

@@ -4,9 +4,9 @@
 //! the buyer's live place if there is one, just as a retry returns its order. A buyer who left and rejoins before their turn gets the same
 //! ticket, so leaving and rejoining gives no second chance in a draw.
 //!
-//! The refusals of a join, in order of precedence: unknown SKU, no line, wrong choices, another live place, too late, quantity, past the
-//! closing time, the buyer's limit, line full, the buyer's share of tickets. Buyers can join while a sale is stopped or not yet open. In a
-//! sale, the limits of all choices and of the sales above them apply, and it is enough that one choice is not past its closing time.
+//! The refusals of a join, in order of precedence: unknown SKU, no line, wrong choices, another live place, removed, too late, quantity,
+//! past the closing time or called off, the buyer's limit, line full, the buyer's share of tickets. Buyers can join while a sale is stopped,
+//! paused or not yet open. In a sale, the limits of all choices and of the sales above them apply, and it is enough that one choice is not over.
 
 use super::choices::Picks;
 use super::line::WaitingLine;
@@ -72,6 +72,7 @@ impl Inventory {
         if let Some((place, claim)) = latest.filter(|(place, claim)| self.is_live(*place, claim.status)) {
             return if is_same(claim) { Ok((place.ticket, JoinDecision::Keep)) } else { Err(Refusal::OtherPlace { place }) };
         }
+        latest.map_or(Ok(()), |(place, claim)| self.validate_not_removed(line, place, claim.status))?;
         let claim = self.validate_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
         let has_share = self.level >= Level::L6_SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
@@ -108,7 +109,8 @@ impl Inventory {
         let most = line.head.terms.max_quantity;
         let quantity = u8::try_from(join.quantity).ok().filter(|_| (1..=most).contains(&join.quantity));
         let quantity = quantity.ok_or(Refusal::TooManyUnits { sku: join.sku, most })?;
-        let closed = |goods: &SkuId| self.upwards(*goods).filter(|sku| sku.settings.closes_at.is_some_and(|at| clock >= at)).last();
+        let is_over = |sku: &&Sku| sku.is_called_off() || sku.settings.closes_at.is_some_and(|at| clock >= at);
+        let closed = |goods: &SkuId| self.upwards(*goods).filter(is_over).last();
         if let Some(sku) = goods.first().and_then(closed).filter(|_| goods.iter().all(|goods| closed(goods).is_some())) {
             return Err(Refusal::Closed { sku: sku.id });
         }

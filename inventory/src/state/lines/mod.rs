@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `operate`, `guards` | operator commands; the constraints between a line and its SKU's settings |
 //! | `join`, `change` | joining; leaving, removing a place and lowering its quantity |
+//! | `bar` | removing many buyers for good, and taking that back |
 //! | `erase` | erasing buyers' names from places |
 //! | `serve` | serving the lines at the end of each command |
 //! | `read`, `written` | read access; lines in snapshots |
@@ -24,6 +25,7 @@
 //! | `exchanges` | winners who have exchanged their order, for example for another size |
 
 mod aside;
+mod bar;
 mod by_ticket;
 mod change;
 mod choices;

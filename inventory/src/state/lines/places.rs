@@ -34,8 +34,8 @@ impl Claim {
     }
 
     fn of_byte(byte: u8) -> Option<Self> {
-        use PlaceStatus::{Aside, Gone, Left, OverLimit, Served, Waiting};
-        let status = *[Waiting, Aside, Served, Left, Gone, OverLimit].get(usize::from(byte >> 5))?;
+        use PlaceStatus::{Aside, Barred, Gone, Left, OverLimit, Served, Waiting};
+        let status = *[Waiting, Aside, Served, Left, Gone, OverLimit, Barred].get(usize::from(byte >> 5))?;
         Some(Self { quantity: (byte & 15) + 1, confirm: byte & 16 != 0, status, picks: Picks::NONE })
     }
 }
@@ -234,7 +234,10 @@ impl Places {
 
     /// Appends the places of a page from a snapshot. `picks` yields the chosen goods of each place. Returns false if a place is malformed.
     pub(super) fn push_page(&mut self, page: &Page, mut picks: impl Iterator<Item = Picks>, level: Level) -> bool {
-        let mut places = page.written_places().map(|place| place.filter(|(buyer, _)| buyer.len() <= longest_buyer(level)));
+        let is_allowed = |(buyer, claim): &(&str, Claim)| {
+            buyer.len() <= longest_buyer(level) && (claim.status != PlaceStatus::Barred || level >= Level::L13_JOURNALS)
+        };
+        let mut places = page.written_places().map(|place| place.filter(is_allowed));
         places.all(|place| place.zip(picks.next()).map(|((buyer, claim), picks)| self.push(buyer, Claim { picks, ..claim })).is_some())
     }
 

@@ -35,6 +35,7 @@ impl Inventory {
             aside,
             served,
             removed,
+            passed: line.record.passed,
             front,
             commitment,
             roll,

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use super::by_ticket::{ByTicket, BytePage};
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
+use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::state::tables::records::Phase;
-use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, Ticket};
+use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, SkuId, Ticket};
 
 /// A chunk of orders with their tickets, sorted by order and never empty. Clones of the state share it.
 pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
@@ -24,6 +25,8 @@ pub(super) struct Record {
     pub(super) shortest_offer: Option<Millis>,
     /// Number of places that were removed from the line. Derived from `marks`, which says what happened to each ticket.
     pub(super) removed: u32,
+    /// Units of orders that staff have entered past the line.
+    pub(super) passed: u64,
     /// Sum of the hashes of all entries in `marks` and `offers`, for the digest.
     sum: u128,
     secret: Secret,
@@ -31,13 +34,16 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, sum: 0, secret }
+        Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, passed: 0, sum: 0, secret }
     }
 
     /// Adds the record to the hash. An empty record leaves the hash unchanged.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if self.sum != 0 || self.shortest_offer.is_some() {
             hash.u128(self.sum).u64(self.shortest_offer.map_or(0, |time| time.0));
+        }
+        if self.passed > 0 {
+            hash.u64(self.passed);
         }
     }
 
@@ -93,8 +99,8 @@ impl Record {
         if before != byte {
             self.sum = self.sum.wrapping_sub(self.hash_mark(ticket, before)).wrapping_add(self.hash_mark(ticket, byte));
             self.marks.set(ticket, byte);
-            // A removal is final, so this count never decreases.
-            self.removed += u32::from(mark.fate == Some(Fate::Removed));
+            let is_removed = |mark: Mark| u32::from(mark.fate == Some(Fate::Removed));
+            self.removed = self.removed + is_removed(mark) - is_removed(Mark::of_byte(before));
         }
     }
 
@@ -133,6 +139,11 @@ impl Inventory {
             let by = Some(by.into());
             self.change_mark(place, |mark| if mark.fate == Some(Fate::Returned) { Mark { by, ..mark } } else { mark.changed(by) });
         }
+    }
+
+    /// Counts units that staff have entered past the SKU's waiting line.
+    pub(in crate::state) fn note_passed(&mut self, cx: &mut EntryContext, sku: SkuId, units: u32) {
+        self.change_line(cx, sku, |line| line.record.passed = line.record.passed.saturating_add(units.into()));
     }
 
     /// Changes a place's `Mark`, the public record of what happened to its ticket. Has no effect below `Level::L6_SAFEGUARDS`. The entry

@@ -74,7 +74,7 @@ impl Inventory {
         let mut status = match claim.status {
             PlaceStatus::Served if planted::is(Planted::ServeEachChoice) && goods != sku => PlaceStatus::Served,
             PlaceStatus::Left if !planted::is(Planted::ServeLeftPlace) => PlaceStatus::Gone,
-            PlaceStatus::Served | PlaceStatus::Gone | PlaceStatus::OverLimit => return,
+            PlaceStatus::Served | PlaceStatus::Gone | PlaceStatus::OverLimit | PlaceStatus::Barred => return,
             _ if is_refused => PlaceStatus::Gone,
             _ if choice.is_none() => PlaceStatus::Aside,
             _ if self.is_over_limit(buyer, units) => PlaceStatus::OverLimit,

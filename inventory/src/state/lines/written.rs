@@ -38,6 +38,8 @@ pub(in crate::state) enum LinePart {
     /// and the second is the quantity.
     AsideFor(SkuId, u8, u8, Chunk),
     Exchanges(SkuId, ExchangesPart),
+    /// The units that staff have entered past the line.
+    Passed(SkuId, u64),
 }
 
 impl LineTable {
@@ -59,6 +61,7 @@ impl LineTable {
             let offers = line.record.offers().iter().map(move |offers| LinePart::Offers(sku, Arc::clone(offers)));
             let record = marks.chain(offers).chain(line.record.shortest_offer.map(|time| LinePart::ShortestOffer(sku, time)));
             let record = record.chain(line.exchanges.parts().into_iter().map(move |part| LinePart::Exchanges(sku, part)));
+            let record = record.chain((line.record.passed > 0).then_some(LinePart::Passed(sku, line.record.passed)));
             [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(choices).chain(places).chain(aside).chain(record)
         })
     }
@@ -119,6 +122,9 @@ impl Inventory {
             }
             LinePart::Exchanges(sku, part) => {
                 level >= Level::L12_CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
+            }
+            LinePart::Passed(sku, units) => {
+                level >= Level::L13_JOURNALS && self.lines.change(sku, |line| std::mem::replace(&mut line.record.passed, units)) == Some(0)
             }
             LinePart::ShortestOffer(sku, time) => self.lines.change(sku, |line| line.record.shortest_offer.replace(time)) == Some(None),
         }

@@ -1,9 +1,10 @@
 //! House seats: blocked seats that an order takes directly, so that they are never on public sale.
 
+use super::SeatParty;
 use super::map::Use;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{EventKind, Line, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
+use crate::{EventKind, IMPORTED_UNITS, Line, OrderOptions, Refusal, SeatList, SeatRefusal, Seated};
 
 /// The reason recorded in the adjustment that unblocks house seats. All replicas must write the same text, so changing it requires a new
 /// level.
@@ -12,16 +13,14 @@ const REASON: &str = "house seats sold";
 impl Inventory {
     /// Validates an order for house seats, and returns the blocked seats that it names, grouped by map. Every other named seat must be in
     /// `own`, the seats of the order that it replaces.
-    pub(in crate::state) fn validate_house(
-        &self,
-        lines: &[Line],
-        preferences: &[SeatPreference],
-        own: &[Seated],
-    ) -> Result<Vec<Seated>, Refusal> {
+    pub(in crate::state) fn validate_house(&self, lines: &[Line], options: &OrderOptions, own: &[Seated]) -> Result<Vec<Seated>, Refusal> {
         if let Some(unknown) = lines.iter().find(|line| self.skus.get(line.sku).is_none()) {
             return Err(Refusal::UnknownSku { sku: unknown.sku });
         }
-        let parties = self.parties(lines, preferences)?;
+        let parties = self.parties(lines, options.seat_preferences())?;
+        if options.entered().is_some() {
+            return Ok(parties.into_iter().filter_map(|party| self.blocked_of(party)).collect());
+        }
         if let Some(line) = lines.first().filter(|_| parties.is_empty()) {
             return Err(Refusal::Seats { sku: line.sku, why: SeatRefusal::NoPlan });
         }
@@ -44,8 +43,15 @@ impl Inventory {
     }
 
     /// Unblocks validated house seats. The caller must give them to the order in the same request, so that no other buyer can take them.
-    pub(in crate::state) fn unblock_house(&mut self, cx: &mut EntryContext, house: &[Seated]) {
-        self.set_blocked(cx, house, false, REASON, None);
+    pub(in crate::state) fn unblock_house(&mut self, cx: &mut EntryContext, house: &[Seated], is_import: bool) {
+        self.set_blocked(cx, house, false, if is_import { IMPORTED_UNITS } else { REASON }, None);
+    }
+
+    /// The blocked seats among those that a party names. An order that staff enter takes these as house seats, and the others as usual.
+    fn blocked_of(&self, SeatParty { map: sku, journey, chosen, .. }: SeatParty) -> Option<Seated> {
+        let map = self.maps.get(sku).filter(|map| !map.is_train)?;
+        let seats: SeatList = chosen.into_iter().filter(|seat| map.other_than(Use::Blocked, &[*seat], journey).is_none()).collect();
+        (!seats.is_empty()).then_some(Seated { sku, map: sku, journey, seats })
     }
 
     /// Blocks or unblocks validated seats in halls (maps that are not trains). Records the events of one adjustment for each item of

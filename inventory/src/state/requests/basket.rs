@@ -32,7 +32,7 @@ pub(in crate::state) struct Basket<'a> {
 pub(in crate::state) enum Hours<'a> {
     /// Each SKU must be on sale at this stamp, either to everybody or in the named presale.
     At(Stamp, Option<&'a str>),
-    /// For a late confirm. The closing time is ignored. So is an operator's stop, unless the SKU has a shortfall. Before the opening time,
+    /// For a late confirm. The closing time is ignored. So is an operator's stop, unless it is a shortfall or a call-off. Before the opening time,
     /// the order must be admitted by its presale; the value is the hash of that presale's name.
     Late(Option<Fingerprint>),
     /// Opening hours and stops are ignored.
@@ -82,7 +82,7 @@ impl Inventory {
                 return self.validate_changed_line(basket, credit, (clock, name), sku, line.units);
             }
             Hours::At(clock, name) => validate_hours(sku, clock, name)?,
-            Hours::Late(_) if sku.is_short => return Err(Refusal::Closed { sku: sku.id }),
+            Hours::Late(_) if sku.is_short || sku.is_called_off() => return Err(Refusal::Closed { sku: sku.id }),
             Hours::Late(presale) => self.validate_late_presale(sku, presale, buyer, line.units).map(|()| None)?,
             Hours::Any => None,
         };
@@ -109,12 +109,15 @@ impl Inventory {
         Ok(())
     }
 
-    /// Whether both refusals are of the same kind and on the same path, and `one` reports fewer units or a later opening.
+    /// Whether both refusals are on the same path, and `one` reports fewer units, a later opening, or a halt in place of an opening.
     pub(in crate::state) fn is_stricter(&self, one: &Refusal, other: &Refusal) -> bool {
         let share_a_path = |one: SkuId, other: SkuId| self.path(one).contains(&other) || self.path(other).contains(&one);
         match (*one, *other) {
             (Refusal::NotOpen { sku: one, opens_at: later }, Refusal::NotOpen { sku, opens_at }) => {
                 later > opens_at && share_a_path(one, sku)
+            }
+            (Refusal::Closed { sku: one }, Refusal::NotOpen { sku, .. }) => {
+                self.skus.get(one).is_some_and(|one| one.halt.is_some()) && share_a_path(one, sku)
             }
             (Refusal::SoldOut { sku: one, .. }, Refusal::InsufficientStock { sku, .. }) => share_a_path(one, sku),
             (Refusal::InsufficientStock { sku: one, available: fewer }, Refusal::InsufficientStock { sku, available }) => {

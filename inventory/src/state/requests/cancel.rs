@@ -7,7 +7,7 @@
 //! The cancel of a replaced order is refused. The response "cancelled already" would let the shop refund a buyer who still has the goods
 //! through the replacement.
 
-use super::transition::{Ended, Found, shared, transitioned, wrong_state};
+use super::transition::{Ended, Found, shared, transitioned};
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
@@ -29,7 +29,7 @@ impl Inventory {
             Phase::Cancelled if planted::is(Planted::WriteOffTwice) && options.writes_off() => self.write_off_again(cx, step, options),
             Phase::Cancelled if planted::is(Planted::CancelTwice) => self.cancel_confirmed(cx, step, &found, options),
             Phase::Cancelled => transitioned(step.order, Status::Cancelled, false),
-            Phase::Held | Phase::Released | Phase::Expired => Outcome::Refused(wrong_state(&found)),
+            Phase::Held | Phase::Released | Phase::Expired => Outcome::Refused(self.wrong_state(&found)),
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! A confirm after the hold has expired is a *late confirm*. It is refused unless the SKU of every line allows it. It is then validated
 //! like a new order against the limits, its presale and the available units, but it ignores a stop, the closing time and `max_orders`. It
-//! takes the units again, unless a warehouse has reported them missing. It must get the same seats as before, or it is refused. That also
+//! takes the units again, unless they are called off or a warehouse has reported them missing. It must get the same seats as before, or it is refused. That also
 //! applies if its SKUs have moved to or from a seat map since.
 //!
 //! An order keeps the first payment id that a confirm names, and refuses any other. An order that was confirmed without a payment id also
@@ -19,7 +19,7 @@
 use std::borrow::Cow;
 
 use super::basket::{Basket, Hours};
-use super::transition::{Ended, Found, shared, transitioned, wrong_state};
+use super::transition::{Ended, Found, shared, transitioned};
 use crate::planted::{self, Planted};
 use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
@@ -28,7 +28,7 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
-use crate::{EventKind, Fingerprint, LateConfirm, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
+use crate::{EventKind, Fingerprint, LateConfirm, Level, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
@@ -57,7 +57,7 @@ impl Inventory {
         let found = self.find_for_step(cx, step, options.seats())?;
         let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id)).or_else(|| options.payment_hash());
         match found.record.phase {
-            Phase::Held => self.end_hold(cx, found.at, Phase::Confirmed),
+            Phase::Held => self.confirm_hold(cx, &found)?,
             Phase::Expired if self.payments.get(found.at).is_some() => return Err(EXPIRED),
             Phase::Expired => self.confirm_late(cx, proposer, step, &found, options.seats()).inspect_err(|refusal| {
                 if let Some(refunded) = payment.filter(|_| *refusal == EXPIRED) {
@@ -65,7 +65,7 @@ impl Inventory {
                 }
             })?,
             Phase::Cancelled if found.record.replaced => return Err(self.pay_replaced(cx, &found, payment, options)),
-            Phase::Released | Phase::Cancelled => return Err(wrong_state(&found)),
+            Phase::Released | Phase::Cancelled => return Err(self.wrong_state(&found)),
             Phase::Confirmed => {
                 match (payment, self.payments.get(found.at)) {
                     (Some(new), Some(kept)) if new != *kept && !planted::is(Planted::KeepBothPayments) => {
@@ -84,6 +84,23 @@ impl Inventory {
         Ok(true)
     }
 
+    /// Confirms a live hold. One with goods that are called off is released instead, so that the shop refunds its payment at once.
+    #[inline]
+    fn confirm_hold(&mut self, cx: &mut EntryContext, found: &Found) -> Result<(), Refusal> {
+        if let Some(held) = found.held.as_ref().filter(|_| self.level >= Level::L13_JOURNALS) {
+            if held.order.lines.iter().any(|line| self.is_called_off(line.sku)) {
+                self.end_hold(cx, found.at, Phase::Released);
+                return Err(Refusal::OrderState { status: Status::Released });
+            }
+            // History has only the deadline from before a pause, and would take this for a late confirm whose expiry is missing.
+            if held.until <= cx.clock {
+                self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
+            }
+        }
+        self.end_hold(cx, found.at, Phase::Confirmed);
+        Ok(())
+    }
+
     /// Handles the confirm of an order that was replaced. Records its payment if it is the order's first, and returns the refusal that the
     /// confirm gets in any case.
     ///
@@ -97,7 +114,7 @@ impl Inventory {
             Some((first, newest)) if newest.phase == Phase::Confirmed => self.amend(cx, found.at, first, Status::Cancelled, options),
             _ => {}
         }
-        wrong_state(found)
+        self.wrong_state(found)
     }
 
     /// Records the first payment of an order that was confirmed without one.

@@ -11,10 +11,11 @@
 //! Per-buyer limits and presale ceilings refuse an order only if it increases the count that they limit.
 
 use super::basket::{Basket, validate_hours, validate_limit, validate_units};
+use super::entered::passes_hours;
 use crate::planted::{self, Planted};
 use crate::state::sales::presales;
 use crate::state::{Inventory, Sku};
-use crate::{Level, Line, Refusal, Seated, SkuId, Stamp};
+use crate::{Level, Line, OrderOptions, Passes, Refusal, Seated, SkuId, Stamp};
 
 /// The units that an order supplies itself, from the replaced order and from house seats. `old` includes the implied lines.
 pub(in crate::state) struct Credit {
@@ -24,10 +25,13 @@ pub(in crate::state) struct Credit {
     house: Vec<Line>,
     /// The top-level SKUs for which the order is an exchange: it takes no additional units from them.
     exchanged: Vec<SkuId>,
+    /// The units that an imported order adds to the stock, with those for the sales above its SKUs.
+    pub(super) brought: Vec<Line>,
+    passes: Passes,
 }
 
 impl Inventory {
-    pub(super) fn credit(&self, new: &[Line], old: &[Line], house: &[Seated], is_same_buyer: bool) -> Credit {
+    pub(super) fn credit(&self, new: &[Line], old: &[Line], house: &[Seated], is_same_buyer: bool, options: &OrderOptions) -> Credit {
         let old = self.with_implied(old).into_owned();
         let house: Vec<Line> = house.iter().map(line_of).collect();
         let house_under = |top| house.iter().filter(|line| self.top(line.sku) == top).map(|line| line.units).sum::<u32>();
@@ -35,7 +39,7 @@ impl Inventory {
         let tops = all.iter().filter(|line| self.top(line.sku) == line.sku);
         let exchanged =
             tops.filter(|top| top.units <= units_of(&old, top.sku).saturating_add(house_under(top.sku))).map(|top| top.sku).collect();
-        Credit { old, is_same_buyer, house, exchanged }
+        Credit { old, is_same_buyer, house, exchanged, brought: self.brought_units(new, options), passes: options.passes() }
     }
 
     /// Validates one line, the order's own or an implied one, of an order that replaces another or takes house seats. `name` is the presale
@@ -49,28 +53,23 @@ impl Inventory {
         units: u32,
     ) -> Result<(), Refusal> {
         let is_exchange = credit.exchanged.contains(&self.top(sku.id));
-        let old = units_of(&credit.old, sku.id);
+        let (old, brought, passes) = (units_of(&credit.old, sku.id), units_of(&credit.brought, sku.id), credit.passes);
         let presale = match validate_hours(sku, clock, name) {
-            Err(Refusal::Closed { .. }) if is_exchange && sku.stopped.is_none() && (units <= old || self.may_enter(credit, sku, clock)) => {
-                None
-            }
+            Err(Refusal::Closed { .. }) if is_exchange && !sku.is_stopped() && (units <= old || self.may_enter(credit, sku, clock)) => None,
+            _ if passes_hours(passes, sku, clock, brought > 0) => None,
             presale => presale?,
         };
         let own = if credit.is_same_buyer { old } else { 0 };
-        if units > own {
+        if units > own && !passes.has(Passes::LIMIT) {
             // The state may have forgotten how many units the buyer has bought. So subtract no more of the old order's units than it still
             // counts.
             let more = units - own.min(buyer.map_or(0, |buyer| buyer.units(sku.id)));
             validate_limit(sku, buyer, more)?;
             presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, more))?;
         }
-        if !is_exchange {
-            self.validate_waiting(sku, clock)?;
-        } else if let Some(waiting) = sku.waiting.filter(|_| self.has_claim(sku.id) && !planted::is(Planted::SwapPastLine)) {
-            return Err(Refusal::InLine { sku: sku.id, waiting });
-        }
+        self.validate_change_by_line(sku, clock, is_exchange, passes)?;
         let added = units.saturating_sub(old);
-        let house = units_of(&credit.house, sku.id);
+        let house = units_of(&credit.house, sku.id).saturating_add(brought);
         validate_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
             // Report as available both the free units and those that the order supplies itself.
             (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::L12_CHAINS => {
@@ -79,6 +78,17 @@ impl Inventory {
             _ => refusal,
         })?;
         presale.filter(|_| added > 0).map_or(Ok(()), |presale| presales::validate_ceiling(sku, presale, added))
+    }
+
+    /// Refuses a change if the SKU's waiting line has first claim to the units.
+    fn validate_change_by_line(&self, sku: &Sku, clock: Stamp, is_exchange: bool, passes: Passes) -> Result<(), Refusal> {
+        let Some(waiting) = sku.waiting.filter(|_| !passes.has(Passes::LINE)) else { return Ok(()) };
+        if passes.has(Passes::HOURS | Passes::PRESALE) && self.is_awaited(sku)
+            || is_exchange && self.has_claim(sku.id) && !planted::is(Planted::SwapPastLine)
+        {
+            return Err(Refusal::InLine { sku: sku.id, waiting });
+        }
+        if is_exchange { Ok(()) } else { self.validate_waiting(sku, clock) }
     }
 
     /// Whether an exchange (an order that takes no additional units from the top sale) may add units of a SKU that is past its closing

@@ -1,11 +1,13 @@
 //! One file for each kind of request in a batch, and some shared code.
 //!
 //! `transition` has what all status changes of an order share. `forgotten` supports cancels at any age. `replace` handles orders that
-//! replace another or take house seats, and validates their lines with `exchange`. `write_off` keeps returned units off sale.
+//! replace another, take house seats or are `entered` by staff, and validates their lines with `exchange`. `write_off` keeps returned units
+//! off sale.
 
 pub(super) mod basket;
 pub(super) mod cancel;
 pub(super) mod confirm;
+pub(super) mod entered;
 pub(super) mod exchange;
 pub(super) mod extend;
 pub(super) mod forgotten;

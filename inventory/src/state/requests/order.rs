@@ -22,7 +22,7 @@ use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Line, Lines, Millis, Order, OrderOption, OrderOptions, OrderRef,
-    OrderRequest, Outcome, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
+    OrderRequest, Outcome, Passes, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
 };
 
 /// A validated order: everything needed to write its records.
@@ -127,7 +127,7 @@ impl Inventory {
         hashes: RequestHashes,
     ) -> Result<OrderDecision<'a>, Outcome> {
         let (clock, RequestHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
-        let buyer = self.validate_request(clock, request, are_options_valid, hashes)?;
+        let buyer = self.validate_request(clock, request, (are_options_valid, Passes::default()), hashes)?;
         let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
         let by_lines = self.validate_lines(basket, &request.lines);
         let (all, seats) = if self.maps.is_empty() && options.seat_preferences().is_empty() {
@@ -160,7 +160,7 @@ impl Inventory {
         &self,
         clock: Stamp,
         request: &OrderRequest<'_>,
-        are_options_valid: bool,
+        (are_options_valid, passes): (bool, Passes),
         hashes: RequestHashes,
     ) -> Result<Option<&Buyer>, Outcome> {
         if let Some(known) = self.keys.get(hashes.key) {
@@ -171,7 +171,7 @@ impl Inventory {
             return Err(Outcome::Refused(Refusal::TooLate));
         }
         let buyer = self.buyers.get(hashes.buyer);
-        self.validate_capacity(buyer).map_err(Outcome::Refused)?;
+        self.validate_capacity(buyer.filter(|_| !passes.has(Passes::LIMIT))).map_err(Outcome::Refused)?;
         self.validate_shape(&request.lines).map_err(Outcome::Refused)?;
         if are_options_valid { Ok(buyer) } else { Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU })) }
     }
@@ -276,7 +276,7 @@ impl Inventory {
             let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: decision.extended, notes };
             // The allocator usually places the next orders right after this one, so prefetch that memory.
             prefetch_ahead(&held.order.created, size_of::<Order>());
-            let status = held.status();
+            let status = Status::Held { until: held.until, extended: held.extended };
             self.hold_deadlines.push(held.until, at);
             self.held.push(at, Hold::new(held));
             if let Some(seats) = &decision.seats {

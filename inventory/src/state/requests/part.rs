@@ -17,7 +17,7 @@
 
 use std::sync::Arc;
 
-use super::transition::{Ended, Found, transitioned, wrong_state};
+use super::transition::{Ended, Found, transitioned};
 use super::write_off::WriteOff;
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
@@ -25,7 +25,7 @@ use crate::state::limits::{MAX_PARTS, MAX_PARTS_BY_TOKENS, MAX_PARTS_OF_BUYER};
 use crate::state::maps::Use;
 use crate::state::maps::steps::{Divided, divide};
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Hold, PartEntry, Phase};
+use crate::state::tables::records::{HeldOrder, Hold, PartEntry, Phase};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
@@ -133,7 +133,7 @@ impl Inventory {
         self.validate_shape(&part.lines)?;
         let found = self.find_for_return(cx, &part.step, options)?;
         if found.record.phase != phase {
-            return Err(if found.record.replaced { Refusal::Replaced } else { wrong_state(&found) });
+            return Err(if found.record.replaced { Refusal::Replaced } else { self.wrong_state(&found) });
         }
         if phase == Phase::Confirmed && self.is_too_old(cx, &found, options) {
             return Err(Refusal::UnknownOrder);
@@ -165,7 +165,7 @@ impl Inventory {
     fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, decision: ReturnDecision<'_>, had: &[Seated]) -> Status {
         let ReturnDecision { found, content, left, seats: Divided { kept, back }, .. } = decision;
         let (status, from) = match &found.held {
-            Some(held) => (held.status(), Taken::Held),
+            Some(held) => (self.status_of_hold(held), Taken::Held),
             None => (Status::Confirmed, Taken::Confirmed),
         };
         self.put_back(cx, found.at, &content.buyer, &part.lines, from);
@@ -176,15 +176,23 @@ impl Inventory {
         }
         let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() }, &kept);
         self.orders.update(found.at, |record| record.content = fingerprint);
-        let order = found.held.map(|held| Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }));
-        if let Some(order) = &order {
-            self.held.update(found.at, |held| Hold::make_mut(held).order = Arc::clone(order));
-        }
+        let order = found.held.map(|held| self.reduce_hold(found.at, &held, &left));
         cx.record(EventKind::Reduced { order: part.step.order, returned: part.lines.clone(), left, status, content: order });
         if !had.is_empty() {
             self.keep_seats(cx, found.at, kept.into(), back);
         }
         status
+    }
+
+    /// Gives a hold the lines that are left, and returns its order. The hold ends when it would have before.
+    fn reduce_hold(&mut self, at: Packed, held: &HeldOrder, left: &Lines) -> Arc<Order> {
+        let (order, until) = (Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }), self.own_deadline_with(held, left));
+        // A hold that has returned a paused SKU may be parked under it.
+        if until != held.until || self.deadline(held).paused_by.is_some() {
+            self.hold_deadlines.push(until, at);
+        }
+        self.held.update(at, |hold| *hold = Hold::new(HeldOrder { order: Arc::clone(&order), until, ..held.clone() }));
+        order
     }
 
     /// After a partial return, stores the seats that the order keeps, and records an event with the kept and the returned seats.

@@ -1,6 +1,6 @@
 //! `Release`: returns a held order. Its units go to the pool. An expired order stays expired.
 
-use super::transition::{transitioned, wrong_state};
+use super::transition::transitioned;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::tables::records::Phase;
@@ -25,7 +25,7 @@ impl Inventory {
                 transitioned(step.order, Status::Released, true)
             }
             Phase::Released => transitioned(step.order, Status::Released, false),
-            Phase::Confirmed | Phase::Expired | Phase::Cancelled => Outcome::Refused(wrong_state(&found)),
+            Phase::Confirmed | Phase::Expired | Phase::Cancelled => Outcome::Refused(self.wrong_state(&found)),
         }
     }
 }

@@ -1,7 +1,7 @@
-//! An `Order` that replaces another, takes house seats, or both. The buyer always has exactly one of the old and the new order, because all
+//! An `Order` that replaces another, takes house seats, or is [entered by staff](super::entered). The buyer always has exactly one of the old and the new order, because all
 //! checks run before the state changes:
 //!
-//! 1. The idempotency key. A retry gets the order that it created, although the old order has ended by then.
+//! 1. The id of an import, and the idempotency key. A retry gets the order that it created, although the old order has ended by then.
 //! 2. The old order, checked as for a release or a cancel. A hold and a confirmed order never replace each other, so an edit of a cart
 //!    fails if the payment was applied first.
 //! 3. The lines (`exchange.rs`) and their seats, with the old order's units and the house seats counted as free.
@@ -13,7 +13,7 @@ use std::borrow::Cow;
 use super::basket::{Basket, Hours};
 use super::exchange::units_of;
 use super::order::OrderDecision;
-use super::transition::{Ended, Found, wrong_state};
+use super::transition::{Ended, Found};
 use super::write_off::WriteOff;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
@@ -37,6 +37,7 @@ struct Old<'a> {
 struct Change<'a> {
     old: Option<Old<'a>>,
     house: Vec<Seated>,
+    brought: Vec<Line>,
     new: OrderDecision<'a>,
     write_off: WriteOff,
 }
@@ -55,23 +56,39 @@ impl Inventory {
             self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: request.apply_before });
         }
         let are_options_valid = are_options_valid && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
-        if let Err(outcome) = self.validate_request(cx.clock, request, are_options_valid, hashes) {
+        let import = options.entered().and_then(|entered| entered.import);
+        if let Some(order) = import.and_then(|id| self.imported(id)) {
+            return Outcome::Replayed { order };
+        }
+        // Both together would exceed the events that a change may write.
+        let is_too_much = options.replaces().is_some() && options.entered().is_some_and(|entered| entered.adds_units);
+        if let Err(outcome) = self.validate_request(cx.clock, request, (are_options_valid && !is_too_much, options.passes()), hashes) {
             return outcome;
         }
-        let Change { old, house, new, write_off } = match self.validate_replacement(cx, proposer, request, options, hashes) {
+        if import.is_some() && self.fill_of_imports().is_full() {
+            return Outcome::Refused(Refusal::Capacity { of_buyer: false });
+        }
+        let Change { old, house, brought, new, write_off } = match self.validate_replacement(cx, proposer, request, options, hashes) {
             Ok(change) => change,
             Err(refusal) => return Outcome::Refused(refusal),
         };
 
         // Validation is done: change the state.
         let link = old.as_ref().map(|old| self.end_replaced(cx, old, options));
-        self.unblock_house(cx, &house);
+        self.unblock_house(cx, &house, import.is_some());
+        self.add_brought_units(cx, &brought);
         let (order, status) = self.accept(cx, proposer, request, &new);
         if let Some(EventKind::Annotated { options, .. }) = link.and_then(|at| cx.events.get_mut(at)).map(|event| &mut event.kind) {
             options.set(OrderOption::ReplacedBy(order));
         }
-        if !house.is_empty() || matches!(options.author(), Author::Operator(_)) {
-            let what = if house.is_empty() { "order replacement" } else { "order house sale" };
+        let what = match (&house[..], &old) {
+            ([_, ..], _) => "order house sale",
+            ([], None) if options.entered().is_some() => "order box-office sale",
+            ([], _) => "order replacement",
+        };
+        if options.entered().is_some() {
+            self.note_entered(cx, order, (&request.lines, old.as_ref().map_or(&[], |old| &old.former.lines)), options, what);
+        } else if !house.is_empty() || matches!(options.author(), Author::Operator(_)) {
             self.audit(cx, options, what, order, request.lines.iter().copied());
         }
         if let Some(Old { found, former }) = old {
@@ -93,9 +110,9 @@ impl Inventory {
     ) -> Result<Change<'a>, Refusal> {
         let old = options.replaces().map(|order| self.validate_old(cx, order, request, options)).transpose()?;
         let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));
-        let house =
-            if options.is_house() { self.validate_house(&request.lines, options.seat_preferences(), old_seats)? } else { Vec::new() };
-        let credit = self.credit(&request.lines, old_lines, &house, old.as_ref().is_some_and(|old| *old.former.buyer == *request.buyer));
+        let house = if options.is_house() { self.validate_house(&request.lines, options, old_seats)? } else { Vec::new() };
+        let is_same_buyer = old.as_ref().is_some_and(|old| *old.former.buyer == *request.buyer);
+        let credit = self.credit(&request.lines, old_lines, &house, is_same_buyer, options);
         let buyer = self.buyers.get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
         let basket =
@@ -104,7 +121,8 @@ impl Inventory {
         let running = old.as_ref().and_then(|old| old.found.held.as_ref());
         let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
         let (all, seats) = self.validate_seats_with(cx, freed, request, options, by_lines)?;
-        let hold = running.map(|held| self.validate_rest_of_hold(&request.lines, old_lines, options, cx.clock, held.until)).transpose()?;
+        let until = running.map(|held| self.deadline(held).until);
+        let hold = until.map(|until| self.validate_rest_of_hold(&request.lines, old_lines, options, cx.clock, until)).transpose()?;
         let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
         let mut write_off = WriteOff::default();
         if options.writes_off() {
@@ -113,6 +131,7 @@ impl Inventory {
         Ok(Change {
             old,
             house,
+            brought: credit.brought,
             new: OrderDecision { all, key, fingerprint, buyer: hash, previous, hold, extended, seats, options },
             write_off,
         })
@@ -139,7 +158,7 @@ impl Inventory {
             (Phase::Confirmed, _) if confirms && self.erased.contains(order) => return Err(Refusal::Erased),
             (Phase::Confirmed, _) if confirms && self.is_too_old(cx, &found, &of_step) => return Err(Refusal::UnknownOrder),
             (Phase::Confirmed, _) if confirms => self.validate_cancel(&former.lines, &former.seats)?,
-            _ => return Err(wrong_state(&found)),
+            _ => return Err(self.wrong_state(&found)),
         }
         Ok(Old { found, former })
     }

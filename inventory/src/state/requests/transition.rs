@@ -65,6 +65,7 @@ impl Inventory {
         let held_seats = self.maps.holds.get(at).cloned();
         if let Some(held) = &held
             && held.until <= cx.clock
+            && self.deadline(held).until <= cx.clock
             && !planted::is(Planted::ConfirmPastDeadline)
         {
             self.expire(cx, at);
@@ -209,7 +210,7 @@ impl Inventory {
     pub(super) fn record_audit_entry(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
         self.note_return_of_offer(order, lines, by);
         if let Author::Operator(who) = by {
-            self.write_audit_entry(cx, who, what, order, lines);
+            self.write_audit_entry(cx, who, what, order, (lines, ""));
         }
     }
 
@@ -225,18 +226,25 @@ impl Inventory {
     ) {
         let units: Vec<Line> = units.collect();
         if let Some(who) = options.audited().filter(|_| !units.is_empty()) {
-            self.write_audit_entry(cx, who, what, order, &units);
+            self.write_audit_entry(cx, who, what, order, (&units, ""));
         }
     }
 
-    fn write_audit_entry(&self, cx: &mut EntryContext, who: &Who, what: &str, order: OrderRef, lines: &[Line]) {
+    /// `note` comes before the units, so that a long list of them cannot cut it off.
+    pub(super) fn write_audit_entry(&self, cx: &mut EntryContext, who: &Who, what: &str, order: OrderRef, (lines, note): (&[Line], &str)) {
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
-        let action = AuditAction::new(what, &seal(self.secret(), self.epoch, order), &units.join(", "));
+        let action = AuditAction::new(what, &seal(self.secret(), self.epoch, order), &[note, &units.join(", ")].concat());
         cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));
     }
 
     fn status_of(&self, at: Packed) -> Option<Status> {
-        self.orders.get(at)?.status().or_else(|| self.held.get(at).map(|held| held.status()))
+        self.orders.get(at)?.status().or_else(|| self.held.get(at).map(|held| self.status_of_hold(held)))
+    }
+
+    /// The refusal of a step that the order's status does not allow.
+    pub(in crate::state) fn wrong_state(&self, found: &Found) -> Refusal {
+        let held = found.held.as_ref().map(|held| self.status_of_hold(held));
+        found.record.status().or(held).map_or(Refusal::UnknownOrder, |status| Refusal::OrderState { status })
     }
 }
 
@@ -248,10 +256,4 @@ pub(in crate::state) fn shared(seats: &[Seated]) -> Option<Seats> {
 /// The outcome of a successful status change. `changed` is false if the order already had that status.
 pub(in crate::state) fn transitioned(order: OrderRef, status: Status, changed: bool) -> Outcome {
     Outcome::Transitioned(Transitioned { order, status, changed })
-}
-
-/// The refusal of a step that the order's status does not allow.
-pub(in crate::state) fn wrong_state(found: &Found) -> Refusal {
-    let held = found.held.as_ref().map(|held| held.status());
-    found.record.status().or(held).map_or(Refusal::UnknownOrder, |status| Refusal::OrderState { status })
 }

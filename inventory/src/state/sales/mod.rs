@@ -16,7 +16,7 @@ mod guards;
 mod offer;
 pub(super) mod presales;
 
-pub use offer::Paused;
+pub use offer::StoppedGoods;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

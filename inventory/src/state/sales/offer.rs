@@ -23,7 +23,7 @@ impl Units {
 
 /// How stopped SKUs affect the sale above them. Goods that are past their closing time are ignored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Paused {
+pub struct StoppedGoods {
     /// Whether stopped goods have free or held units, which come back on sale when they are opened.
     pub has_units: bool,
     /// Whether the sale has goods, and all are stopped.
@@ -33,17 +33,17 @@ pub struct Paused {
 impl Inventory {
     /// Reports whether an operator has stopped SKUs under a sale, whose units are then missing from what buyers can get of the sale (its
     /// [`offer`](Self::offer)).
-    pub fn paused(&self, sale: &Sku) -> Paused {
+    pub fn stopped_goods(&self, sale: &Sku) -> StoppedGoods {
         let (mut has_units, mut is_whole) = (false, None);
         for goods in self.under(sale.id).filter(|sku| !sku.is_sale()) {
             let between = self.upwards(goods.id).take_while(|sku| sku.id != sale.id);
             if between.clone().all(|sku| sku.settings.closes_at.is_none_or(|at| self.clock < at)) {
-                let is_stopped = between.clone().any(|sku| sku.stopped.is_some());
+                let is_stopped = between.clone().any(Sku::is_stopped);
                 has_units |= is_stopped && self.within_path(goods, Units::FreeOrHeld) > 0;
                 is_whole = Some(is_stopped && is_whole.unwrap_or(true));
             }
         }
-        Paused { has_units, is_whole: is_whole.unwrap_or(false) }
+        StoppedGoods { has_units, is_whole: is_whole.unwrap_or(false) }
     }
 
     /// What a buyer can get of a SKU: its unit counts and settings, limited by the sales above it and the SKUs under it. For a SKU that is
@@ -74,7 +74,8 @@ impl Inventory {
         Some(SkuView {
             opens_at: path.clone().filter_map(|sku| sku.settings.opens_at).max(),
             closes_at: path.clone().filter_map(|sku| sku.settings.closes_at).min(),
-            stopped: path.clone().any(|sku| sku.stopped.is_some()),
+            stopped: path.clone().any(Sku::is_stopped),
+            is_halted: path.clone().any(|sku| sku.halt.is_some()),
             per_buyer_limit: path.clone().filter_map(|sku| sku.settings.per_buyer_limit).min(),
             waiting: path.last().and_then(|top| top.waiting).unwrap_or(0),
             ..own
@@ -90,7 +91,7 @@ impl Inventory {
         if !sku.is_sale() {
             return units.of(sku);
         }
-        let open = self.directly_under(sku.id).filter(|sku| sku.closed_since(self.clock).is_none());
+        let open = self.directly_under(sku.id).filter(|sku| sku.halt.is_none() && sku.closed_since(self.clock).is_none());
         open.map(|sku| self.within_goods(sku, units).min(self.within_train(sku, units))).fold(0, u64::saturating_add).min(units.of(sku))
     }
 

@@ -2,7 +2,7 @@
 //!
 //! A snapshot is the bytes `MAGIC`, the format version, and then these parts: one `Head` with the state's small fields; the shard counts of
 //! the hash maps; SKUs; pages of idempotency keys, buyers and adjustments; pages of orders, holds, payments, erased orders, their buyers,
-//! and presales; chunks of deadlines; waiting lines; seats; one end with checksums. The order is fixed, so equal logs give equal bytes.
+//! and presales; chunks of deadlines; waiting lines; seats; halts; imports; one end with checksums. The order is fixed, so equal logs give equal bytes.
 //! Pages and chunks are written as they are in memory, without sorting or lookups. The order of their records is part of the state, because
 //! it determines the bytes of later snapshots.
 //!
@@ -18,9 +18,11 @@ use super::singles::{Head, Latest, Raised, Shards, Sums};
 use crate::codec::{self, CodecError};
 use crate::plain::{Onto, Rest};
 use crate::state::Sku;
+use crate::state::imports::{Imported, ImportsEnd};
 use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::lines::written::LinePart;
 use crate::state::maps::written::SeatPart;
+use crate::state::pauses::HaltPart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, OrderRecord, PartEntry};
 use crate::state::tables::slots::Slots;
@@ -64,6 +66,8 @@ const MORE_PARAMS: u8 = 23;
 const SHORT: u8 = 24;
 const HISTORY_BEGIN: u8 = 25;
 const MONITORS: u8 = 26;
+const HALT: u8 = 27;
+const IMPORTS_END: u8 = 28;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -77,6 +81,7 @@ const PAYMENTS: u8 = 137;
 const ERASED: u8 = 138;
 const ERASED_BUYERS: u8 = 139;
 const PRESALES: u8 = 140;
+const IMPORTS: u8 = 141;
 
 /// A decoded part of a snapshot.
 #[derive(Debug, PartialEq, Eq)]
@@ -114,6 +119,9 @@ pub(in crate::state) enum Part {
     Short(Vec<SkuId>),
     HistoryBegin(HistoryBegin),
     Monitors(Vec<Monitor>),
+    Halt(HaltPart),
+    Imports(Vec<(KeyHash, Imported)>),
+    ImportsEnd(ImportsEnd),
 }
 
 /// Appends parts to a buffer, each prefixed with its length.
@@ -154,6 +162,18 @@ impl PartsOnto<'_> {
 
     pub(in crate::state) fn monitors(&mut self, monitors: &[Monitor]) {
         self.by_serde(MONITORS, &monitors);
+    }
+
+    pub(in crate::state) fn halt(&mut self, part: &HaltPart) {
+        self.by_serde(HALT, part);
+    }
+
+    pub(in crate::state) fn imports(&mut self, records: &[(KeyHash, Imported)]) {
+        self.list(IMPORTS, records);
+    }
+
+    pub(in crate::state) fn imports_end(&mut self, end: &ImportsEnd) {
+        self.by_serde(IMPORTS_END, end);
     }
 
     pub(in crate::state) fn history_begin(&mut self, begin: HistoryBegin) {
@@ -333,6 +353,8 @@ impl Part {
             MORE_PARAMS => Self::MoreParams(codec::decode(rest)?),
             HISTORY_BEGIN => Self::HistoryBegin(codec::decode(rest)?),
             MONITORS => Self::Monitors(codec::decode(rest)?),
+            HALT => Self::Halt(codec::decode(rest)?),
+            IMPORTS_END => Self::ImportsEnd(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
             SHORT => Self::Short(codec::decode(rest)?),
             SEATS => Self::Seats(codec::decode(rest)?),
@@ -359,6 +381,7 @@ impl Part {
             KEYS_DUE => Self::KeysDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             ORDERS_DUE => Self::OrdersDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             ADJUSTMENTS_DUE => Self::AdjustmentsDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
+            IMPORTS => Self::Imports(read_all(rest)?),
             RETURN_KEYS => Self::ReturnKeys(read_all(rest)?),
             RETURN_KEYS_DUE => Self::ReturnKeysDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             _ => return None,

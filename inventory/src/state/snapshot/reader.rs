@@ -96,7 +96,7 @@ impl SnapshotReader {
         if state.sums() != end {
             return Err(SnapshotError::Damaged("records are missing or changed"));
         }
-        if !placed || !has_parts || state.buyer_cursor >= state.buyers.shards() {
+        if !placed || !has_parts || !state.imports.is_indexed() || state.buyer_cursor >= state.buyers.shards() {
             return Err(SnapshotError::Damaged("a key occurs twice, or the number of shards is impossible"));
         }
         if state.level >= Level::L2_MEMBERS && state.member_records.is_empty() {
@@ -259,6 +259,10 @@ impl Inventory {
             Part::SkusWithOptions(_) | Part::Payments(..) if self.level < Level::L6_SAFEGUARDS => false,
             Part::Retired(_) | Part::Erased(..) if self.level < Level::L9_YEARS => false,
             Part::ErasedBuyers(..) | Part::Presales(..) if self.level < Level::L11_CHANGES => false,
+            Part::Imports(_) | Part::ImportsEnd(_) if self.level < Level::L13_JOURNALS => false,
+            Part::Imports(records) => self.imports.push_page(self.founding.secret, records),
+            Part::ImportsEnd(end) => self.imports.finish(&end),
+            Part::Halt(part) => self.fill_halt(part),
             Part::ErasedBuyers(first, records) => self.erased_buyers.push_page(first, records),
             Part::Presales(first, records) => self.presales.push_page(first, records),
             Part::Short(skus) => self.level >= Level::L12_CHAINS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),

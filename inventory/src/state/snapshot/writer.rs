@@ -41,6 +41,9 @@ enum PendingPart {
     ReturnKeysDue(u64, usize),
     Line(LinePart),
     Seats(PendingSeatPart),
+    Halts,
+    Imports(usize),
+    ImportsEnd,
     End,
 }
 
@@ -112,6 +115,9 @@ impl Inventory {
         pending.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| PendingPart::ReturnKeysDue(bucket, at)));
         pending.extend(self.lines.parts().map(PendingPart::Line));
         pending.extend(self.maps.pending().map(PendingPart::Seats));
+        pending.push(PendingPart::Halts);
+        pending.extend((0..self.imports.pages()).map(PendingPart::Imports));
+        pending.extend((!self.imports.is_empty()).then_some(PendingPart::ImportsEnd));
         pending.push(PendingPart::End);
         pending
     }
@@ -152,6 +158,9 @@ impl Inventory {
             PendingPart::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
             PendingPart::Line(part) => parts.line(&part),
             PendingPart::Seats(next_part) => self.maps.part(&next_part).iter().for_each(|part| parts.seats(part)),
+            PendingPart::Halts => self.halt_parts().for_each(|part| parts.halt(&part)),
+            PendingPart::Imports(at) => parts.imports(self.imports.page(at)),
+            PendingPart::ImportsEnd => parts.imports_end(&self.imports.end()),
             PendingPart::End => parts.end(&self.sums()),
         }
     }

@@ -4,6 +4,7 @@
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
+use crate::state::pauses::Deadline;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 
@@ -13,8 +14,11 @@ impl Inventory {
         for _ in 0..most {
             let Some(at) = self.hold_deadlines.pop_due(clock) else { return };
             // The deadline may be stale: the hold may have ended, or been extended to a later deadline.
-            if self.held.get(at).is_some_and(|held| self.hold_deadlines.is_due(held.until, clock)) {
-                self.expire(cx, at);
+            let Some(held) = self.held.get(at).filter(|held| self.hold_deadlines.is_due(held.until, clock)) else { continue };
+            match self.deadline(held) {
+                Deadline { paused_by: Some(sku), .. } => self.hold_deadlines.park(sku.0, at),
+                Deadline { until, .. } if !self.hold_deadlines.is_due(until, clock) => self.hold_deadlines.push(until, at),
+                _ => self.expire(cx, at),
             }
         }
     }

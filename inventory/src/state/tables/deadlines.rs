@@ -31,8 +31,12 @@ impl<T: Copy> Deadlines<T> {
     }
 
     pub(in crate::state) fn push(&mut self, due: Stamp, entry: T) {
+        self.push_to(due.0 / self.granule, entry);
+    }
+
+    #[inline]
+    fn push_to(&mut self, key: u64, entry: T) {
         self.len += 1;
-        let key = due.0 / self.granule;
         // Most new deadlines belong in the last bucket, so try that one first: it is found without a search.
         let bucket = match self.buckets.last_entry() {
             Some(last) if *last.key() == key => last.into_mut(),
@@ -41,6 +45,18 @@ impl<T: Copy> Deadlines<T> {
         match bucket.last_mut() {
             Some(chunk) if chunk.len() < DEADLINE_CHUNK => append(Shared::make_mut(chunk), entry),
             _ => bucket.push(Shared::new(vec![entry])),
+        }
+    }
+
+    /// Files an entry that is not due until [`unpark`](Self::unpark) is called with the same number. Its bucket is beyond every time.
+    pub(in crate::state) fn park(&mut self, number: u32, entry: T) {
+        self.push_to(parked(number), entry);
+    }
+
+    /// Makes the entries that were parked under this number due at `due`. Moves one pointer for each chunk.
+    pub(in crate::state) fn unpark(&mut self, number: u32, due: Stamp) {
+        if let Some(chunks) = self.buckets.remove(&parked(number)) {
+            self.buckets.entry(due.0 / self.granule).or_default().extend(chunks);
         }
     }
 
@@ -106,6 +122,10 @@ impl<T: Copy> Deadlines<T> {
         self.buckets.entry(bucket).or_default().push(Shared::new(entries));
         true
     }
+}
+
+fn parked(number: u32) -> u64 {
+    u64::MAX - u64::from(number)
 }
 
 #[cfg(test)]

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use crate::codec::written_as;
+use crate::codec::{self, written_as};
 use crate::planted::{self, Planted};
 use crate::state::hashing::{Keyed, StateHash};
-use crate::{LogIndex, Mode, SessionId, Settings, SkuId, SkuName, SkuView, Stamp, Version};
+use crate::{EntryAt, Halt, LogIndex, Mode, SessionId, Settings, SkuId, SkuName, SkuView, Stamp, Version};
 
 /// Units of a SKU that one session may sell. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +38,8 @@ pub struct Sku {
     pub mode: Mode,
     /// When an operator stopped the selling of this SKU. None if it is not stopped.
     pub stopped: Option<Stamp>,
+    /// Set while the SKU itself is paused or called off.
+    pub halt: Option<Halt>,
     /// Whether the SKU was stopped because its orders have more units than a warehouse has reported. Its free units may then not exist.
     pub is_short: bool,
     /// All units, whether free, held or confirmed.
@@ -64,7 +66,7 @@ pub struct Sku {
 }
 
 /// The serialized form of [`Sku`]. From [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) on, snapshots store the flag `removed` after it.
-/// Separate snapshot parts list the SKUs that are retired or have a shortfall (`is_short`).
+/// Separate snapshot parts list the SKUs that are retired, halted or have a shortfall (`is_short`).
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sku")]
 struct SkuV1 {
@@ -74,6 +76,8 @@ struct SkuV1 {
     version: Version,
     mode: Mode,
     stopped: Option<Stamp>,
+    #[serde(skip)]
+    halt: Option<Halt>,
     #[serde(skip)]
     is_short: bool,
     stock: u64,
@@ -104,6 +108,7 @@ impl StateHash for Sku {
             version,
             mode,
             stopped,
+            halt,
             is_short,
             stock,
             pool,
@@ -127,6 +132,9 @@ impl StateHash for Sku {
             .u64(*confirmed);
         for Slice { session, units } in slices {
             hash.u64(session.0).u64(*units);
+        }
+        if let Some(halt) = halt {
+            hash.bytes(&codec::encode(halt));
         }
     }
 }
@@ -168,7 +176,8 @@ impl Sku {
             confirmed: self.confirmed,
             opens_at: self.settings.opens_at,
             closes_at: self.settings.closes_at,
-            stopped: self.stopped.is_some(),
+            stopped: self.is_stopped(),
+            is_halted: self.halt.is_some(),
             per_buyer_limit: self.settings.per_buyer_limit,
             hold_ttl: self.settings.hold_ttl,
             late_confirm: self.settings.late_confirm,
@@ -179,6 +188,27 @@ impl Sku {
             has_presales: !self.settings.options.presales().is_empty(),
             has_plan: self.has_plan(),
         }
+    }
+
+    /// Whether an operator has stopped, paused or called off this SKU itself.
+    #[inline]
+    pub fn is_stopped(&self) -> bool {
+        self.stopped.is_some() || self.halt.is_some()
+    }
+
+    /// Whether this SKU itself is called off.
+    pub fn is_called_off(&self) -> bool {
+        matches!(self.halt, Some(Halt::CalledOff(_)))
+    }
+
+    /// The entry that paused this SKU itself, while the pause lasts.
+    pub(in crate::state) fn paused_at(&self) -> Option<EntryAt> {
+        self.halt.filter(|_| !self.is_called_off()).map(Halt::began)
+    }
+
+    /// Whether opening the SKU, or else stopping it, would change nothing.
+    pub(in crate::state) fn is_set_to(&self, open: bool) -> bool {
+        if open { !self.is_stopped() } else { self.stopped.is_some() }
     }
 
     /// Whether this SKU is a sale, which has other SKUs under it, as opposed to goods.
@@ -217,7 +247,8 @@ impl Sku {
         sliced == Some(self.sliced) && total == Some(self.stock) && self.slices.iter().all(|slice| slice.units > 0)
     }
 
-    /// When the SKU stopped selling, at its closing time or by an operator's stop. None if neither has happened by `clock`.
+    /// When the SKU stopped selling, at its closing time or by an operator's stop. None if neither has happened by `clock`. A pause
+    /// does not count.
     pub(in crate::state) fn closed_since(&self, clock: Stamp) -> Option<Stamp> {
         let by_hours = self.settings.closes_at.filter(|&closes_at| closes_at <= clock);
         [by_hours, self.stopped].into_iter().flatten().min()

@@ -192,12 +192,12 @@ fn a_transfer_and_goods_outside_the_sale_are_returns() {
 #[test]
 fn a_sale_knows_what_its_stopped_goods_keep_off_sale() {
     let (mut venue, [shoe, small, large]) = shoes(1);
-    let paused = |venue: &Venue| venue.state().paused(venue.state().sku(shoe).unwrap());
+    let paused = |venue: &Venue| venue.state().stopped_goods(venue.state().sku(shoe).unwrap());
     venue.buy(paid("ann", &[(small, 1)])).unwrap();
     venue.set_sale(small, false);
-    assert_eq!(paused(&venue), Paused { has_units: false, is_whole: false });
+    assert_eq!(paused(&venue), StoppedGoods { has_units: false, is_whole: false });
     venue.set_sale(large, false);
-    assert_eq!(paused(&venue), Paused { has_units: true, is_whole: true });
+    assert_eq!(paused(&venue), StoppedGoods { has_units: true, is_whole: true });
     venue.close(large);
-    assert_eq!(paused(&venue), Paused { has_units: false, is_whole: true });
+    assert_eq!(paused(&venue), StoppedGoods { has_units: false, is_whole: true });
 }

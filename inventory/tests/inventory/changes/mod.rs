@@ -44,7 +44,7 @@ pub(crate) fn seated(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
     paid(buyer, &[(sku, seats.len().try_into().unwrap())]).preferring(chosen(sku, seats))
 }
 
-fn house(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
+pub(crate) fn house(buyer: &str, sku: SkuId, seats: &[u32]) -> Draft {
     seated(buyer, sku, seats).with(OrderOption::House)
 }
 
@@ -111,7 +111,7 @@ impl Venue {
     }
 
     /// Creates a venue with one SKU, `cap`, that is in no sale.
-    fn caps(stock: u64) -> (Self, SkuId) {
+    pub(crate) fn caps(stock: u64) -> (Self, SkuId) {
         let mut venue = Self::new().raised();
         let cap = venue.create("cap", stock, &[]).unwrap();
         (venue, cap)
@@ -162,16 +162,16 @@ impl Venue {
         self.attempt(self.replacement(old, draft))
     }
 
-    fn status(&self, order: OrderRef) -> Status {
+    pub(crate) fn status(&self, order: OrderRef) -> Status {
         self.state().order(order).unwrap().status.status
     }
 
-    fn bought(&self, buyer: &str, sku: SkuId) -> u32 {
+    pub(crate) fn bought(&self, buyer: &str, sku: SkuId) -> u32 {
         self.state().buyer_units(self.state().buyer_hash(buyer), sku)
     }
 
     /// Returns a SKU's stock and its free, held and confirmed units. Works for a retired SKU too.
-    fn numbers(&self, sku: SkuId) -> [u64; 4] {
+    pub(crate) fn numbers(&self, sku: SkuId) -> [u64; 4] {
         self.state().sku_or_removed(sku).map(|sku| [sku.stock, sku.available(), sku.held, sku.confirmed]).unwrap()
     }
 
@@ -181,34 +181,34 @@ impl Venue {
     }
 
     /// The last entry's adjustments.
-    fn deltas(&self) -> Vec<(SkuId, i64)> {
+    pub(crate) fn deltas(&self) -> Vec<(SkuId, i64)> {
         let delta = |event: &Event| if let EventKind::Adjusted { sku, delta, .. } = event.kind { Some((sku, delta)) } else { None };
         self.events.iter().filter_map(delta).collect()
     }
 
-    fn set(&mut self, sku: SkuId, settings: SettingsPatch) {
+    pub(crate) fn set(&mut self, sku: SkuId, settings: SettingsPatch) {
         self.operate(Command::PatchSku(PatchSku { sku, if_version: self.state().sku(sku).unwrap().version, settings })).unwrap();
     }
 
-    fn set_limit(&mut self, sku: SkuId, units: u32) {
+    pub(crate) fn set_limit(&mut self, sku: SkuId, units: u32) {
         self.set(sku, SettingsPatch { per_buyer_limit: Some(Some(units)), ..SettingsPatch::default() });
     }
 
-    fn set_hold(&mut self, sku: SkuId, millis: u64) {
+    pub(crate) fn set_hold(&mut self, sku: SkuId, millis: u64) {
         self.set(sku, SettingsPatch { hold_ttl: Some(Millis(millis)), ..SettingsPatch::default() });
     }
 
     /// Sets the closing time to now.
-    fn close(&mut self, sku: SkuId) {
+    pub(crate) fn close(&mut self, sku: SkuId) {
         self.set(sku, SettingsPatch { closes_at: Some(Some(self.state().clock())), ..SettingsPatch::default() });
     }
 
-    fn set_sale(&mut self, sku: SkuId, open: bool) {
+    pub(crate) fn set_sale(&mut self, sku: SkuId, open: bool) {
         self.operate(Command::SetSale { sku, open }).unwrap();
     }
 
     /// Lets the SKU open in an hour, with the presale `fans` from now on. Returns the opening.
-    fn presell(&mut self, sku: SkuId, up_to: Option<u64>, per_buyer_limit: Option<u32>) -> Stamp {
+    pub(crate) fn presell(&mut self, sku: SkuId, up_to: Option<u64>, per_buyer_limit: Option<u32>) -> Stamp {
         let (now, opening) = (self.state().clock(), self.state().clock() + Millis(crate::seats::HOUR));
         self.set(sku, SettingsPatch { opens_at: Some(Some(opening)), ..SettingsPatch::default() });
         let presale = Presale { name: "fans".into(), opens_at: now, closes_at: None, up_to, per_buyer_limit };

@@ -84,6 +84,7 @@ fn change() -> impl Strategy<Value = Op> {
     let more = prop_oneof![
         4 => Just(OrderOption::House),
         4 => Just(OrderOption::WriteOff),
+        3 => crate::mishaps::any_entered(),
         1 => (0_u64..3).prop_map(|ttl| OrderOption::HoldTtl(Millis(ttl * super::HOLD))),
         1 => Just(OrderOption::By(Author::Operator(Who::anyone()))),
     ];
@@ -255,7 +256,7 @@ proptest! {
 
     #[test]
     fn any_request_about_seats_is_answered_and_leaves_a_state_that_reads_back(
-        level in prop_oneof![1 => Just(Level::L10_SEATS), 3 => Just(Level::L11_CHANGES)],
+        level in prop_oneof![1 => Just(Level::L10_SEATS), 2 => Just(Level::L11_CHANGES), 2 => Just(Level::NEWEST)],
         ops in vec(op(), 1..160),
     ) {
         let mut venue = venue();

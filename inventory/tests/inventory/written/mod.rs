@@ -10,6 +10,7 @@ mod gaps;
 mod line_record;
 mod lines;
 mod members;
+mod mishaps;
 mod options;
 mod run;
 mod sales;

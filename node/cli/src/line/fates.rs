@@ -46,6 +46,11 @@ pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static st
     offers.into_iter().chain(exchanges).chain(listed(&examined.passes).map(|passes| ("passed", passes))).collect()
 }
 
+/// The units that staff have entered past the line.
+pub(super) fn passed(units: u64) -> String {
+    format!("{} went past the line, in orders that staff entered", counted(units, "unit"))
+}
+
 /// What may have steered the draw, although nobody was served before their turn.
 pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     let mut warnings = Vec::new();

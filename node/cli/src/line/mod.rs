@@ -2,6 +2,7 @@
 
 mod fates;
 mod list;
+mod remove;
 mod set;
 mod show;
 mod verify;
@@ -37,8 +38,8 @@ enum LineCommand {
     List(list::ListArgs),
     /// Write the places of a line as a spreadsheet: buyers, their choices, and who has won or lost.
     Export(list::ExportArgs),
-    /// Remove the place of a buyer for good. The public record shows it.
-    Remove(RemoveArgs),
+    /// Remove the place of a buyer, or remove many buyers for good. The public record shows it.
+    Remove(remove::RemoveArgs),
     /// Draw a line with the public number that its beacon names. This cannot be undone.
     Draw(DrawArgs),
     /// Recompute a draw from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
@@ -102,17 +103,6 @@ struct LowerArgs {
 }
 
 #[derive(Debug, Args)]
-struct RemoveArgs {
-    /// Name of the SKU.
-    sku: String,
-    /// Id of the buyer.
-    #[arg(long)]
-    buyer: String,
-    #[command(flatten)]
-    endpoints: Endpoints,
-}
-
-#[derive(Debug, Args)]
 struct DrawArgs {
     /// Name of the SKU.
     sku: String,
@@ -168,7 +158,7 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
         LineCommand::Lower(args) => show::place(&client.lower_place(&args.place, args.quantity).await?, json),
         LineCommand::List(args) => args.run(&client).await,
         LineCommand::Export(args) => args.run(&client).await,
-        LineCommand::Remove(args) => show::place(&client.remove_place(&args.sku, &args.buyer).await?, json),
+        LineCommand::Remove(args) => args.run(&client).await,
         LineCommand::Draw(args) => show::board(&client.enter_number(&args.sku, &args.beacon).await?, json),
         LineCommand::Verify(args) => args.run(&client).await,
         LineCommand::End(args) => show::board(&end(&client, &args).await?.into(), json),

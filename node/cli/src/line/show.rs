@@ -19,12 +19,13 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     let mut fields = vec![
         ("sku", board.sku.clone()),
         ("order", board.order.to_string()),
-        ("now", moment(board)),
+        ("now", shown.halt.as_ref().filter(|_| !board.ended).map_or_else(|| moment(board), |halt| format!("the sale is {}", halt.kind))),
         ("places", format!("{} waiting, {} served; {} of at most {} joined", board.waiting, board.served, board.joined, board.max_places)),
         ("front", board.front.to_string()),
         ("units", format!("{} available, {} held", units(board.available, shown.unlimited), board.held)),
         ("offers", format!("up to {}, held {hold}{pace}", counted(board.max_quantity.into(), "unit"))),
     ];
+    fields.extend(shown.passed.map(|units| ("staff", fates::passed(units))));
     if let Some(draw) = board.draw.clone() {
         fields.extend([("draw at", draw.draw_at.to_string()), ("commitment", draw.commitment)]);
         let later = [

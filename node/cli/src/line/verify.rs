@@ -42,6 +42,9 @@ struct Report {
     /// The line is that of a sale. Choices are not public, so nothing proves that a place was rightly passed over.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_choices: bool,
+    /// Units that staff have entered past the line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    passed_units: Option<u64>,
 }
 
 impl VerifyArgs {
@@ -63,11 +66,12 @@ impl VerifyArgs {
             return Err(Failure::Unsound("the roll does not have your receipt at your ticket".into()));
         }
         let (rank, found) = (self.ticket.map(|ticket| examiner.shuffle().rank(ticket)), examiner.finish()?);
-        let report = Report { rank, warnings: fates::warnings(&found), examined: found, has_choices: !board.choices.is_empty() };
+        let warnings = fates::warnings(&found).into_iter().chain(board.passed.map(fates::passed)).collect();
+        let report = Report { rank, warnings, examined: found, has_choices: !board.choices.is_empty(), passed_units: board.passed };
         if self.endpoints.json { output::json(&report) } else { self.show(report) }
     }
 
-    fn show(&self, Report { examined, rank, warnings, has_choices }: Report) -> Result<(), Failure> {
+    fn show(&self, Report { examined, rank, warnings, has_choices, .. }: Report) -> Result<(), Failure> {
         let Verified { draw, winners, passed_over } = &examined.verified;
         let tickets = counted(draw.drawn.unwrap_or(0).into(), "ticket");
         let mut fields = vec![

@@ -94,6 +94,8 @@ fn outcomes(SaleReport { holds, payment, channels, line, .. }: &SaleReport) -> V
             "presale" => "by presale",
             "line" => "by line",
             "moved" => "moved here",
+            "box_office" => "box office",
+            "import" => "imported",
             _ => "public sale",
         };
         let which = channel.presale.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();

@@ -9,6 +9,7 @@ pub(crate) mod hazards;
 pub(crate) mod import;
 mod list;
 mod map;
+mod mishaps;
 mod open;
 mod remove;
 mod retire;
@@ -32,6 +33,7 @@ use self::import::ImportArgs;
 pub use self::import::fuzz;
 pub(crate) use self::list::{all, availabilities, matching, path};
 use self::map::MapArgs;
+use self::mishaps::PostponeArgs;
 use self::remove::RemoveSkuArgs;
 pub(crate) use self::retire::{RetireArgs, maybe_retired};
 use self::set::SetArgs;
@@ -70,10 +72,17 @@ enum SkuCommand {
     Block(BlockArgs),
     /// Put blocked seats on sale again, all of them or none.
     Unblock(BlockArgs),
-    /// Stop the sale of SKUs, or of everything in a sale, at once. Held orders can still be confirmed.
+    /// Stop the sale of SKUs, or of everything in a sale, at once. Held orders can still be confirmed, but go on expiring: to keep them,
+    /// see `pause`.
     Close(SwitchArgs),
-    /// Resume the sale of SKUs. Their opening hours still apply.
+    /// Open SKUs that were closed, paused or called off. Their opening hours still apply.
     Open(SwitchArgs),
+    /// Pause a SKU or a sale: it takes no order and makes no offer. Its holds and offers can be paid, and do not expire.
+    Pause(OneSku),
+    /// End a pause. Each hold and offer gets back the time that it had left.
+    Resume(OneSku),
+    /// Put a sale off: its opening, closing and presales move together. Its line keeps every place, and a draw its time.
+    Postpone(PostponeArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
@@ -110,7 +119,8 @@ impl SkuCommand {
             Self::Create(args) => &args.endpoints,
             Self::Import(args) => &args.endpoints,
             Self::List(args) => &args.endpoints,
-            Self::Show(args) => &args.endpoints,
+            Self::Show(args) | Self::Pause(args) | Self::Resume(args) => &args.endpoints,
+            Self::Postpone(args) => &args.endpoints,
             Self::Close(args) | Self::Open(args) => &args.endpoints,
             Self::Remove(args) => &args.endpoints,
             Self::Retire(args) => &args.endpoints,
@@ -137,6 +147,9 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Show(args) => client.sku_info(&args.sku).await?,
         SkuCommand::Close(args) => return args.run(&client, false).await,
         SkuCommand::Open(args) => return args.run(&client, true).await,
+        SkuCommand::Pause(args) => return mishaps::pause(&client, &args.sku, json).await,
+        SkuCommand::Resume(args) => return mishaps::resume(&client, &args.sku, json).await,
+        SkuCommand::Postpone(args) => return args.run(&client).await,
         SkuCommand::Set(args) => args.send(&client).await?,
         SkuCommand::Adjust(args) => args.send(&client).await?,
         SkuCommand::Map(args) => return args.run().await,
@@ -167,7 +180,12 @@ pub(crate) fn part(kind: SkuKind, sale: Option<&str>) -> String {
 
 /// Before the opening a stop does not show in the state, although it ends the presales and outlasts the opening.
 pub(crate) fn state(sku: &SkuInfo) -> String {
-    if sku.stopped && sku.state != SaleState::Closed { format!("{} and closed", sku.state) } else { sku.state.to_string() }
+    match &sku.halt {
+        Some(halt) if halt.stays_closed => format!("{} and closed", halt.kind),
+        Some(halt) => halt.kind.to_string(),
+        None if sku.stopped && sku.state != SaleState::Closed => format!("{} and closed", sku.state),
+        None => sku.state.to_string(),
+    }
 }
 
 /// The units in the pool. A train has no such number.
@@ -190,6 +208,7 @@ fn show(sku: &SkuInfo, json: bool) -> Result<(), Failure> {
         ("kind", is_sale.then(|| format!("sale: `holdfast sale show {}` lists what is in it", output::word(&sku.sku)))),
         ("in sale", sku.sale.as_ref().map(|sale| format!("{sale}, whose capacity, limit and hours apply too"))),
         ("state", Some(state(sku))),
+        ("since", sku.halt.as_ref().map(|halt| halt.since.to_string())),
         ("mode", Some(sku.mode.to_string())),
         ("plan", sku.seating.as_ref().map(seats::plan)),
         ("stops", stops.clone()),

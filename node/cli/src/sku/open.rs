@@ -19,7 +19,9 @@ pub(super) async fn warn(client: &Client, sku: SkuInfo) {
 /// The stop or the time that decides on a path, and the way out.
 fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
     let (sku, what, flag) = match (state, path.iter().find(|sku| sku.stopped)) {
-        (_, Some(sale)) => return Some(format!("the sale {} is closed. To sell now: holdfast sku open {}", sale.sku, word(&sale.sku))),
+        (_, Some(sale)) => {
+            return Some(format!("the sale {} is {}. To sell now: holdfast sku open {}", sale.sku, stop_of(sale), word(&sale.sku)));
+        }
         (SaleState::NotOpen, _) => {
             let sku = path.iter().max_by_key(|sku| sku.opens_at)?;
             (sku, format!("opens at {}", sku.opens_at?), "--opens-at")
@@ -31,6 +33,10 @@ fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
     };
     let whose = if sku.sku == path.first()?.sku { "its sale".to_owned() } else { format!("the sale {}", sku.sku) };
     Some(format!("{whose} {what}. To sell now: holdfast sku set {} {flag} none", word(&sku.sku)))
+}
+
+fn stop_of(sku: &SkuInfo) -> String {
+    sku.halt.as_ref().filter(|halt| halt.sku == sku.sku).map_or_else(|| "closed".to_owned(), |halt| halt.kind.to_string())
 }
 
 #[cfg(test)]

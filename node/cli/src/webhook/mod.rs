@@ -38,7 +38,7 @@ use self::courier::Courier;
 use self::cursor::Cursor;
 use self::limits::MAX_PARALLEL;
 use self::receiver::{Receiver, Route};
-use self::relay::Relay;
+use self::relay::{Relay, Wanted};
 use self::reports::Reports;
 use self::signer::Signer;
 use crate::endpoints::Endpoints;
@@ -81,6 +81,9 @@ pub(crate) struct WebhookArgs {
     /// Send only these types of events, such as order-confirmed,sold-out.
     #[arg(long, value_name = "TYPES", value_parser = |text: &str| list::read(text, read_type))]
     only: Vec<List<String>>,
+    /// Also send the arrival of imported orders and of their units. Their later changes are sent in any case.
+    #[arg(long)]
+    imported: bool,
     /// Pauses between the attempts of an event. The last one repeats. SIGHUP ends the current pauses.
     #[arg(long, value_name = "TIMES", default_value = "5s,5m,30m,2h,5h,10h,14h,20h,24h", value_parser = |text: &str| list::read(text, read_duration))]
     retry_after: Vec<List<Duration>>,
@@ -147,7 +150,7 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let name = args.name.clone().unwrap_or_else(|| monitor::default_name(Some(&args.cursor)));
     let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within }, cursor.watch());
     let ended = tokio::select! {
-        ended = Box::pin(Relay::new(courier, cursor, list::all(&args.only), aside).run(&client)) => ended,
+        ended = Box::pin(Relay::new(courier, cursor, Wanted { only: list::all(&args.only), imported: args.imported }, aside).run(&client)) => ended,
         never = Box::pin(reports.run(&client, saved)) => never,
     };
     ended.map_err(|failure| match &failure {

@@ -18,16 +18,31 @@ use crate::failure::Failure;
 pub(super) struct Relay {
     courier: Arc<Courier>,
     cursor: Cursor,
-    /// The types of events to send; all if it is empty.
-    only: Vec<String>,
+    wanted: Wanted,
     aside: Option<Aside>,
     window: Window,
     deliveries: JoinSet<Delivery>,
 }
 
+/// Which events are sent.
+#[derive(Default)]
+pub(super) struct Wanted {
+    /// The types of events; all if it is empty.
+    pub(super) only: Vec<String>,
+    /// Whether the arrival of imported orders is sent. A shop would ship them again.
+    pub(super) imported: bool,
+}
+
+impl Wanted {
+    fn includes(&self, event: &FeedEvent) -> bool {
+        let is_old = matches!(event, FeedEvent::Change(event) if event.imported);
+        (self.imported || !is_old) && (self.only.is_empty() || self.only.iter().any(|name| name == event.name()))
+    }
+}
+
 impl Relay {
-    pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, only: Vec<String>, aside: Option<Aside>) -> Self {
-        Self { courier, window: Window::new(cursor.next()), cursor, only, aside, deliveries: JoinSet::new() }
+    pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, wanted: Wanted, aside: Option<Aside>) -> Self {
+        Self { courier, window: Window::new(cursor.next()), cursor, wanted, aside, deliveries: JoinSet::new() }
     }
 
     /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor.
@@ -96,7 +111,7 @@ impl Relay {
         if let FeedEvent::Gap(lost) = &event {
             tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost or dropped", lost.gap);
         }
-        if !self.only.is_empty() && !self.only.iter().any(|name| name == event.name()) {
+        if !self.wanted.includes(&event) {
             self.window.pass(&event);
             return Ok(None);
         }

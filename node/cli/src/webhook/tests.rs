@@ -76,7 +76,7 @@ impl Sender {
         let (cursor, aside) =
             (Cursor::open(&dir.path().join("cursor"), "ours", 1).unwrap(), Aside::open(&dir.path().join("aside")).unwrap());
         let client = Client::new(ClientConfig::with_api([node.clone()]).and_admin([node])).unwrap();
-        let relay = Relay::new(Arc::clone(&courier), cursor, Vec::new(), Some(aside));
+        let relay = Relay::new(Arc::clone(&courier), cursor, Wanted::default(), Some(aside));
         Self { courier, running: tokio::spawn(async move { relay.run(&client).await }), attempts, dir }
     }
 
@@ -157,4 +157,13 @@ fn a_body_has_the_links_of_a_replaced_order() {
         "buyer":"ann","lines":[],"created_at":"2026-11-20T11:00:00.000Z","node":1,"index":9,"replaces":"a","replaced_by":"c"}}"#;
     let body = receiver::payload(&holdfast_api::FeedEvent::Change(serde_json::from_str(event).unwrap()));
     assert_eq!([&body["data"]["order"]["replaces"], &body["data"]["order"]["replaced_by"]], ["a", "c"]);
+}
+
+#[tokio::test]
+async fn the_arrival_of_an_imported_order_is_not_sent() {
+    let old = feed(1, &["a"]).replace(r#""sku""#, r#""imported":true,"sku""#);
+    let mut sender = Sender::start(vec![("ours", old + &feed(2, &["b"]))], |_| 204, None).await;
+    assert_eq!(sender.take(1).await.0, ["2-0"]);
+    sender.stop().await;
+    assert!(sender.attempts.try_recv().is_err() && sender.file("cursor").contains(r#""index":2,"#));
 }

@@ -29,6 +29,10 @@ pub enum Channel {
     Moved,
     /// Any other way.
     Public,
+    /// Staff entered it.
+    BoxOffice,
+    /// It was imported.
+    Import,
 }
 
 /// How a hold ended without a payment.
@@ -217,6 +221,8 @@ impl Channel {
             Self::Line => ("line".to_owned(), None),
             Self::Moved => ("moved".to_owned(), None),
             Self::Public => ("public".to_owned(), None),
+            Self::BoxOffice => ("box_office".to_owned(), None),
+            Self::Import => ("import".to_owned(), None),
         };
         (shown.orders, shown.units) = counts;
         shown

@@ -1,4 +1,5 @@
-//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, which draws are overdue, and how full the cluster is.
+//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, which draws and pauses are overdue, and how full
+//! the cluster is.
 
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
@@ -29,6 +30,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
     health.history_begin = app.history_begin();
     health.alarms = crate::line::alarms::of_draws(app);
+    health.alarms.extend(crate::skus::halt::alarms(app));
     health.capacities = capacities::read(&app.port);
     health.alarms.extend(health.capacities.iter().filter(|capacity| capacity.alarm).filter_map(CapacityUse::sentence));
     health.members = heard.into_iter().map(|(node, heard)| member(node, heard, &accepted)).collect();

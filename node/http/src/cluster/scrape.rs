@@ -54,6 +54,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         let inventory = caller.port.inventory();
         (inventory.sku_numbers(), inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0), inventory.level().0)
     };
+    let first_pause = caller.port.inventory().paused_skus().map(|(_, since)| since).min();
     let now = caller.port.time().now;
     let age = |since: Option<Stamp>| Millis(since.map_or(0, |since| now.0.saturating_sub(since.0)));
     let is_leader = view.leader == Some(caller.port.node());
@@ -66,6 +67,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         skus,
         stranded: if is_leader { stranded(caller, &silent) } else { 0 },
         expiry_lag,
+        longest_pause: age(first_pause),
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,
         params,

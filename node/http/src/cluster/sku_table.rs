@@ -162,6 +162,7 @@ impl<'a> Seen<'a> {
         (row.is_sale, row.goods, row.closes_at) = (offer.is_sale, self.goods(), offer.closes_at.map(|at| Time(at.0)));
         row.sale = sku.settings.options.sale().and_then(|sale| Some(inventory.sku(sale)?.name.as_str().to_owned()));
         row.seating = seating::own(sku, inventory);
+        row.halt = crate::skus::halt::to_api(inventory, sku.id);
         row.presale = self.presale(now).map(str::to_owned);
         let board = inventory.board(sku.id).filter(|board| !board.ended);
         row.line = board.map(|board| if board.terms.order.draw_at().is_some() { LineOrder::Draw } else { LineOrder::Arrival });

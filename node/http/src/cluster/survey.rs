@@ -71,7 +71,7 @@ pub(super) fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOvervie
         sku: sku.name.as_str().to_owned(),
         title: sku.settings.title.as_deref().map(str::to_owned),
         state: sale_state(&offer, now),
-        stopped: sku.stopped.is_some(),
+        stopped: sku.is_stopped(),
         opens_at: offer.opens_at.map(|stamp| Time(stamp.0)),
         stock: sku.stock,
         pool: sku.pool,

@@ -191,7 +191,8 @@ impl<P: Port> FastOrders<P> {
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
         self.let_in(&CREATE_ORDER, head.authorization, head.reroutes, end, |app| {
             let deadline = app.deadline(head.apply_before).ok()?;
-            let prepared = create::prepare(app, content, &head.key, deadline).ok()?;
+            // An order that only the admin listener takes fails here, and goes the general way.
+            let prepared = create::prepare(app, crate::spec::Listener::Both, content, &head.key, deadline).ok()?;
             Some(Call::Order(prepared, app.limited(|name| plain_head::lines(&bytes[..head.bytes], name))))
         })
     }

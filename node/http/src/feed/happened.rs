@@ -226,6 +226,13 @@ pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<ChangeEv
     let change = change(app, index, &event.what)?;
     let mut shown = ChangeEvent::new(EventId { index: index.0, position }, Time(event.at.0), change);
     shown.retired = matches!(event.what, What::Stock { is_retired: true, .. });
+    shown.imported = match (&event.what, &shown.change) {
+        (What::Order(content, ..), _) => {
+            content.options.is_import() && (content.order.at.index, content.order.at.position) == (index, position)
+        }
+        (_, FeedChange::StockAdjusted { reason, reference: None, .. }) => reason == core::IMPORTED_UNITS,
+        _ => false,
+    };
     Some(shown)
 }
 

@@ -8,8 +8,19 @@ use super::Caller;
 use super::refusal::Refusal;
 use crate::port::Port;
 use crate::reply::Reply;
+use crate::spec::Listener;
 
 impl<P: Port> Caller<P> {
+    /// Checks that the caller may enter an order that passes rules of a sale. Unlike other rules this holds in every mode: it takes the key of
+    /// a merchant or an operator, or no key at the admin listener of a cluster that asks for none.
+    pub(crate) fn may_enter(&self, listener: Listener) -> Result<(), Reply> {
+        match self.identity_or_nobody() {
+            Identity::Key { role: Role::Merchant | Role::Operator, .. } => Ok(()),
+            Identity::Nobody if listener == Listener::Admin => Ok(()),
+            _ => Err(Refusal::StaffOnly.reply()),
+        }
+    }
+
     /// Checks an order if the caller is a merchant. Returns whether it is one of the box office, which the audit log must record.
     pub(crate) fn at_box_office(&self, is_confirmed: bool, names_presale: bool) -> Result<bool, Reply> {
         if !matches!(self.identity_or_nobody(), Identity::Key { role: Role::Merchant, .. }) {

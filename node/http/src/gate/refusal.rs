@@ -23,6 +23,8 @@ pub(crate) enum Refusal {
     Role(Permission, &'static str),
     /// What only a shop's server may ask for.
     ShopsOnly(&'static str),
+    /// An order that only staff may enter.
+    StaffOnly,
     /// A buyer asks for the orders of another one, or orders for another one.
     OtherBuyer,
     /// A buyer asks for an order of another one. The answer is that of an order that does not exist.
@@ -50,7 +52,7 @@ impl Refusal {
         match self {
             Self::NoKey(_) => "no-key",
             Self::Credential(_) => "invalid-key",
-            Self::Role(..) | Self::ShopsOnly(_) => "role",
+            Self::Role(..) | Self::ShopsOnly(_) | Self::StaffOnly => "role",
             Self::OtherBuyer | Self::OthersOrder => "other-buyer",
             Self::Signature(_) => "signature",
             Self::Standing => "standing",
@@ -67,6 +69,7 @@ impl Refusal {
             Self::Standing => "a SKU asks for a higher standing".to_owned(),
             Self::Role(_, has) => format!("{has} does not allow it"),
             Self::ShopsOnly(what) => format!("{what} needs a shop's key"),
+            Self::StaffOnly => "an entered order needs the key of a merchant or an operator".to_owned(),
             Self::OtherBuyer | Self::OthersOrder => "a buyer's token, and the order of another buyer".to_owned(),
             Self::NoReadIndex => "no proof that the policy is current".to_owned(),
         }
@@ -92,6 +95,10 @@ impl Refusal {
             Self::ShopsOnly(what) => {
                 Reply::new(ProblemType::Forbidden, format!("{what} needs a shop's key. Let the shop's server send this request."))
             }
+            Self::StaffOnly => Reply::new(
+                ProblemType::Forbidden,
+                "Only a merchant or an operator may send entered. In a cluster that asks for no keys, send it to the admin listener.",
+            ),
             Self::OtherBuyer => {
                 Reply::new(ProblemType::Forbidden, "The token is that of another buyer. A buyer places and sees only orders of their own.")
             }

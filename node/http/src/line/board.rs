@@ -17,7 +17,7 @@ use crate::port::Port;
 use crate::reply::line_problems::no_line_in;
 use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
-use crate::skus::{is_large_sale, is_unlimited, known_sku, sale_state};
+use crate::skus::{halt, is_large_sale, is_unlimited, known_sku, sale_state};
 
 /// `public`: also for a request with a token.
 const CACHED_FOR: &str = "public, max-age=1";
@@ -112,6 +112,7 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
     });
     shown.shortest_offer_ms = board.shortest_offer.map(|time| time.0);
     shown.removed = Some(board.removed).filter(|removed| *removed > 0);
+    (shown.passed, shown.halt) = (Some(board.passed).filter(|passed| *passed > 0), halt::to_api(&inventory, id));
     shown.unlimited = inventory.offer(id).is_some_and(|offer| is_unlimited(&offer, &inventory));
     shown.together = inventory.side_by_side(id);
     shown.choices = board.choices.iter().filter_map(|choice| super::choices::to_api(choice, &inventory)).collect();

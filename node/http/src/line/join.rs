@@ -99,7 +99,7 @@ async fn earlier<P: Port>(app: &App<P>, sku: SkuId, choices: &[SkuId], asked: &N
 pub(super) fn refused<P: Port>(app: &App<P>, answer: &Answer, buyer: &str) -> Reply {
     create::refused(app, answer).with(|problem| {
         if let Answer::Refused {
-            refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place } | Refusal::PlaceOver { place },
+            refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place } | Refusal::PlaceOver { place } | Refusal::Removed { place, .. },
             ..
         } = *answer
         {

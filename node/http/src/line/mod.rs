@@ -12,10 +12,11 @@ pub(crate) mod list;
 mod operate;
 pub(crate) mod place;
 mod record;
+mod removals;
 
 use holdfast_api::{
     DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlaceQuery, PlacesQuery, ProblemKind as K,
-    ProblemType as P, RemovePlaceQuery, RollPage, RollQuery,
+    ProblemType as P, Removals, RemoveBuyers, RemovePlaceQuery, RollPage, RollQuery,
 };
 
 use crate::gate::endpoints;
@@ -84,5 +85,10 @@ endpoints! {
     REMOVE_PLACE = "removePlace" DELETE PLACES => change::remove {
         listener: Both, may: Permission::Cancel, query: query::<RemovePlaceQuery>(), headers: &[Header::ApplyBefore],
         answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::UnknownPlace, P::PlaceState, P::OlderMember],
+    }
+    /// Removes up to 1,000 buyers from a line, so that they cannot join it again, or takes that back. The public record shows it.
+    REMOVE_BUYERS = "removeBuyers" POST REMOVALS => removals::remove {
+        may: Permission::Manage, body: takes::<RemoveBuyers>(), answer: json::<Removals>(),
+        problems: &[P::UnknownSku, P::NoLine, P::Stale, P::OlderMember],
     }
 }

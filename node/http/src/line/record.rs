@@ -16,7 +16,7 @@ pub(super) fn status(status: core::PlaceStatus) -> PlaceStatus {
     match status {
         core::PlaceStatus::Waiting | core::PlaceStatus::Aside => PlaceStatus::Waiting,
         core::PlaceStatus::Served => PlaceStatus::Served,
-        core::PlaceStatus::Left | core::PlaceStatus::Gone => PlaceStatus::Left,
+        core::PlaceStatus::Left | core::PlaceStatus::Gone | core::PlaceStatus::Barred => PlaceStatus::Left,
         core::PlaceStatus::OverLimit => PlaceStatus::OverLimit,
     }
 }
@@ -27,7 +27,7 @@ fn fate(place: &core::Place) -> TicketFate {
         (Some(Fate::Paid), _) => TicketFate::Paid,
         (Some(Fate::Expired), _) => TicketFate::Expired,
         (Some(Fate::Returned), _) => TicketFate::Returned,
-        (Some(Fate::Removed), _) => TicketFate::Removed,
+        (Some(Fate::Removed), _) | (None, core::PlaceStatus::Barred) => TicketFate::Removed,
         (Some(Fate::Refused), _) => TicketFate::Refused,
         (Some(Fate::Left), _) | (None, core::PlaceStatus::Left | core::PlaceStatus::Gone) => TicketFate::Left,
         (None, core::PlaceStatus::Waiting) => TicketFate::Waiting,

@@ -133,6 +133,8 @@ metrics! {
         "Maps of seats in memory. Retiring a SKU frees its map.";
     STRANDED = "holdfast_stranded_units", Gauge, "",
         "Units in slices of unreachable nodes. Nobody can sell them until the leader reclaims them. Measured on the leader; 0 elsewhere.";
+    LONGEST_PAUSE = "holdfast_longest_pause_seconds", Gauge, "",
+        "How long the SKU that was paused first has been paused. 0 if none is paused.";
     EXPIRY_LAG = "holdfast_expiry_lag_seconds", Gauge, "",
         "How late the units of expired holds return to sale, for the oldest such hold.";
     REMEMBERED = "holdfast_remembered_keys", Gauge, "",

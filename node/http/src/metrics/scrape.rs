@@ -30,6 +30,8 @@ pub struct Scrape {
     pub stranded: u64,
     /// See [`c::EXPIRY_LAG`].
     pub expiry_lag: Millis,
+    /// See [`c::LONGEST_PAUSE`].
+    pub longest_pause: Millis,
     /// See [`c::REMEMBERED`].
     pub remembered: u64,
     /// See [`c::REMEMBERED_ORDERS`].
@@ -160,6 +162,7 @@ impl Scrape {
         single(page, &c::SEAT_MAPS, self.maps);
         single(page, &c::STRANDED, self.stranded);
         single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
+        single(page, &c::LONGEST_PAUSE, seconds(self.longest_pause));
         single(page, &c::REMEMBERED, self.remembered);
         single(page, &c::REMEMBERED_ORDERS, self.remembered_orders);
         self.render_upkeep(page);

@@ -108,6 +108,7 @@ pub(super) fn check(
         ("house", order.house),
         ("any_age", order.any_age),
         ("restock", order.restock.is_some()),
+        ("entered", order.entered.is_some()),
     ];
     if let Some((field, _)) = changes.into_iter().find(|(_, is_there)| *is_there) {
         return Err(Reply::malformed_at(format!("{at}/{field}"), format!("A batch takes no order with {field}. Send it by itself.")));

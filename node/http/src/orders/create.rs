@@ -16,25 +16,31 @@ use super::order_json::OrderView;
 use super::placing::{self, Content, Created, Prepared, Settled};
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{find, plain_order, presale, replace, reply, seat_preferences};
+use super::{entered, find, plain_order, presale, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::capacities;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::planted::{self, Planted};
 use crate::port::Port;
-use crate::reply::{Reply, capacity_problems as room, problem};
+use crate::reply::{Reply, capacity_problems as room, problem, sale_problems};
 use crate::request::deadline::Deadline;
 use crate::request::{body, json, order_body};
+use crate::spec::Listener;
 use crate::throttle::Allowance;
 
-/// Creates an order.
-pub(crate) async fn create<P: Port>(caller: Caller<P>, request: Request) -> Response {
-    serve(&caller, request).await
+/// Creates an order at the admin listener.
+pub(crate) async fn at_admin<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    serve(&caller, Listener::Admin, request).await
+}
+
+/// Creates an order at the api listener.
+pub(crate) async fn at_api<P: Port>(caller: Caller<P>, request: Request) -> Response {
+    serve(&caller, Listener::Both, request).await
 }
 
 /// Creates an order, without the router's extractors.
-pub(crate) async fn serve<P: Port>(caller: &Caller<P>, request: Request) -> Response {
-    let outcome = run(caller, request).await;
+pub(crate) async fn serve<P: Port>(caller: &Caller<P>, listener: Listener, request: Request) -> Response {
+    let outcome = run(caller, listener, request).await;
     count(caller, outcome.as_ref().map(|(_, origin)| *origin));
     caller.respond(outcome.map(|(response, _)| response))
 }
@@ -56,16 +62,16 @@ pub(crate) fn count<P: Port>(app: &App<P>, outcome: Result<Origin, &Reply>) {
     }
 }
 
-async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response, Origin), Reply> {
+async fn run<P: Port>(caller: &Caller<P>, listener: Listener, request: Request) -> Result<(Response, Origin), Reply> {
     let (head, content) = request.into_parts();
     body::require_json(&head.headers)?;
     let bytes = body::read(content, caller.limits.max_body_bytes).await?;
     let key = body::require_key(&head.headers)?;
     let deadline = caller.deadline(body::apply_before(&head.headers))?;
-    let prepared = match prepare(caller, &bytes, &key, deadline) {
+    let prepared = match prepare(caller, listener, &bytes, &key, deadline) {
         Err(reply) if placing::needs_read_index(&reply) => {
             let read_index = caller.wait_for_read_index().await?;
-            prepare(caller, &bytes, &key, deadline).map_err(|reply| read_index.confirm(reply))?
+            prepare(caller, listener, &bytes, &key, deadline).map_err(|reply| read_index.confirm(reply))?
         }
         prepared => prepared?,
     };
@@ -80,12 +86,13 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<(Response,
 }
 
 /// Parses and checks a request's body. Has no side effects.
-pub(crate) fn prepare<P: Port>(app: &Caller<P>, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
+pub(crate) fn prepare<P: Port>(app: &Caller<P>, listener: Listener, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
     let order = plain_order::read_single(body).map_or_else(|| json::parse::<ReceivedOrder<'_>>(body), Ok)?;
     let find = |name: &str| app.names.ordered(name, || app.port.inventory());
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
     let mut terms = Terms::of("", &order)?;
     replace::read(app, &order, &mut terms.options)?;
+    entered::read(app, listener, &order, &mut terms.options)?;
     Prepared::new(app, (key, order.buyer.into_owned().into()), (&order.lines, lines), terms, deadline)
 }
 
@@ -167,6 +174,13 @@ pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
         let reply = problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at, seat_name);
         return match refusal {
             Refusal::Capacity { of_buyer: false } if app.port.is_out_of_space() => reply.because(room::disks()),
+            Refusal::Capacity { of_buyer: false } if entered::is_out_of_room(&app.port.inventory()) => {
+                reply.because(room::full(ProblemType::Capacity, &capacities::IMPORTS))
+            }
+            Refusal::Closed { sku } => match app.port.inventory().halt_of(sku) {
+                Some((sku, halt)) => sale_problems::halted(reply, sku.name.as_str(), halt),
+                None => reply,
+            },
             Refusal::LineFull { .. } if app.port.inventory().fill_of_places().is_full() => {
                 reply.because(room::full(ProblemType::LineFull, &capacities::PLACES))
             }

@@ -29,6 +29,7 @@ pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     assert_same(&order, contract);
     assert_eq!((order.replaces.as_deref(), order.house), (contract.replaces.as_deref(), contract.house));
     assert_eq!((order.if_units, order.any_age, order.restock), (contract.if_units, contract.any_age, contract.restock));
+    assert_eq!(order.entered.as_deref(), contract.entered.as_ref());
 }
 
 /// Both readers of confirms agree. A batch is cut into the orders that the contract's struct has. Checking an order again gives the same result, and a short problem.

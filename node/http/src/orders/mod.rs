@@ -9,6 +9,7 @@ mod chain;
 mod confirms;
 mod confirms_body;
 pub(crate) mod create;
+mod entered;
 mod erase;
 mod facts;
 mod find;
@@ -16,6 +17,7 @@ mod find;
 pub(crate) mod fuzz;
 mod given;
 mod history;
+mod imports;
 pub(crate) mod list;
 mod listed_metadata;
 mod metadata;
@@ -41,8 +43,8 @@ pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_l
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage,
-    OrderSearch, ProblemKind as K, ProblemType as P, ReleaseOrder,
+    BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, ImportLookup, KnownImports, NewOrder, NewOrders, OrderHistory,
+    OrderInfo, OrderPage, OrderSearch, ProblemKind as K, ProblemType as P, ReleaseOrder,
 };
 
 use crate::gate::endpoints;
@@ -51,8 +53,8 @@ use crate::spec::response_headers::{DELIVERY, KEEP_ALIVE, LINK, LOCATION, RATE_L
 use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 
 endpoints! {
-    /// Creates an order that holds units or buys them, at most once per key. It may replace another order.
-    CREATE_ORDER = "createOrder" POST ORDERS => create::create {
+    /// Creates an order that holds units or buys them, at most once per key. It may replace another order, or be entered by staff.
+    CREATE_ORDER = "createOrder" POST ORDERS => create::at_admin | on api create::at_api {
         listener: Both, may: Permission::Place, headers: &[Header::Key, Header::ApplyBefore, Header::Solution], body: takes::<NewOrder<'_>>(),
         status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
@@ -116,6 +118,10 @@ endpoints! {
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<OrderInfo>(), sends: &[STAMP],
         problems: STEP_PROBLEMS, newer_problems: &[K::OrderDropped], counter: Some(|metrics| &metrics.transitions),
+    }
+    /// Finds which of up to 1,000 ids were imported already, or are ids of this cluster's orders (linearizable).
+    LOOK_UP_IMPORTS = "lookUpImports" POST IMPORT_LOOKUP => imports::look_up {
+        may: Permission::Manage, body: takes::<ImportLookup>(), answer: json::<KnownImports>(), problems: &[P::Stale],
     }
     /// Erases a buyer from all orders and lines, for good. The units stay sold.
     ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {

@@ -5,6 +5,7 @@ use bytes::BufMut;
 use holdfast_api::{LineInfo, OrderInfo, Time, UnknownOrder};
 use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
 
+use super::entered::channel;
 use crate::app::sku_names::Names;
 use crate::app::{App, Seal};
 use crate::digits::put_number;
@@ -106,6 +107,9 @@ impl OrderView<'_> {
         (order.replaces, order.replaced_by) = (id(self.options.replaces()), id(self.options.replaced_by()));
         order.erased = self.buyer.is_empty();
         order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
+        if let Some(entered) = self.options.entered() {
+            (order.channel, order.placed_at) = (Some(channel(entered)), entered.placed_at.map(|at| Time(at.0)));
+        }
         order
     }
 }
@@ -156,6 +160,10 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions, seal: Option<&Seal
             }
             OrderOption::Replaces(order) => put_text(out, b",\"replaces\":\"", &id(order)),
             OrderOption::ReplacedBy(order) => put_text(out, b",\"replaced_by\":\"", &id(order)),
+            OrderOption::Entered(entered) => {
+                put_text(out, b",\"channel\":\"", &channel(entered).to_string());
+                entered.placed_at.inspect(|at| put_text(out, b",\"placed_at\":\"", &Time(at.0).to_string()));
+            }
             OrderOption::HoldTtl(_)
             | OrderOption::By(_)
             | OrderOption::Presale(_)

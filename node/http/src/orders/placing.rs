@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 use holdfast_api::{NewLine, ProblemKind, ProblemType};
-use holdfast_inventory::{Answer, BuyerRequest, Lines, LogIndex, OrderOption, OrderRef, Refusal, Seats, Stamp, Status};
+use holdfast_inventory::{Answer, BuyerRequest, Entered, Level, Lines, LogIndex, OrderOption, OrderRef, Refusal, Seats, Stamp, Status};
 
 use super::find::{Found, find_whole};
 use super::order_json::OrderView;
@@ -68,7 +68,7 @@ impl Prepared {
         Ok(Self { submitted, content: Content { buyer, lines, purchase, deadline } })
     }
 
-    /// Checks that the caller may place the order. A sale of the box office gets its author, for the audit log.
+    /// Checks that the caller may place the order. A sale of the box office gets its author for the audit log, and its channel.
     pub(super) fn authorize<P: Port>(&mut self, caller: &Caller<P>) -> Result<(), Reply> {
         let terms = self.content.terms();
         caller.may_place(text(&self.content.buyer), terms.confirm, terms.hold_ttl().is_some())?;
@@ -78,8 +78,14 @@ impl Prepared {
         if terms.entitlement.is_from_body() {
             caller.may_name_presale()?;
         }
-        if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? {
+        let is_entered = terms.options.entered().is_some();
+        if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? || is_entered {
+            // Without raising the level: the box office must work while a member is down.
+            if !is_entered && terms.options.replaces().is_none() && caller.port.inventory().level() >= Level::L13_JOURNALS {
+                self.content.purchase.terms.options.set(Entered::default().into());
+            }
             let mut options = self.submitted.request.options().clone();
+            options.extend(self.content.terms().options.entered().map(|entered| (*entered).into()));
             options.extend(caller.author().map(OrderOption::Audited));
             self.submitted.request = self.submitted.request.clone().with(options);
         }

@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::{NewLine, optional_whole};
+use holdfast_api::{Entered, NewLine, optional_whole};
 use serde::{Deserialize, Deserializer};
 
 use super::metadata::MetadataText;
@@ -65,6 +65,8 @@ received_orders! {
     replaces: Option<String>,
     #[serde(default, deserialize_with = "optional_whole")]
     if_units: Option<u64>,
+    /// Boxed, because few orders have it.
+    entered: Option<Box<Entered>>,
 }
 
 /// An id that is `null` by mistake must not make a second order.

@@ -54,6 +54,15 @@ pub(crate) fn over() -> Reply {
     Reply::new(ProblemType::PlaceState, "The place does not wait any more. Join the line again.")
 }
 
+pub(crate) fn removed(for_good: bool) -> Reply {
+    let detail = if for_good {
+        "This buyer was removed from the line, and cannot join it again."
+    } else {
+        "This buyer was removed from the draw, and can join the line again after the draw has closed."
+    };
+    Reply::new(ProblemType::PlaceState, detail).with(|problem| problem.rule = Some("removed".to_owned()))
+}
+
 pub(crate) fn never_joined() -> Reply {
     Reply::new(ProblemType::UnknownPlace, "This buyer has no place in the line. Check the buyer's id.")
 }

@@ -2,7 +2,7 @@
 
 use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS};
 use holdfast_api::{ProblemKind, ProblemType, Time};
-use holdfast_inventory::{SaleRefusal, SkuId, Stamp};
+use holdfast_inventory::{Halt, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
 
 use super::Reply;
 
@@ -34,6 +34,15 @@ pub(crate) fn presale_full(name: &str, opens_at: Stamp) -> Reply {
     let opens_at = Time(opens_at.0);
     let detail = format!("The presale of {name} has too few units left for this order. The sale opens for everybody at {opens_at}.");
     about(ProblemKind::PresaleFull, name, detail).with(|problem| problem.opens_at = Some(opens_at))
+}
+
+/// Adds to the problem `closed` that the sale called `name` is paused or called off.
+pub(crate) fn halted(closed: Reply, name: &str, halt: Halt) -> Reply {
+    let (rule, detail) = match halt {
+        Halt::Paused(_) => ("paused", format!("The sale of {name} is paused. Order again when it has been resumed.")),
+        Halt::CalledOff(_) => ("called-off", format!("The sale of {name} is called off.")),
+    };
+    closed.with(|problem| (problem.rule, problem.detail) = (Some(rule.to_owned()), detail.into()))
 }
 
 pub(crate) fn bad_presale_name(pointer: String) -> Reply {
@@ -72,8 +81,8 @@ pub(crate) fn presale_with_line(name: &str) -> Reply {
         "presale-with-line",
         name,
         format!(
-            "Buyers may have joined the line of {name}, so its presales cannot end later than now set. To put the opening off, \
-             first give each presale its present end as closes_at. Every place stays."
+            "Buyers may have joined the line of {name}, so its presales cannot last longer than now set. Put the whole sale off in one \
+             step with `holdfast sku postpone`, or first give each presale its present end as closes_at. Every place stays."
         ),
     )
 }
@@ -117,5 +126,13 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             broken("presale-before-line", name, detail).with(|problem| problem.opens_at = Some(until))
         }
         SaleRefusal::PresaleWithLine => presale_with_line(name),
+        SaleRefusal::CalledOff => broken("called-off", name, format!("{name} is called off, so it cannot be paused or resumed.")),
+        SaleRefusal::TooManyPauses => {
+            let detail = format!("{name} was paused {MAX_PAUSES} times while one hold was live. Close it instead, or repeat this later.");
+            broken("too-many-pauses", name, detail).with(|problem| problem.limit = Some(MAX_PAUSES as u64))
+        }
+        SaleRefusal::NotLater { than } => {
+            malformed("/opens_at", name, format!("{name} can be put off only to a time after {}. Check the time zone.", Time(than.0)))
+        }
     }
 }

@@ -3,7 +3,7 @@
 use std::io;
 
 use holdfast_api::{StockChange, Time};
-use holdfast_inventory::{BY_THE_LINE, EventKind, Line, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{BY_THE_LINE, EventKind, IMPORTED_UNITS, Line, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use holdfast_node_export::report::{Channel, Ending};
 use holdfast_storage::LogPosition;
 
@@ -78,7 +78,7 @@ impl Job {
             EventKind::Drawn { sku, count, .. } if self.is_on_a_path(sku) => self.tally.draw(at, count),
             EventKind::SoldOut { sku } => self.set_out(at, sku, true),
             EventKind::BackInStock { sku } | EventKind::Restocked { sku, .. } => self.set_out(at, sku, false),
-            EventKind::Adjusted { sku, delta, stock, reason, reference } if is_ours(sku) => {
+            EventKind::Adjusted { sku, delta, stock, reason, reference } if is_ours(sku) && &*reason != IMPORTED_UNITS => {
                 let mut change = StockChange::default();
                 (change.at, change.sku, change.delta, change.stock) = (at, app.names.of(sku, || app.port.inventory()), delta, stock);
                 (change.reason, change.reference) = (reason.into(), reference.map(Into::into));
@@ -102,6 +102,8 @@ impl Job {
         self.recent.has_named_presale |= noted.presale().is_some();
         if status == Status::Confirmed {
             let channel = match noted.replaces() {
+                None if noted.is_import() => Some(Channel::Import),
+                None if noted.entered().is_some() => Some(Channel::BoxOffice),
                 None => Some(self.channel(order, noted.presale())),
                 old => (old != self.recent.cancelled).then_some(Channel::Moved),
             };

@@ -5,6 +5,7 @@ pub(crate) mod audit;
 mod block;
 pub(crate) mod command;
 mod create;
+pub(crate) mod halt;
 pub(crate) mod if_match;
 mod in_sale;
 mod patch;
@@ -22,8 +23,8 @@ pub(crate) use command::{known as known_sku, run_adding};
 pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word, upwards};
 
 use holdfast_api::{
-    AuditInfo, AuditPage, NewAdjustment, NewSku, PageQuery, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo, SkuPage,
-    SkuPatch, SkuQuery,
+    AuditInfo, AuditPage, NewAdjustment, NewSku, PageQuery, Postpone, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo,
+    SkuPage, SkuPatch, SkuQuery,
 };
 
 use crate::gate::endpoints;
@@ -79,9 +80,30 @@ endpoints! {
     CLOSE_SKU = "closeSku" POST CLOSE => sale::close {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
     }
-    /// Resumes the sale of a SKU immediately.
+    /// Opens the sale of a SKU again immediately. It also ends a pause or a call-off.
     OPEN_SKU = "openSku" POST OPEN => sale::open {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
+    }
+    /// Pauses a sale: it takes no order and makes no offer. Its holds can be paid, and do not expire.
+    PAUSE_SKU = "pauseSku" POST PAUSE => halt::pause {
+        may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
+        problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SaleRule],
+    }
+    /// Ends a pause. Each hold gets the pause's length added.
+    RESUME_SKU = "resumeSku" POST RESUME => halt::resume {
+        may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
+        problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SaleRule],
+    }
+    /// Puts a sale off: its opening, closing and presales move together, and its line keeps every place.
+    POSTPONE_SKU = "postponeSku" POST POSTPONE => halt::postpone {
+        may: Permission::Manage, headers: &[Header::IfMatchOptional], body: takes::<Postpone>(),
+        answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
+        problems: &[P::UnknownSku, P::Stale, P::OlderMember],
+    }
+    /// Calls a sale off: nobody can order, join or pay any more. It cancels no order.
+    CALL_OFF_SKU = "callOffSku" POST CALL_OFF => halt::call_off {
+        may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
+        problems: &[P::UnknownSku, P::Stale, P::OlderMember],
     }
     /// Shows where every unit of a SKU is (linearizable).
     AUDIT_SKU = "auditSku" GET AUDIT => audit::audit {

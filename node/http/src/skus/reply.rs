@@ -10,7 +10,7 @@ use http::header::{ETAG, LOCATION};
 use http::{HeaderName, HeaderValue, StatusCode};
 use siphasher::sip::SipHasher13;
 
-use super::{command, presales, seating};
+use super::{command, halt, presales, seating};
 use crate::app::App;
 use crate::limits::MAX_INLINE_SKUS;
 use crate::port::Port;
@@ -89,6 +89,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
     });
     (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&own, inventory));
     (shown.stopped, shown.seating) = (own.stopped, seating::own(sku, inventory));
+    shown.halt = halt::to_api(inventory, sku.id);
     shown.picture = settings.options.picture().map(|id| id.to_string());
     shown.presales = settings.options.presales().iter().map(presales::to_api).collect();
     shown

@@ -11,7 +11,7 @@ use super::sales::{basket, create};
 use super::{Reply, get, json, one, order};
 use crate::port::Port;
 
-fn sale(sku: &str, quantity: u32, more: &Value) -> String {
+pub(super) fn sale(sku: &str, quantity: u32, more: &Value) -> String {
     let mut body = basket("ann", &[(sku, quantity)]);
     body["confirm"] = true.into();
     body.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
@@ -19,7 +19,7 @@ fn sale(sku: &str, quantity: u32, more: &Value) -> String {
 }
 
 /// The acts of the entry that has accepted an order.
-async fn acts(door: &Guarded, placed: &Reply) -> Vec<String> {
+pub(super) async fn acts(door: &Guarded, placed: &Reply) -> Vec<String> {
     let log = door.admin(&door.viewer, get("/v1/access/log")).await.body;
     let own = log["acts"].as_array().unwrap().iter().rev().filter(|act| act["index"] == placed.body["index"]);
     let words = |act: &Value| act["act"].as_str().unwrap().split(' ').filter(|word| word.len() < 26).collect::<Vec<_>>().join(" ");

@@ -210,7 +210,7 @@ async fn an_order_that_lost_its_presale_at_a_node_that_was_behind_is_repeated_an
     shop.node.create("seat", 9, SettingsPatch { opens_at: Some(Some(Stamp(PUBLIC.0))), ..SettingsPatch::default() });
     let gate = Gate::new(Arc::clone(&shop.node), Metrics::new(), HttpLimits::default(), None);
     let (caller, body) = (gate.admit(&crate::orders::CREATE_ORDER, None).unwrap(), seats("ann", 1, Some("fans")));
-    let prepared = prepare(&caller, body.as_bytes(), "k", caller.deadline(None).unwrap()).unwrap();
+    let prepared = prepare(&caller, crate::spec::Listener::Both, body.as_bytes(), "k", caller.deadline(None).unwrap()).unwrap();
     shop.admin(patch("seat", &value!({ "presales": [fans()], "any_name": true }))).await;
     assert_eq!(place(&caller, prepared, None).await.err().unwrap().kind, ProblemType::Stale);
     assert_eq!(shop.buy("k", &body).await.status, 201);

@@ -11,7 +11,7 @@ from ._reply import Reply
 from ._request import Operation, Request
 
 # A batch takes no order with one of these.
-NEVER_JOINED = frozenset(["replaces", "if_units", "any_age", "restock", "house"])
+NEVER_JOINED = frozenset(["replaces", "if_units", "any_age", "restock", "house", "entered"])
 
 
 @dataclass(frozen=True, eq=False)

@@ -8,6 +8,26 @@ from typing import Any, Literal, TypeAlias
 from ._model import Model
 
 
+HaltKind: TypeAlias = Literal["paused", "called_off", "unknown"]
+"""Whether a sale is paused or called off. Later releases may add values."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Halt(Model):
+    """A pause or a call-off. While one lasts, `state` is `closed` and `stopped` is true."""
+
+    kind: HaltKind
+    """Whether the sale is paused or called off."""
+    sku: str
+    """The SKU that was paused or called off: this one, or a sale above it."""
+    since: datetime
+    """When the pause or the call-off began."""
+    index: int
+    """The log index at which it began. A cancel belongs to a call-off if its index is higher."""
+    stays_closed: bool | None = None
+    """Whether the paused SKU is also closed, so that it sells again only when it is opened."""
+
+
 SaleState: TypeAlias = Literal["open", "not_open", "closed"]
 """Whether a SKU is on sale."""
 
@@ -70,6 +90,8 @@ class SkuAvailability(Model):
     """Whether the SKU is on sale."""
     closes_at: datetime | None = None
     """When the sale ends or ended."""
+    halt: Halt | None = None
+    """Set while it or a sale above it is paused or called off."""
     hold_ttl_ms: int | None = None
     """How long an order is held, in milliseconds. Absent for a sale."""
     kind: SkuKind | None = None
@@ -83,7 +105,7 @@ class SkuAvailability(Model):
     seating: Seating | None = None
     """Its seats, if it or a sale above it has a plan."""
     stopped: bool | None = None
-    """Whether an operator has closed the SKU or a sale above it."""
+    """Whether an operator has closed, paused or called off the SKU or a sale above it."""
     title: str | None = None
     """The SKU's title, if it has one."""
     unlimited: bool | None = None
@@ -115,6 +137,8 @@ class Availability(Model):
     """When the sale ends or ended."""
     from_: str | None = None
     """Of a train: the stop where the journey begins that the numbers are about."""
+    halt: Halt | None = None
+    """Set while it or a sale above it is paused or called off."""
     hold_ttl_ms: int | None = None
     """How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds."""
     kind: SkuKind | None = None
@@ -134,7 +158,7 @@ class Availability(Model):
     skus: list[SkuAvailability] = field(default_factory=list)
     """Of a sale: every SKU under it, in order of creation."""
     stopped: bool | None = None
-    """Whether an operator has closed the SKU or a sale above it."""
+    """Whether an operator has closed, paused or called off the SKU or a sale above it."""
     title: str | None = None
     """The SKU's title, if it has one."""
     to: str | None = None
@@ -145,6 +169,10 @@ class Availability(Model):
     """Whether nothing limits the units. Then `available` is a huge number."""
     waiting: int | None = None
     """Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused."""
+
+
+Channel: TypeAlias = Literal["box_office", "import", "unknown"]
+"""How staff have entered an order. Later releases may add values."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -186,14 +214,18 @@ class Order(Model):
     index: int
     """Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order
     was accepted."""
+    channel: Channel | None = None
+    """How staff have entered the order. Absent for an order of a shop or a buyer, and in answers to steps."""
     erased: bool | None = None
     """Whether the buyer was erased. The order then has no reference, metadata or payment."""
     expires_at: datetime | None = None
-    """Cluster time at which the hold expires. Present only while the order is held."""
+    """Cluster time at which the hold expires. Present only while the order is held. During a pause it is now plus the time left."""
     metadata: dict[str, Any] | None = None
     """What the shop noted on the order. Answers to steps and events do not repeat it."""
     payment: str | None = None
     """The id of the payment that confirmed the order."""
+    placed_at: datetime | None = None
+    """When an entered order was first placed, if staff have said so."""
     reference: str | None = None
     """The shop's own number of the order."""
     replaced_by: str | None = None
@@ -328,6 +360,8 @@ class EventBackInStock(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -352,6 +386,8 @@ class EventLineDrawn(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -370,6 +406,8 @@ class EventOrderAmended(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -389,6 +427,8 @@ class EventOrderCancelled(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -407,6 +447,8 @@ class EventOrderConfirmed(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -425,6 +467,8 @@ class EventOrderExpired(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -443,6 +487,8 @@ class EventOrderHeld(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -463,6 +509,8 @@ class EventOrderReduced(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -481,6 +529,8 @@ class EventOrderReleased(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -505,6 +555,8 @@ class EventPlaceServed(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -523,6 +575,8 @@ class EventSoldOut(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -550,6 +604,8 @@ class EventStockAdjusted(Model):
     """Cluster time of the event."""
     blocked: list[str] = field(default_factory=list)
     """The seats that were blocked."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     reference: str | None = None
     """The operator's own reference."""
     retired: bool | None = None
@@ -570,6 +626,8 @@ class EventUnknown(Model):
     """Position within the log entry."""
     at: datetime
     """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival of an imported order, or of the units that it brought. Later changes of that order are not marked."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -796,6 +854,10 @@ class LineBoard(Model):
     """The only spelling in which the draw takes its number; absent if it takes any."""
     choices: list[ChoiceBoard] = field(default_factory=list)
     """In the line of a sale: all its goods, in order of creation."""
+    halt: Halt | None = None
+    """Set while the sale is paused or called off."""
+    passed: int | None = None
+    """Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order."""
     removed: int | None = None
     """Places that a shop or an operator has removed; absent if there is none. The roll says which."""
     shortest_offer_ms: int | None = None
@@ -1143,6 +1205,8 @@ class Sku(Model):
     """Log index at which these numbers were read. In the answer to a replayed adjustment, the index of the adjustment."""
     closes_at: datetime | None = None
     """The sale closes at this time. Orders at that time or later are refused."""
+    halt: Halt | None = None
+    """Set while it or a sale above it is paused or called off."""
     kind: SkuKind | None = None
     """Whether it is a sale. Absent for goods."""
     max_hold_ttl_ms: int | None = None
@@ -1160,7 +1224,7 @@ class Sku(Model):
     seating: Seating | None = None
     """Its seats, if it has a plan itself."""
     stopped: bool | None = None
-    """Whether an operator has closed this SKU itself."""
+    """Whether an operator has closed, paused or called off this SKU itself."""
     title: str | None = None
     """Display name."""
     unlimited: bool | None = None

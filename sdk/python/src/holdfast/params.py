@@ -95,6 +95,36 @@ class CreateLine(TypedDict):
     """The stop where the journey ends. Default: the last."""
 
 
+class ImportId(TypedDict):
+    """Where an imported order comes from. The cluster keeps only a keyed hash of it, until the order's SKUs are retired."""
+
+    source: str
+    """The name of the other shop: 1–200 characters."""
+    id: str
+    """The order's id there: 1–200 characters."""
+
+
+Rule: TypeAlias = Literal["hours", "limit", "presale", "line"]
+"""A rule of a sale that an entered order may pass."""
+
+
+class Entered(TypedDict):
+    """The field `entered` of a confirmed order, for merchants and operators. Such an order never passes stock, capacity, a taken seat,
+    a pause or a call-off. It counts towards its buyer's limit, and the audit log has it."""
+
+    add_units: NotRequired[bool]
+    """With `imported`: the stock does not include this order, so add its units to its SKUs and to the sales above them. Seats are not
+    added: `house` takes those that are blocked. Not with `replaces`."""
+    imported: NotRequired[ImportId | None]
+    """Marks it as imported. If an order with this source and id was ever entered, the answer is that order."""
+    pass_: NotRequired[Sequence[Rule]]
+    """The rules of the sale that the order may pass."""
+    payment: NotRequired[str | None]
+    """The id of its payment: 1–255 visible ASCII characters."""
+    placed_at: NotRequired[datetime | str | None]
+    """When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`."""
+
+
 class CreateOrder(TypedDict):
     """Body of `POST /v1/orders`."""
 
@@ -106,6 +136,9 @@ class CreateOrder(TypedDict):
     """With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`."""
     confirm: NotRequired[bool]
     """Confirm the order immediately instead of holding the units."""
+    entered: NotRequired[Entered | None]
+    """With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats alike.
+    Only for merchants and operators."""
     hold_ttl_ms: NotRequired[int | None]
     """How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
     immediately. In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the

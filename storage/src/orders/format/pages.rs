@@ -214,7 +214,8 @@ fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Key> {
 #[cfg(test)]
 mod tests {
     use holdfast_inventory::{
-        Journey, MAX_BLOCK_SEATS, MAX_METADATA_BYTES, MAX_PARTY, MAX_REFERENCE_CHARS, OrderOption, OrderOptions, Seat, Seated,
+        Entered, Journey, KeyHash, MAX_BLOCK_SEATS, MAX_METADATA_BYTES, MAX_PARTY, MAX_REFERENCE_CHARS, OrderOption, OrderOptions, Passes,
+        Seat, Seated,
     };
     use proptest::prelude::*;
 
@@ -239,6 +240,8 @@ mod tests {
         let line = Seated { sku, map: sku, journey: Journey::HALL, seats: (0..MAX_PARTY).map(|_| last).collect() };
         let mut options = OrderOptions::of_order(None, Some(&"🎫".repeat(MAX_REFERENCE_CHARS)), Some(&"x".repeat(MAX_METADATA_BYTES)));
         options.set_seats(&vec![line; 16]);
+        let entered = Entered { passes: Passes::ALL, placed_at: Some(Stamp(u64::MAX)), import: Some(KeyHash(u128::MAX)), adds_units: true };
+        options.extend([OrderOption::Payment("p".repeat(255).into()), entered.into()]);
         let annotated = EventKind::annotated(OrderRef { index: LogIndex(u64::MAX), position: 1 }, options);
         for kind in [annotated, EventKind::Blocked { sku, seats: vec![last; MAX_BLOCK_SEATS], blocked: true }] {
             let (_, page) = &puts_of(LogIndex(9), Stamp(7), &[Event { position: 2, kind }]).pages[0];

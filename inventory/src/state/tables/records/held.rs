@@ -7,7 +7,7 @@ use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::Shared;
-use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp, Status};
+use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp};
 
 /// A pointer to a hold, as stored in the table of holds. Each confirm removes a record and shifts the rest of its page, so the records are
 /// kept small.
@@ -17,6 +17,7 @@ pub(in crate::state) type Hold = Shared<HeldOrder>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::state) struct HeldOrder {
     pub(in crate::state) order: Arc<Order>,
+    /// The hold's own deadline. Pauses move the real one: see `Inventory::deadline`.
     pub(in crate::state) until: Stamp,
     pub(in crate::state) extended: bool,
     /// Cached options of the order. None for a hold that was loaded from a snapshot.
@@ -47,10 +48,6 @@ impl HoldNotes {
 }
 
 impl HeldOrder {
-    pub(in crate::state) fn status(&self) -> Status {
-        Status::Held { until: self.until, extended: self.extended }
-    }
-
     /// Reads the memory that ending the hold will touch, to load it into the processor's cache.
     #[inline]
     pub(in crate::state) fn prefetch(&self) {

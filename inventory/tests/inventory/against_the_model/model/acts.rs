@@ -15,7 +15,7 @@ impl Model {
                 return self.at_years(|model| model.drop_history(begin));
             }
             OperatorCommand::RetireSku { sku, .. } => return CommandOutcome::Sku(self.retire(index, sku)),
-            OperatorCommand::Line(_) => unreachable!("lines have a model of their own"),
+            OperatorCommand::Line(_) | OperatorCommand::Bar { .. } => unreachable!("lines have a model of their own"),
             OperatorCommand::AddPlan(_)
             | OperatorCommand::AddLabelledPlan { .. }
             | OperatorCommand::RemovePlan { .. }
@@ -23,7 +23,9 @@ impl Model {
                 unreachable!("seats have a model of their own")
             }
             OperatorCommand::SetMonitors(_) | OperatorCommand::RemoveMonitors(_) => unreachable!("no rule reads the monitors"),
-            OperatorCommand::SetStock(_) => unreachable!("changes have a model of their own"),
+            OperatorCommand::SetStock(_) | OperatorCommand::Halt { .. } | OperatorCommand::Postpone { .. } => {
+                unreachable!("changes have a model of their own")
+            }
             OperatorCommand::PatchSkuWith { patch, options } => return CommandOutcome::Sku(self.arrange(index, &patch, &options)),
             OperatorCommand::Member(command) if self.level >= Level::L3_ACCESS => Command::Member(command),
             OperatorCommand::Member(_) => return CommandOutcome::Member(Err(MemberRefusal::Level)),

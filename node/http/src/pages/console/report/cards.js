@@ -26,6 +26,8 @@ const REASONS = {
 const CHANNELS = new Map([
   ["line", "Line or draw"],
   ["moved", "Moved from another sale"],
+  ["box_office", "Box office"],
+  ["import", "Imported"],
 ]);
 
 /** The reasons that the cluster writes itself, in the console's words. */

@@ -1,0 +1,73 @@
+//! What a merchant does when a sale goes wrong: pause it, put it off, or call it off.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::Time;
+use crate::order::is_false;
+
+/// A pause or a call-off. While one lasts, `state` is `closed` and `stopped` is true.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Halt {
+    /// Whether the sale is paused or called off.
+    pub kind: HaltKind,
+    /// The SKU that was paused or called off: this one, or a sale above it.
+    pub sku: String,
+    /// When the pause or the call-off began.
+    pub since: Time,
+    /// The log index at which it began. A cancel belongs to a call-off if its index is higher.
+    pub index: u64,
+    /// Whether the paused SKU is also closed, so that it sells again only when it is opened.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub stays_closed: bool,
+}
+
+/// Whether a sale is paused or called off. Later releases may add values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum HaltKind {
+    /// It takes no order and makes no offer. Its holds can be paid, and do not expire.
+    Paused,
+    /// Nobody can order, join its line or pay a hold.
+    CalledOff,
+    /// A value of a later release. No node sends it.
+    #[serde(other)]
+    Unknown,
+}
+
+/// Body of `POST /v1/skus/{sku}/postpone`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Postpone {
+    /// The new opening. The closing time, the presales and the hours of the SKUs under a sale move by as much. A draw keeps its time.
+    pub opens_at: Time,
+}
+
+impl Halt {
+    /// The pause or call-off of `sku` that began at this time and index.
+    pub fn new(kind: HaltKind, sku: String, since: Time, index: u64) -> Self {
+        Self { kind, sku, since, index, stays_closed: false }
+    }
+}
+
+impl Postpone {
+    /// Puts a sale off until this opening.
+    pub fn to(opens_at: Time) -> Self {
+        Self { opens_at }
+    }
+}
+
+impl fmt::Display for HaltKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Paused => "paused",
+            Self::CalledOff => "called off",
+            Self::Unknown => "stopped",
+        })
+    }
+}

@@ -1,0 +1,36 @@
+//! The calls for a sale that goes wrong. Each may be repeated after [`ClientError::Unknown`], and needs level 13.
+
+use holdfast_api::{Postpone, Removals, RemoveBuyers, SkuInfo, paths};
+
+use crate::call::Call;
+use crate::endpoints::Listener;
+use crate::fate::Effect;
+use crate::{Client, ClientError};
+
+impl Client {
+    /// Pauses a SKU and everything under it. It takes no order and makes no offer, and its holds do not expire, but can be paid.
+    pub async fn pause_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::PAUSE, sku))).await
+    }
+
+    /// Ends a pause. Each hold gets the pause's length added. A SKU that was also closed stays closed.
+    pub async fn unpause_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::RESUME, sku))).await
+    }
+
+    /// Moves the opening, the closing time and the presales of a sale together. Every place in its line stays.
+    pub async fn postpone_sku(&self, sku: &str, postpone: &Postpone) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::POSTPONE, sku)).with_body(postpone)?).await
+    }
+
+    /// Calls a sale off: nobody can order, join or pay any more. It cancels no order. [`resume_sku`](Self::resume_sku) ends that state.
+    pub async fn call_off_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::CALL_OFF, sku))).await
+    }
+
+    /// Removes buyers from a line for good, or takes that back. After a lost answer, the results may call them unchanged.
+    pub async fn remove_buyers(&self, sku: &str, removal: &RemoveBuyers) -> Result<Removals, ClientError> {
+        let effect = if removal.dry_run { Effect::None } else { Effect::Unbounded };
+        self.answer(&Call::write(Listener::Admin, effect, paths::fill(paths::REMOVALS, sku)).with_body(removal)?).await
+    }
+}

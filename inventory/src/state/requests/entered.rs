@@ -1,0 +1,74 @@
+//! What is special about an order that staff enter. `replace.rs` carries it out, and `exchange.rs` validates its lines.
+//!
+//! It passes only the rules that it names, and never stock, capacity, a taken seat, a pause or a call-off. While a line has a claim, an order
+//! that passes the hours must pass the line too, and the line's public record counts its units. Staff could otherwise close a sale for a
+//! moment, and serve a friend unseen.
+
+use super::exchange::units_of;
+use super::order::packed;
+use crate::state::entry::EntryContext;
+use crate::state::{Hashes, Inventory, Sku};
+use crate::{IMPORTED_UNITS, Line, OrderOptions, OrderRef, Passes, Stamp, Who};
+
+impl Inventory {
+    /// The units that an imported order adds before it takes them: those of its own and implied lines, except where seats or nothing
+    /// limit the stock.
+    pub(super) fn brought_units(&self, lines: &[Line], options: &OrderOptions) -> Vec<Line> {
+        let grows = |line: &Line| {
+            let has_room = |sku: &Sku| sku.stock.saturating_add(line.units.into()) <= self.params().max_stock;
+            self.skus.get(line.sku).is_some_and(|sku| !sku.has_plan() && has_room(sku))
+        };
+        if options.entered().is_none_or(|entered| !entered.adds_units) {
+            return Vec::new();
+        }
+        self.with_implied(lines).iter().copied().filter(grows).collect()
+    }
+
+    pub(super) fn add_brought_units(&mut self, cx: &mut EntryContext, brought: &[Line]) {
+        for line in brought {
+            self.move_stock(cx, line.sku, line.units.into(), IMPORTED_UNITS, None);
+        }
+    }
+
+    /// Whether buyers wait in the SKU's line, or its units are kept for a draw, whatever its hours are.
+    pub(super) fn is_awaited(&self, sku: &Sku) -> bool {
+        sku.waiting.is_some_and(|waiting| waiting > 0 || self.is_kept_for_draw(sku.id))
+    }
+
+    /// Records what an accepted order has besides an ordinary one, and writes its audit entry. `old` are the lines that it has replaced.
+    pub(super) fn note_entered(
+        &mut self,
+        cx: &mut EntryContext,
+        order: OrderRef,
+        (lines, old): (&[Line], &[Line]),
+        options: &OrderOptions,
+        what: &str,
+    ) {
+        let Some(entered) = options.entered() else { return };
+        if let Some(id) = options.payment() {
+            self.payments.insert(packed(order), Hashes::new(*self.secret()).payment(id));
+        }
+        if let Some(id) = entered.import {
+            self.note_import(id, packed(order), lines);
+        }
+        for line in lines.iter().filter(|_| entered.passes.has(Passes::LINE)) {
+            let (top, units) = (self.top(line.sku), line.units.saturating_sub(units_of(old, line.sku)));
+            if self.skus.get(top).is_some_and(|top| self.is_awaited(top)) {
+                self.note_passed(cx, top, units);
+            }
+        }
+        let note = if entered.passes == Passes::default() { String::new() } else { format!("pass={}, ", entered.passes) };
+        let who = options.audited().cloned().unwrap_or_else(Who::anyone);
+        self.write_audit_entry(cx, &who, if entered.import.is_some() { "order import" } else { what }, order, (lines, &note));
+    }
+}
+
+/// Whether an order with these `passes` may take units of a SKU that does not sell to everybody at `clock`. `is_brought` says whether it
+/// brings those units itself: the free units of a SKU with a shortfall may not exist.
+pub(super) fn passes_hours(passes: Passes, sku: &Sku, clock: Stamp, is_brought: bool) -> bool {
+    let settings = &sku.settings;
+    let in_presale = || {
+        sku.stopped.is_none() && settings.options.presales().iter().any(|it| (it.opens_at..it.ends_at(settings.opens_at)).contains(&clock))
+    };
+    sku.halt.is_none() && (is_brought || !sku.is_short) && (passes.has(Passes::HOURS) || passes.has(Passes::PRESALE) && in_presale())
+}

@@ -1,0 +1,49 @@
+//! Pins the bytes of halts, removals and entered orders, by comparing them with `fixtures/mishaps.txt`.
+
+use holdfast_inventory::*;
+
+use super::{Line as Written, hex, run};
+use crate::changes::{cart, paid};
+use crate::mishaps::{imported, shoes};
+use crate::seats::Venue;
+use crate::world::through_bytes;
+
+const FIXTURE: &str = include_str!("../../fixtures/mishaps.txt");
+
+fn all() -> Vec<Written> {
+    let (mut venue, [shoe, small, large]) = shoes(1);
+    let commands = [
+        OperatorCommand::Halt { sku: shoe, change: HaltChange::CallOff },
+        OperatorCommand::Postpone { sku: shoe, opens_at: Stamp(9_000), if_version: Some(Version(2)) },
+        OperatorCommand::Bar { sku: shoe, tickets: vec![Ticket(3)], undo: true },
+    ];
+    let mut written = vec![("commands".into(), codec::encode(&commands))];
+    let mut note = |name: &str, venue: &Venue| {
+        written.push((format!("events of {name}"), codec::encode(&venue.events)));
+        written.push((format!("digest after {name}"), venue.state().digest().to_be_bytes().to_vec()));
+    };
+    venue.buy(cart("ann", &[(small, 1)])).unwrap();
+    venue.open_line(shoe, LineOrder::Arrival, None);
+    let [place, _] = ["bot", "bob"].map(|buyer| venue.join(shoe, buyer, (small, 1), true));
+    venue.bar(&[place], false);
+    note("a removal", &venue);
+    venue.buy(paid("cas", &[(large, 2)]).with(imported(1, true)).with(OrderOption::Payment("p1".into()))).unwrap();
+    note("an import", &venue);
+    for (sku, change) in [(small, HaltChange::Pause), (small, HaltChange::Resume), (large, HaltChange::CallOff), (shoe, HaltChange::Pause)]
+    {
+        venue.pass(100);
+        venue.halt(sku, change).unwrap();
+        note(&format!("{change:?} of {}", sku.0), &venue);
+    }
+    venue.postpone(shoe, Stamp(9_000)).unwrap();
+    note("a postponement", &venue);
+    (0..5).for_each(|_| venue.pass(2_000));
+    note("a hash of the state", &venue);
+    [written, run::parts("", &through_bytes(venue.state()))].concat()
+}
+
+#[test]
+fn they_are_written_as_they_always_were() {
+    let written: Vec<String> = all().into_iter().map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
+    assert!(written.iter().eq(FIXTURE.lines()), "written is:\n{}", written.join("\n"));
+}

@@ -1,0 +1,82 @@
+//! `POST /v1/skus/{sku}/line/removals`: removes many buyers from a line for good, or takes that back.
+//!
+//! The command lists tickets, so no name reaches the Raft log or the audit log, where an erasure would have to find it.
+
+use axum::extract::Request;
+use axum::response::Response;
+use holdfast_api::{RemovalResult, Removals, RemoveBuyers};
+use holdfast_inventory::{Barring, Inventory, OperatorCommand, PlaceRef, SkuId, check_visible};
+use http::StatusCode;
+
+use super::board::with_line;
+use crate::gate::Caller;
+use crate::limits::MAX_NAMES_BODY_BYTES;
+use crate::port::Port;
+use crate::reply::line_problems::no_line_in;
+use crate::reply::problem::of_unavailable;
+use crate::reply::{Reply, json_answer};
+use crate::request::params::PathParam;
+use crate::request::{body, json};
+use crate::skus::command;
+
+/// Removes the buyers, or says what that would do.
+pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = run(&caller, &name, request).await;
+    caller.respond(outcome.map(|removals| json_answer(StatusCode::OK, &removals)))
+}
+
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) -> Result<Removals, Reply> {
+    let (_, bytes) = body::receive(request, MAX_NAMES_BODY_BYTES).await?;
+    let RemoveBuyers { buyers, undo, dry_run, .. } = checked(&bytes)?;
+    let sku = with_line(caller, name.text()?).await?;
+    // A buyer may just have joined at another node.
+    caller.port.linearize().await.map_err(of_unavailable)?;
+    let mut planned = plan(&caller.port.inventory(), sku, &buyers, undo)?;
+    let changes = |(_, barring): &(PlaceRef, Barring)| !matches!(barring, Barring::Unchanged | Barring::Served);
+    let tickets: Vec<_> = planned.iter().flatten().filter(|it| changes(it)).map(|(place, _)| place.ticket).collect();
+    if !dry_run && !tickets.is_empty() {
+        command::run(caller, name.text()?, caller.audited(OperatorCommand::Bar { sku, tickets, undo })).await?;
+        let inventory = caller.port.inventory();
+        planned.iter_mut().flatten().for_each(|(place, barring)| *barring = as_applied(&inventory, *place, *barring));
+    }
+    let mut removals = Removals::default();
+    (removals.applied, removals.results) = (!dry_run, planned.into_iter().map(|it| to_api(it.map(|(_, barring)| barring))).collect());
+    Ok(removals)
+}
+
+fn checked(body: &[u8]) -> Result<RemoveBuyers, Reply> {
+    let asked: RemoveBuyers = json::parse(body)?;
+    for (number, buyer) in asked.buyers.iter().enumerate() {
+        check_visible(buyer).map_err(|error| Reply::malformed_at(format!("/buyers/{number}"), format!("The buyer {error}.")))?;
+    }
+    if asked.buyers.is_empty() { Err(Reply::malformed_at("/buyers", "Name at least one buyer.")) } else { Ok(asked) }
+}
+
+/// Each buyer's latest place, and what would happen to it.
+fn plan(inventory: &Inventory, sku: SkuId, buyers: &[String], undo: bool) -> Result<Vec<Option<(PlaceRef, Barring)>>, Reply> {
+    if !inventory.has_open_line(sku) {
+        return Err(no_line_in(inventory, sku));
+    }
+    Ok(buyers.iter().map(|buyer| inventory.place_of(sku, buyer).map(|place| (place, inventory.barring(place, undo)))).collect())
+}
+
+/// The place may have been served, or its draw closed, between the plan and the command.
+fn as_applied(inventory: &Inventory, place: PlaceRef, planned: Barring) -> Barring {
+    let is_removed = || inventory.place(place).is_some_and(|place| place.mark.fate == Some(holdfast_inventory::Fate::Removed));
+    match planned {
+        Barring::Barred if inventory.barring(place, false) == Barring::Served => Barring::Served,
+        Barring::Restored if is_removed() => Barring::Lifted,
+        planned => planned,
+    }
+}
+
+fn to_api(barring: Option<Barring>) -> RemovalResult {
+    match barring {
+        None => RemovalResult::NotInLine,
+        Some(Barring::Barred) => RemovalResult::Removed,
+        Some(Barring::Restored) => RemovalResult::Restored,
+        Some(Barring::Lifted) => RemovalResult::MayJoin,
+        Some(Barring::Unchanged) => RemovalResult::Unchanged,
+        Some(Barring::Served) => RemovalResult::Served,
+    }
+}

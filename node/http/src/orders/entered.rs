@@ -1,0 +1,72 @@
+//! The field `entered` of an order: staff enter it, and it may pass rules of the sale.
+
+use holdfast_api::limits::MAX_TEXT_CHARS;
+use holdfast_api::{self as api, Channel, Rule};
+use holdfast_inventory::{Entered, Inventory, KeyHash, OrderOptions, Passes, Stamp};
+
+use super::payment;
+use super::received::ReceivedOrder;
+use crate::app::App;
+use crate::gate::Caller;
+use crate::port::Port;
+use crate::reply::Reply;
+use crate::request::text::normalized;
+use crate::spec::Listener;
+
+/// Checks the field and that the caller may use it, and adds it to the order's options.
+pub(super) fn read<P: Port>(
+    caller: &Caller<P>,
+    listener: Listener,
+    order: &ReceivedOrder<'_>,
+    options: &mut OrderOptions,
+) -> Result<(), Reply> {
+    let Some(asked) = order.entered.as_deref() else { return Ok(()) };
+    caller.may_enter(listener)?;
+    let placed_at = asked.placed_at.map(|at| Stamp(at.0));
+    let faults = [
+        (!order.confirm, "", "Staff enter only orders that are paid. Send confirm."),
+        (asked.pass.len() > Rule::ALL.len(), "/pass", "Name each rule at most once."),
+        (placed_at > Some(caller.port.time().now), "/placed_at", "placed_at is in the future. Check its date and its time zone."),
+        (asked.add_units && asked.imported.is_none(), "/add_units", "Only an imported order brings its units. Add stock first instead."),
+        (asked.add_units && order.replaces.is_some(), "/add_units", "An order that replaces another brings no units."),
+    ];
+    if let Some((_, field, detail)) = faults.into_iter().find(|(is_there, ..)| *is_there) {
+        return Err(Reply::malformed_at(format!("/entered{field}"), detail));
+    }
+    let import = asked
+        .imported
+        .as_ref()
+        .map(|it| import_hash(caller, &checked(&it.source, "/entered/imported/source")?, &checked(&it.id, "/entered/imported/id")?));
+    let pointed = |reply: Reply| reply.with(|problem| problem.pointer = Some("/entered/payment".to_owned()));
+    options.extend(payment::options(asked.payment.as_deref()).map_err(pointed)?.iter().cloned());
+    options.set(Entered { passes: passes(asked), placed_at, import: import.transpose()?, adds_units: asked.add_units }.into());
+    Ok(())
+}
+
+fn passes(asked: &api::Entered) -> Passes {
+    let rules = [(Rule::Hours, Passes::HOURS), (Rule::Limit, Passes::LIMIT), (Rule::Presale, Passes::PRESALE), (Rule::Line, Passes::LINE)];
+    rules.into_iter().filter(|(rule, _)| asked.pass.contains(rule)).fold(Passes::default(), |all, (_, one)| all | one)
+}
+
+/// The name of a source or an id in it, as it is hashed. `pointer` is its place in the request.
+pub(super) fn checked(text: &str, pointer: &str) -> Result<String, Reply> {
+    let text = normalized(text);
+    if (1..=MAX_TEXT_CHARS).contains(&text.chars().count()) && !text.chars().any(char::is_control) {
+        return Ok(text.into_owned());
+    }
+    Err(Reply::malformed_at(pointer, format!("A source and an id must have 1 to {MAX_TEXT_CHARS} characters, without control characters.")))
+}
+
+pub(super) fn import_hash<P: Port>(app: &App<P>, source: &str, id: &str) -> Result<KeyHash, Reply> {
+    Ok(app.seal()?.hashes.import(source, id))
+}
+
+/// Whether the ids of imported orders are the only capacity that can have refused an order.
+pub(super) fn is_out_of_room(inventory: &Inventory) -> bool {
+    inventory.fill_of_imports().is_full() && inventory.has_room(None).is_ok()
+}
+
+/// The contract's word for how an order was entered.
+pub(crate) fn channel(entered: &Entered) -> Channel {
+    if entered.import.is_some() { Channel::Import } else { Channel::BoxOffice }
+}

@@ -1,0 +1,143 @@
+//! The two lists that a restore to an earlier point writes: the paid orders that it leaves out, as a file for `holdfast order import`, and
+//! the later changes of the orders that it keeps. Neither has a text of an order that was erased by the end of the backup.
+
+use std::io::{self, BufWriter, Write as _};
+use std::path::{Path, PathBuf};
+
+use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Time, parse_metadata};
+use holdfast_inventory::{Inventory, Line, OrderRef, Seated, Stamp, seal};
+use holdfast_node_cli::output::{counted, word};
+use holdfast_node_cli::whole_file::WholeFile;
+use holdfast_node_export::orders::Export;
+use holdfast_node_export::{Cell, csv, name_list};
+use holdfast_raft::backup::{LaterChange, LaterOrders, LeftOut, LostOrder};
+use serde::Serialize;
+
+const ORDERS_FILE: &str = "left-out-orders.csv";
+const CHANGES_FILE: &str = "later-changes.csv";
+const CHANGE_HEADINGS: [&str; 7] = ["order", "change", "at", "payment", "sku", "units", "seats"];
+
+/// What was written.
+#[derive(Serialize)]
+pub(super) struct Lists {
+    orders_file: PathBuf,
+    orders: u64,
+    changes_file: PathBuf,
+    changes: u64,
+}
+
+type Row = Vec<Cell<'static>>;
+
+impl Lists {
+    /// Writes both files into `out`. None if the folder has nothing after the point.
+    pub(super) fn write(left_out: LeftOut, out: &Path) -> io::Result<Option<Self>> {
+        let (later, Some(state)) = (left_out.orders, left_out.state) else { return Ok(None) };
+        let (orders_file, changes_file, export) = (out.join(ORDERS_FILE), out.join(CHANGES_FILE), Export::default());
+        let orders = write_csv(&orders_file, &export.headings(), later.lost(), |text, lost| {
+            export.records(&page(&state, &lost)).flat_map(|(_, rows)| rows).for_each(|row| csv::row(text, &row, b','));
+        })?;
+        let changes = write_csv(&changes_file, &CHANGE_HEADINGS, change_rows(&state, &later), |text, row| csv::row(text, &row, b','))?;
+        Ok(Some(Self { orders_file, orders, changes_file, changes }))
+    }
+
+    pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
+        let [orders, changes] = [&self.orders_file, &self.changes_file].map(|file| word(&file.to_string_lossy()).into_owned());
+        vec![
+            ("later changes", format!("{} in {changes}: repeat these first", counted(self.changes, "row"))),
+            ("left out", format!("{} in {orders}: enter them with `holdfast order import`", counted(self.orders, "paid order"))),
+        ]
+    }
+}
+
+/// Returns the number of items.
+fn write_csv<T>(
+    path: &Path,
+    headings: &[impl AsRef<str>],
+    items: impl Iterator<Item = T>,
+    put: impl Fn(&mut String, T),
+) -> io::Result<u64> {
+    let (mut draft, mut text, mut count) = (WholeFile::create(path)?, String::from(csv::BYTE_ORDER_MARK), 0);
+    let mut file = BufWriter::new(draft.file());
+    csv::headings(&mut text, headings, b',');
+    for item in items {
+        put(&mut text, item);
+        file.write_all(std::mem::take(&mut text).as_bytes())?;
+        count += 1;
+    }
+    file.write_all(text.as_bytes())?;
+    file.into_inner()?;
+    draft.finish().map(|()| count)
+}
+
+/// A lost order as a node would have listed it.
+fn page(state: &Inventory, lost: &LostOrder<'_>) -> OrderPage {
+    let LostOrder { order, options, paid_at, replaces, .. } = *lost;
+    let lines = named(state, &order.lines, options.seats());
+    let mut shown = OrderInfo::new(
+        id(state, order.at),
+        OrderStatus::Confirmed,
+        String::new(),
+        lines,
+        Time(order.created.0),
+        order.node.0,
+        order.at.index.0,
+    );
+    shown.erased = state.erased().contains(order.at);
+    if !shown.erased {
+        (shown.buyer, shown.reference) = (order.buyer.to_string(), options.reference().map(str::to_owned));
+        shown.metadata = options.metadata().and_then(|text| parse_metadata(text).ok());
+    }
+    (shown.payment, shown.replaces) = (payments(state, lost).next().map(|(_, id)| id.to_owned()), replaces.map(|order| id(state, order)));
+    if let Some(entered) = options.entered() {
+        shown.channel = Some(if entered.import.is_some() { Channel::Import } else { Channel::BoxOffice });
+        shown.placed_at = entered.placed_at.map(|at| Time(at.0));
+    }
+    let (mut page, mut facts) = (OrderPage::default(), OrderFacts::default());
+    facts.paid_at = paid_at.map(|at| Time(at.0));
+    (page.orders, page.facts) = (vec![shown], vec![facts]);
+    page
+}
+
+fn payments<'a>(state: &Inventory, lost: &LostOrder<'a>) -> impl Iterator<Item = (OrderRef, &'a str)> {
+    lost.payments.iter().copied().filter(|(order, _)| !state.erased().contains(*order))
+}
+
+/// The changes of kept orders, and then the payments of lost chains for which their one row has no room.
+fn change_rows(state: &Inventory, later: &LaterOrders) -> impl Iterator<Item = Row> {
+    let row = |order, change: &'static str, at: Stamp, payment: Option<&str>, line: Option<LineInfo>| {
+        let payment = Cell::text(payment.filter(|_| !state.erased().contains(order)).unwrap_or_default().to_owned());
+        let line = line.map(|line| [Cell::text(line.sku), Cell::Number(line.quantity.into()), Cell::text(name_list(&line.seats))]);
+        let first = [Cell::text(id(state, order)), Cell::text(change), Cell::Time(Time(at.0)), payment];
+        first.into_iter().chain(line.unwrap_or([Cell::Empty, Cell::Empty, Cell::Empty])).collect::<Row>()
+    };
+    let of_kept = later.changes().flat_map(move |(order, at, change)| match change {
+        LaterChange::Paid(payment) => vec![row(order, "paid", at, payment, None)],
+        LaterChange::Released => vec![row(order, "released", at, None, None)],
+        LaterChange::Cancelled => vec![row(order, "cancelled", at, None, None)],
+        LaterChange::Reduced(lines, seats) => {
+            named(state, lines, seats).into_iter().map(|line| row(order, "reduced", at, None, Some(line))).collect()
+        }
+    });
+    let further = later.lost().flat_map(move |lost| {
+        let earlier = payments(state, &lost).skip(1);
+        earlier.map(|(_, id)| row(lost.order.at, "earlier-payment", lost.order.created, Some(id), None)).collect::<Vec<_>>()
+    });
+    of_kept.chain(further)
+}
+
+fn id(state: &Inventory, order: OrderRef) -> String {
+    seal(state.secret(), state.epoch(), order)
+}
+
+fn named(state: &Inventory, lines: &[Line], seats: &[Seated]) -> Vec<LineInfo> {
+    let named = |line: &Line| {
+        let mut shown = LineInfo::new(state.sku_or_removed(line.sku).map_or("?", |sku| sku.name.as_str()), line.units);
+        let seated = seats.iter().find(|seated| seated.sku == line.sku);
+        if let Some((seated, seating)) = seated.and_then(|seated| Some((seated, state.seating(seated.map)?))) {
+            shown.seats = seating.names(&seated.seats);
+            (shown.from, shown.to) = seating.ends(seated.journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();
+        }
+        shown
+    };
+    lines.iter().map(named).collect()
+}

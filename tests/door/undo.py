@@ -1,0 +1,111 @@
+#!/usr/bin/env python3
+"""A wrong change of stock is undone by the manual: a restore to the moment before it, then its two lists.
+
+Every order that was paid at the end must be there once, with its buyer, seats and payment.
+"""
+
+import csv
+import json
+import shlex
+from collections import Counter
+from typing import Any
+
+from harness import NODES, Checks, Cluster, arguments, blocks, call, running, until
+
+
+class Shop:
+    def __init__(self, cluster: Cluster, key: str) -> None:
+        self.url, self.key = f"{cluster.url(1)}/v1/orders", key
+
+    def step(self, order: str, step: str, body: object) -> Any:
+        return call(f"{self.url}/{order}/{step}", body, credential=self.key)
+
+    def hold(self, buyer: str, sku: str, **more: object) -> str:
+        order = {"buyer": buyer, "reference": f"web-{buyer}", "lines": [{"sku": sku, "quantity": 2}]}
+        return str(call(self.url, order | more, credential=self.key)["id"])
+
+    def buy(self, buyer: str, sku: str) -> str:
+        order = self.hold(buyer, sku)
+        self.step(order, "confirm", {"payment": f"pay-{buyer}"})
+        return order
+
+    def return_one(self, order: str) -> None:
+        self.step(order, "cancel", {"lines": [{"sku": "hall", "quantity": 1}]})
+
+
+def paid(cluster: Cluster) -> Counter[tuple[str, ...]]:
+    """The paid orders, each with the one payment of its chain."""
+    orders = {order["id"]: order for order in map(json.loads, cluster.run("order", "export", "--json").splitlines())}
+
+    def payment(order: Any) -> str:
+        return str(order.get("payment") or (payment(orders[order["replaces"]]) if "replaces" in order else ""))
+
+    live = (order for order in orders.values() if order["status"] == "confirmed" and not order.get("erased"))
+    return Counter((order["buyer"], order["reference"], json.dumps(order["lines"]), payment(order)) for order in live)
+
+
+def repeat_changes(cluster: Cluster, shop: Shop) -> Counter[str]:
+    with (cluster.dir / "restored/later-changes.csv").open(encoding="utf-8-sig") as file:
+        rows = list(csv.DictReader(file))
+    for row in rows:
+        if row["change"] == "paid":
+            shop.step(row["order"], "confirm", {"payment": row["payment"]})
+        elif row["change"] == "reduced":
+            cluster.run("order", "cancel", row["order"], f"{row['sku']}:{row['units']}", "--seats", row["seats"])
+        else:
+            shop.step(row["order"], {"released": "release", "cancelled": "cancel"}[row["change"]], {})
+    return Counter(row["change"] for row in rows)
+
+
+def sell_after_mistake(cluster: Cluster, shop: Shop, purchases: int) -> None:
+    kept = [shop.buy(f"early-{number}", "hall") for number in range(purchases // 20 + 2)]
+    to_pay, to_release = shop.hold("slow", "hall"), shop.hold("gone", "hall")
+    cluster.run("sku", "adjust", "tee", "--delta=-999000000", "--reason=count")
+    shop.step(kept.pop(), "cancel", {})
+    shop.return_one(kept.pop())
+    shop.step(to_pay, "confirm", {"payment": "pay-slow"})
+    shop.step(to_release, "release", {})
+    later = [shop.buy(f"late-{number}", "hall" if number % 2 else "tee") for number in range(purchases)]
+    shop.step(later.pop(0), "cancel", {})
+    shop.return_one(later.pop())
+    for number, old in enumerate(kept + later[: len(kept)]):
+        shop.hold(f"heir-{number}", "hall", confirm=True, replaces=old)
+
+
+def main() -> None:
+    parser, checks = arguments(__doc__), Checks()
+    parser.add_argument("--purchases", type=int, default=500, help="after the mistake; a tenth as many orders are replaced")
+    args = parser.parse_args()
+    with running(args.holdfast, args.base_port, access_secret=True) as old, Cluster(args.holdfast, args.base_port + 50) as new:
+        key, folder = old.ask_for_keys(), old.dir / "backups"
+        old.run("level", "raise")
+        rows = [{"name": f"R{row}", "seats": [str(seat) for seat in range(1, 41)]} for row in range(args.purchases // 10)]
+        plan = call(f"{old.url(1, 'admin')}/v1/plans", {"rows": rows}, credential=old.operator_key)["id"]
+        old.run("sku", "create", "hall", "--plan", plan)
+        (old.dir / "key").write_text(old.operator_key)
+        old.start("backup", args.holdfast, "backup", "--follow", folder, "--every=1s", old.endpoints()[1], "--key-file=key")
+        until("the first base", lambda: list(folder.glob("base-*")))
+        sell_after_mistake(old, Shop(old, key), args.purchases)
+        expected, last = paid(old), old.ask("sku", "audit", "hall")["index"]
+        mistake = next(act["index"] for act in old.ask("audit", "log")["acts"] if act["act"].startswith("sku adjust"))
+        until("the backup", lambda: old.ask("restore", "--check", folder)["index"] >= last)
+        old.kill_all()
+
+        new.configure(f'[access]\nsecret_file = "{old.dir}/access.secret"')
+        print(new.run("restore", folder, "--before", mistake, "--closed", "--out=restored"))
+        for node in NODES:
+            (new.dir / f"restored/node-{node}").rename(new.dir / f"node-{node}")
+        new.operator_key = old.operator_key
+        new.serve(*NODES)
+        new.kill(3)
+        changes = repeat_changes(new, Shop(new, key))
+        checks.that(changes == {"paid": 1, "reduced": 1, "released": 1, "cancelled": 1}, f"later changes: {dict(changes)}")
+        for run in ("first", "second"):
+            print(new.run(*shlex.split(blocks("docs/operating/backup.md", "Bring back what was paid since")[0])[1:]))
+            checks.that(paid(new) == expected, f"after the {run} import, each of {expected.total()} paid orders is there once, as it was")
+        checks.that(new.sku()["stock"] == 1_000_000_000, "the mistake is undone")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
