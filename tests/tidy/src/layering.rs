@@ -27,6 +27,7 @@ const ALLOWED: [(&str, &[&str]); 20] = [
             "client",
             "node-process",
             "node-access",
+            "node-export",
             "node-listen",
             "node-http",
             "node-server",

@@ -26,20 +26,22 @@ async fn only_merchants_and_operators_pass_a_rule() {
         let rules = [
             ("hours", "closed", value!({ "closes_at": past })),
             ("limit", "buyer-limit", value!({ "per_buyer_limit": 1 })),
-            ("presale", "not-open", value!({ "opens_at": soon, "presales": [{ "name": "fans", "opens_at": past }] })),
+            ("presale", "not-open", value!({ "any_name": true, "opens_at": soon, "presales": [{ "name": "fans", "opens_at": past }] })),
             ("line", "in-line", value!({})),
         ];
         for (rule, problem, mut sku) in rules {
             (sku["sku"], sku["stock"]) = (rule.into(), 4.into());
             assert_eq!(door.admin(&door.operator, create(&sku)).await.status, 201);
             if rule == "line" {
-                let draw = value!({ "order": "draw", "draw_at": soon }).to_string();
+                let draw = value!({ "order": "draw", "draw_at": soon, "any_name": true }).to_string();
                 assert_eq!(door.admin(&door.operator, json("PUT", "/v1/skus/line/line", &[], &draw)).await.status, 200);
             }
             let passing = entered(rule, &value!({ "pass": [rule] }));
             for key in &others {
-                for reply in [door.api(key, order("k", &passing)).await, door.admin(key, order("k", &passing)).await] {
-                    assert_eq!(reply.problem(), "forbidden", "{mode:?} {rule}");
+                assert_eq!(door.api(key, order("k", &passing)).await.problem(), "forbidden", "{mode:?} {rule}");
+                // In the other modes, every caller of the admin listener may do what an operator does.
+                if mode == Mode::Keys {
+                    assert_eq!(door.admin(key, order("k", &passing)).await.problem(), "forbidden", "{mode:?} {rule}");
                 }
             }
             assert!([401, 403].contains(&door.api("", order("k", &passing)).await.status.as_u16()));
@@ -66,7 +68,7 @@ async fn an_import_is_entered_once_with_its_payment_and_time() {
         assert_eq!(fields(shown, "status channel payment placed_at"), value!(["confirmed", "import", "p1", then]));
     }
     let again = shop.admin(order("other", &sale("tee", 1, &value!({ "buyer": "bob", "entered": how })))).await;
-    assert_eq!((fields(&again.body, "id buyer"), again.header("idempotent-replayed")), (fields(&first, "id buyer"), "true"));
+    assert_eq!((fields(&again.body, "id buyer"), again.header("idempotency-replayed")), (fields(&first, "id buyer"), "true"));
     assert_eq!(fields(&shop.admin(get("/v1/skus/tee")).await.body, "stock confirmed"), value!([2, 2]));
 
     let look_up = async |source: &str| {
@@ -81,9 +83,9 @@ async fn an_import_is_entered_once_with_its_payment_and_time() {
 async fn a_report_has_a_channel_for_the_box_office_and_one_for_imports() {
     let shop = Shop::selling(9);
     shop.admin(order("a", &entered("tee", &value!({ "imported": { "source": "old", "id": "1" }, "add_units": true })))).await;
-    shop.admin(order("b", &entered("tee", &value!({})))).await;
-    shop.buy("c", &sale("tee", 1, &value!({}))).await;
-    let report = shop.admin(get("/v1/skus/tee/report")).await.body;
+    shop.admin(order("b", &entered("tee", &value!({ "pass": ["limit"] })))).await;
+    shop.buy("c", &sale("tee", 1, &value!({ "buyer": "bob" }))).await;
+    let report = super::report::report(&shop, "tee").await;
     assert_eq!(rows(&report["channels"], "channel units"), value!([["public", 1], ["box_office", 2], ["import", 2]]));
     assert_eq!(report["adjustments"], value!([]));
 }
@@ -101,7 +103,8 @@ async fn a_wrong_entry_is_refused_with_its_place() {
         assert_eq!(shop.admin(order("k", &entered("tee", &how))).await.body["pointer"], pointer);
     }
     assert_eq!(shop.admin(order("k", &sale("tee", 1, &value!({ "confirm": false, "entered": {} })))).await.body["pointer"], "/entered");
-    let in_batch = format!(r#"{{"orders":[{}]}}"#, sale("tee", 1, &value!({ "key": "k", "entered": { "pass": ["limit"] } })));
-    assert_eq!(shop.admin(json("POST", holdfast_api::paths::ORDERS_BATCH, &[], &in_batch)).await.problem(), "malformed");
+    let in_batch = format!(r#"{{"orders":[{}]}}"#, sale("tee", 1, &value!({ "idempotency_key": "k", "entered": { "pass": ["limit"] } })));
+    let results = shop.admin(json("POST", "/v1/orders/batch", &[], &in_batch)).await.body;
+    assert_eq!(results["results"][0]["problem"]["pointer"], "/orders/0/entered");
     assert_eq!(shop.reached(), 0);
 }

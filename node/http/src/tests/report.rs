@@ -13,7 +13,7 @@ use crate::port::Port;
 
 const OPENING: u64 = 10_000;
 
-async fn report(shop: &Shop, sku: &str) -> Value {
+pub(super) async fn report(shop: &Shop, sku: &str) -> Value {
     loop {
         let mut reply = shop.get(&format!("/v1/skus/{sku}/report")).await;
         assert_eq!(reply.status, 200, "{reply:?}");
