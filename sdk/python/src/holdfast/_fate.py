@@ -7,8 +7,7 @@ repeated with the deadline that it had, until a node has passed that deadline. T
 import math
 import time
 from collections import OrderedDict
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from ._contract import PROBLEMS
@@ -42,7 +41,7 @@ class Setback:
 
 
 class Fate:
-    def __init__(self, idempotency_key: str | None) -> None:
+    def __init__(self, idempotency_key: str | None, content: object) -> None:
         self.idempotency_key = idempotency_key
         self.calls = 0
         self.has_succeeded = False
@@ -51,7 +50,7 @@ class Fate:
         # The refusal that is being rechecked.
         self.rechecked: Problem | None = None
         # What all open attempts have sent. None if they may differ.
-        self.content: object = None
+        self.content = content
         # For each open attempt, the cluster time from which it has no effect: 0 for a read, infinite if there is no such time.
         self._open: list[float] = []
 
@@ -152,41 +151,59 @@ class Fates:
         self._older: dict[str, int] = {}
         self._turned_at = 0.0
 
-    @contextmanager
-    def of(self, identity: str | None, idempotency_key: str | None, content: object) -> Iterator[Fate]:
+    def of(self, identity: str | None, idempotency_key: str | None, content: object) -> "Visit":
         """Without an identity the fate lasts for one call."""
+        return Visit(self, identity, self._enter(identity, idempotency_key, content))
+
+    def _enter(self, identity: str | None, idempotency_key: str | None, content: object) -> Fate:
         if identity is None:
-            fate = Fate(idempotency_key)
-            fate.content = content
-            yield fate
-            return
+            return Fate(idempotency_key, content)
         with LOCK:
-            fate = self._known.setdefault(identity, Fate(idempotency_key))
-            fate.content = content if fate.content == content or not (fate.calls or fate.until_ms) else None
+            if (fate := self._known.get(identity)) is None:
+                fate = self._known[identity] = Fate(idempotency_key, content)
+                if len(self._known) > MAX_REMEMBERED:
+                    self._known.popitem(last=False)
+            else:
+                fate.content = content if fate.content == content or not (fate.calls or fate.until_ms) else None
+                fate.rechecked = None
+                self._known.move_to_end(identity)
             fate.calls += 1
-            fate.rechecked = None
             self._forget_old_successes()
             if not fate.succeeded_at and (index := self._recent.get(identity) or self._older.get(identity)):
                 fate.succeeded_at = index
-            self._known.move_to_end(identity)
-            if len(self._known) > MAX_REMEMBERED:
-                self._known.popitem(last=False)
-        try:
-            yield fate
-        finally:
-            with LOCK:
-                fate.calls -= 1
-                self._forget_old_successes()
-                if fate.has_succeeded:
-                    self._recent[identity] = fate.succeeded_at
-                if fate.calls == 0 and (fate.has_succeeded or not fate.until_ms) and self._known.get(identity) is fate:
-                    del self._known[identity]
+        return fate
+
+    def leave(self, identity: str | None, fate: Fate) -> None:
+        if identity is None:
+            return
+        with LOCK:
+            fate.calls -= 1
+            self._forget_old_successes()
+            if fate.has_succeeded:
+                self._recent[identity] = fate.succeeded_at
+            if fate.calls == 0 and (fate.has_succeeded or not fate.until_ms) and self._known.get(identity) is fate:
+                del self._known[identity]
 
     def _forget_old_successes(self) -> None:
         if (age := time.monotonic() - self._turned_at) >= SUCCESS_KEPT_SECONDS:
             self._older = self._recent if age < 2 * SUCCESS_KEPT_SECONDS else {}
             self._recent = {}
             self._turned_at += age
+
+
+@dataclass(slots=True)
+class Visit:
+    """One call's use of a fate. It is cheaper than a generator with `contextmanager`."""
+
+    fates: Fates
+    identity: str | None
+    fate: Fate
+
+    def __enter__(self) -> Fate:
+        return self.fate
+
+    def __exit__(self, *_: object) -> None:
+        self.fates.leave(self.identity, self.fate)
 
 
 def repeated_deadline(fates: Sequence[Fate]) -> int:

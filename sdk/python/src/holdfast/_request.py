@@ -1,7 +1,6 @@
 """Turns a call into the request that all its attempts send."""
 
 import json
-import re
 import secrets
 import time
 from collections.abc import Mapping
@@ -42,7 +41,7 @@ class Request(Generic[Answer_co]):
     @property
     def wait(self) -> float:
         """The seconds for which an attempt that starts now asks the node to delay its answer."""
-        return max(0, min(self.wait_until - time.monotonic(), LONGEST_POLL_SECONDS))
+        return self.wait_until and max(0, min(self.wait_until - time.monotonic(), LONGEST_POLL_SECONDS))
 
 
 @dataclass(frozen=True)
@@ -62,10 +61,8 @@ class Operation(Generic[Answer_co]):
         # A buyer that is None by mistake must not widen the call to all buyers.
         if "buyer" in query:
             visible("buyer", query["buyer"])
-        given = {name.removesuffix("_"): _text(value) for name, value in query.items() if value is not None}
-        search = "&".join(f"{_encode(name)}={_encode(text)}" for name, text in given.items())
-        target = re.sub(r"\{(\w+)\}", lambda part: _segment(part[1], ids[0]), self.path) + (search and f"?{search}")
-        text = None if body is None else _json(body)
+        target = (self._path_of(ids[0]) if ids else self.path) + (_search(query) if query else "")
+        text, sent = (None, {}) if body is None else _json(body)
         headers = {} if text is None else {"content-type": "application/json"}
         if key:
             headers["idempotency-key"] = json.dumps(key) if key.startswith('"') else key
@@ -77,9 +74,13 @@ class Operation(Generic[Answer_co]):
             body=text,
             idempotency_key=key,
             identity=f"{self.method} {target} {key or text!r}",
-            # From the text, because the caller may change its objects during the call.
-            subject={**query, **json.loads(text or "{}"), **self._named(ids)},
+            subject={**query, **sent, **self._named(ids)},
         )
+
+    def _path_of(self, value: str) -> str:
+        before, _, rest = self.path.partition("{")
+        name, _, after = rest.partition("}")
+        return before + _segment(name, value) + after
 
     def _named(self, ids: tuple[str, ...]) -> dict[str, str]:
         # A map may be that of a sale above the SKU.
@@ -102,6 +103,12 @@ def _segment(name: str, value: object) -> str:
     return _encode(value)
 
 
+def _search(query: Mapping[str, object]) -> str:
+    given = {name.removesuffix("_"): _text(value) for name, value in query.items() if value is not None}
+    search = "&".join(f"{_encode(name)}={_encode(text)}" for name, text in given.items())
+    return search and f"?{search}"
+
+
 def _text(value: object) -> str:
     return json.dumps(value) if isinstance(value, bool) else str(value)
 
@@ -113,9 +120,11 @@ def _encode(text: str) -> str:
         raise UsageError(f"{text!r} is not valid Unicode.") from error
 
 
-def _json(body: object) -> bytes:
+def _json(body: object) -> tuple[bytes, dict[str, object]]:
+    """The text, and a copy of what it says, because the caller may change its objects during the call."""
     try:
-        return json.dumps(body, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_plain).encode()
+        text = _ENCODER.encode(body)
+        return text.encode(), _DECODER.raw_decode(text)[0]
     except (TypeError, ValueError, RecursionError) as error:
         raise UsageError(f"The body cannot be written as JSON: {error}") from error
 
@@ -128,3 +137,8 @@ def _plain(value: object) -> object:
     if value.utcoffset() is None:
         raise ValueError(f"the time {value} has no time zone")
     return value.isoformat(timespec="milliseconds")
+
+
+# `json.dumps` would make an encoder for each call, and `json.loads` looks for spaces.
+_ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_plain)
+_DECODER = json.JSONDecoder()

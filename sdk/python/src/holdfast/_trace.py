@@ -49,7 +49,8 @@ class Trace:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None) -> None:
-        self.explain(error)
+        if kind:
+            self.explain(error)
         if self._span is None:
             return
         if self._request_id:
