@@ -458,6 +458,41 @@ tests:
               summary: "Nodes 1 and 3 have different states at log index 4200000000017. Keep their data directories."
               manual: "docs/operating/alerts.md#holdfastnodesdiffer"
       - {eval_time: 6m, alertname: HoldfastNodesDiffer, exp_alerts: []}
+  # Node 1 compares. Node 2 never does, node 3 does not from minute 2 to 25, and node 4 differs.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_raft_has_leader{cluster="a",node="1"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="a",node="1"}', values: '13x30'}
+      - {series: 'holdfast_raft_has_leader{cluster="a",node="2"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="a",node="2"}', values: '13x30'}
+      - {series: 'holdfast_raft_has_leader{cluster="a",node="3"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="a",node="3"}', values: '13x30'}
+      - {series: 'holdfast_raft_has_leader{cluster="a",node="4"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="a",node="4"}', values: '13x30'}
+      - {series: 'holdfast_raft_has_leader{cluster="alone",node="1"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="alone",node="1"}', values: '13x30'}
+      - {series: 'holdfast_raft_has_leader{cluster="old",node="1"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="old",node="1"}', values: '12x30'}
+      - {series: 'holdfast_raft_has_leader{cluster="old",node="2"}', values: '1x30'}
+      - {series: 'holdfast_level{cluster="old",node="2"}', values: '12x30'}
+      - {series: 'holdfast_digest_agreed_index{cluster="a",node="1",member="3"}', values: '0+60x30'}
+      - {series: 'holdfast_digest_agreed_index{cluster="a",node="3",member="1"}', values: '0 60 120x22 1500+60x5'}
+      - {series: 'holdfast_digest_differs_index{cluster="a",node="4",member="1"}', values: '7x30'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: HoldfastNodeNotCompared, exp_alerts: []}
+      - eval_time: 24m
+        alertname: HoldfastNodeNotCompared
+        exp_alerts:
+          - &never_compared
+            exp_labels: {severity: ticket, cluster: a, node: "2"}
+            exp_annotations:
+              summary: "Node 2 compares its state with that of no other node."
+              manual: "docs/operating/alerts.md#holdfastnodenotcompared"
+          - exp_labels: {severity: ticket, cluster: a, node: "3"}
+            exp_annotations:
+              summary: "Node 3 compares its state with that of no other node."
+              manual: "docs/operating/alerts.md#holdfastnodenotcompared"
+      - {eval_time: 27m, alertname: HoldfastNodeNotCompared, exp_alerts: [*never_compared]}
   # One sender of two is overdue from minute 5 to 10. Node 2 is behind, and knows only an older report of the other.
   - interval: 1m
     input_series:

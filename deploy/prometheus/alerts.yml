@@ -120,6 +120,18 @@ groups:
           summary: "Nodes {{ $labels.node }} and {{ $labels.member }} have different states at log index {{ printf \"%.0f\" $value }}. Keep their data directories."
           manual: docs/operating/alerts.md#holdfastnodesdiffer
 
+      - alert: HoldfastNodeNotCompared
+        # Below level 13 a member may run a release that does not compare.
+        expr: >-
+          (holdfast_raft_has_leader == 1 and holdfast_level >= 13)
+          and on (job, cluster) count by (job, cluster) (holdfast_raft_has_leader == 1) > 1
+          unless on (job, cluster, node, instance) (changes(holdfast_digest_agreed_index[5m]) > 0 or holdfast_digest_differs_index)
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Node {{ $labels.node }} compares its state with that of no other node."
+          manual: docs/operating/alerts.md#holdfastnodenotcompared
+
       - alert: HoldfastNodeAlarm
         expr: holdfast_other_alarms > 0
         for: 5m
