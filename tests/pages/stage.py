@@ -84,10 +84,10 @@ class Stage(Site):
             self.start(f"node-{node}", self.program, "serve", *place, f"--clock-offset-ms={clock_offset_ms}")
         until("all nodes", lambda: all(call(f"{self.url(node)}/readyz") for node in NODES))
 
-    def page(self, locale: str = "en-US", has_touch: bool = False) -> Page:
+    def page(self, locale: str = "en-US", has_touch: bool = False, zone: str | None = None) -> Page:
         """The page of a new visitor."""
         context = self.browser.new_context(
-            viewport={"width": 1280, "height": 720}, reduced_motion="reduce", locale=locale, has_touch=has_touch
+            viewport={"width": 1280, "height": 720}, reduced_motion="reduce", locale=locale, has_touch=has_touch, timezone_id=zone
         )
         page = context.new_page()
         page.on("pageerror", lambda error: self.errors.append(str(error)))

@@ -90,6 +90,8 @@ export interface Row {
   seating?: Seating;
   /** Added by `withClosedItems`: why a sale has nothing left although it is not sold out. */
   closedItems?: "stopped" | "over";
+  /** Added by `withClosedItems`: the next opening, if only items that are not open yet have units left. */
+  nextOpening?: number;
   /** Added by `withClosedItems`: the free units of closed items. `total` then has them, and `left` does not. */
   closedUnits?: number;
 }

@@ -26,8 +26,9 @@ function presaleText() {
 export function byButton(sale) {
   const byOpening = (/** @type {Offer} */ a, /** @type {Offer} */ b) => openingOf(a) - openingOf(b);
   const chosen = chosenGoods();
-  // A basket opens with the last of its goods, and a sale with the first.
-  const offer = chosen.sort(byOpening).at(-1) ?? allGoods().sort(byOpening)[0] ?? sale;
+  // A basket opens with the last of its goods, and a sale with the first that can be ordered then.
+  const orderable = allGoods().filter((goods) => !isOver(goods) && !goods.stopped && (!goods.sold_out || isTrain(goods)));
+  const offer = chosen.sort(byOpening).at(-1) ?? (orderable.length ? orderable : allGoods()).sort(byOpening)[0] ?? sale;
   const hasTrains = allGoods().some(isTrain);
   const journey = journeyLeft();
   const stock = hasTrains ? journey : sale;

@@ -48,13 +48,24 @@ export function phrase(table, name, values = {}) {
 /** Joins those that are there. @param {unknown[]} all */
 export const sentences = (...all) => all.filter(Boolean).join(language === "zh" ? "" : " ");
 
+/** Lets a name in Hebrew or Arabic run from right to left, without moving the words and numbers around it. @param {string} name */
+export const isolated = (name) => (/[\u0590-\u08ff]/.test(name) ? `\u2068${name}\u2069` : name);
+
+/** The offset from UTC, if the clocks show this time twice. @param {number} ms */
+function offsetText(ms) {
+  const behind = (/** @type {number} */ at) => new Date(at).getTimezoneOffset() * 60000;
+  const turnedBack = behind(ms + 86400000) - behind(ms - 86400000);
+  if (turnedBack <= 0 || behind(ms + turnedBack) === behind(ms - turnedBack)) return "";
+  const parts = new Intl.DateTimeFormat(formats.locale, { timeZoneName: "shortOffset" }).formatToParts(ms);
+  return ` ${parts.find(({ type }) => type === "timeZoneName")?.value}`;
+}
+
 const isToday = (/** @type {number} */ ms) => new Date(ms).toDateString() === new Date(now()).toDateString();
 
 /** A time of day, with its date unless that is today. @param {number} ms */
 export function timeText(ms) {
   const at = new Date(ms);
-  if (!isToday(ms)) return formats.day.format(at);
-  return (at.getSeconds() ? formats.second : formats.minute).format(at);
+  return (!isToday(ms) ? formats.day : at.getSeconds() ? formats.second : formats.minute).format(at) + offsetText(ms);
 }
 
 /** The same with its preposition. @param {number} ms */

@@ -13,8 +13,8 @@ import { page } from "./state.js";
 /** @import { Offer } from "./types.js" */
 
 const MOST_OFFERED_UNITS = 10;
-/** Longer names get a row each. */
-const SHORT_NAME = 9;
+/** Such names get a row each: a third of a phone would break them inside a word. */
+const LONG_NAME = /.{10}|\S{7}/;
 /** Above this, the number of units that are left is only noise. */
 const FEW_UNITS = 99;
 
@@ -65,7 +65,7 @@ function drawOptions(all, chosen) {
   const isRanked = hasLine();
   write(element("legend"), t(isRanked ? "chooseUpTo" : "choose", { count: Math.min(all.length, MOST_CHOICES) }));
   const prices = all.map(({ sku }) => ownLook("price", sku));
-  element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => goodsName(sku).length > SHORT_NAME));
+  element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => LONG_NAME.test(goodsName(sku))));
   for (const [at, option] of resize(element("options"), all.length, newOption).entries()) {
     const goods = all[at];
     const [first, name, detail, badge] = Array.from(option.children);

@@ -4,7 +4,7 @@ import { basketLines, hasBasket, isGone } from "./basket.js";
 import { read, skuPath } from "./calls.js";
 import { msOf, now } from "./clock.js";
 import { myUnits } from "./holdings.js";
-import { t } from "./language.js";
+import { isolated, t } from "./language.js";
 import { journeyLeft } from "./seating.js";
 import { session } from "./session.js";
 import { ownLook } from "./settings.js";
@@ -80,10 +80,10 @@ const listed = (/** @type {string | undefined} */ sku) => page.sale?.skus?.find(
 /** The title of goods or of an inner sale, without that of a sale in front. @param {string} sku */
 export function ownName(sku) {
   const goods = listed(sku);
-  if (!goods) return (sku === page.sku && page.sale?.title) || sku;
+  if (!goods) return isolated((sku === page.sku && page.sale?.title) || sku);
   const whole = goods.title || sku;
   const behind = (front = "") => front && whole.startsWith(front) && /^\s*[,:/·–-]\s*(.+)/.exec(whole.slice(front.length))?.[1];
-  return behind(listed(goods.sale)?.title) || behind(page.sale?.title) || whole;
+  return isolated(behind(listed(goods.sale)?.title) || behind(page.sale?.title) || whole);
 }
 
 /** The same, behind the name of an inner sale. @param {string} sku @returns {string} */

@@ -23,8 +23,8 @@ import { myOrders, myPlace, myPurchase, page } from "./state.js";
 
 const [main] = Array.from(document.getElementsByTagName("main"));
 let colourInUse = "";
-/** The height above the button, and the width of the window at which it was measured. */
-let kept = { height: 0, width: 0 };
+/** The height above the button, and the layout in which it was measured. */
+let kept = { height: 0, layout: "" };
 
 /** Writes the texts that never change. */
 export function translate() {
@@ -74,9 +74,11 @@ function needsBar() {
 /** The button must not jump away when the sale opens. @param {boolean} isChoosing */
 function holdButtonStill(isChoosing) {
   const above = document.getElementsByTagName("section")[0];
-  if (!isChoosing || kept.width !== innerWidth) {
+  // The script for seats moves the basket out when it arrives.
+  const layout = `${innerWidth} ${above.children.length}`;
+  if (!isChoosing || kept.layout !== layout) {
     above.style.minHeight = "";
-    kept = { height: 0, width: innerWidth };
+    kept = { height: 0, layout };
   }
   const { height } = above.getBoundingClientRect();
   if (!isChoosing || height <= kept.height) return;

@@ -1,6 +1,7 @@
 // Counts the units of closed items in their sale. The node leaves them out, so the sale's total is too small, and it may look sold out.
 
 import { unless } from "../api.js";
+import { now } from "../cluster/watch.js";
 import { CLOSED_ITEMS_EVERY_MS } from "../limits.js";
 import { listSkus } from "./changes.js";
 import { isLimitless, isOver, isTrain } from "./state.js";
@@ -47,10 +48,13 @@ export async function withClosedItems(row) {
   const items = all.filter(({ kind }) => !kind);
   const isEnded = (/** @type {Sku} */ sku) => hasEnded(sku) || all.some((above) => above.sku === sku.sale && hasEnded(above));
   const isAllOver = items.length > 0 && items.every(isEnded);
-  if (free === open && !isAllOver) return row;
+  const opening = (/** @type {Sku} */ sku) => Date.parse(sku.opens_at ?? "") || 0;
+  const sellsAt = (/** @type {number} */ at) => freeUnits(sale, all, (sku) => !sku.stopped && !hasEnded(sku) && opening(sku) <= at) > 0;
+  const nextOpening = sellsAt(now()) ? undefined : [...new Set(all.map(opening))].sort((a, b) => a - b).find(sellsAt);
+  if (free === open && !isAllOver) return { ...row, nextOpening };
   const isHalted = freeUnits(sale, all, (sku) => !hasEnded(sku)) > 0;
   const closedItems = row.left !== 0 || isOver(row) ? undefined : isAllOver ? "over" : isHalted ? "stopped" : undefined;
-  if (free === Infinity) return { ...row, closedItems, total: null };
+  if (free === Infinity) return { ...row, closedItems, nextOpening, total: null };
   const total = Math.max(free + sale.held + sale.confirmed, row.total ?? 0);
-  return { ...row, closedItems, total, closedUnits: total - (row.total ?? 0) };
+  return { ...row, closedItems, nextOpening, total, closedUnits: total - (row.total ?? 0) };
 }

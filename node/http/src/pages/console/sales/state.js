@@ -49,6 +49,7 @@ function state(row) {
   if (row.awaits_number) return ["the draw needs its number", "warn"];
   if (row.presale) return [`presale ${row.presale}`, "good"];
   if (row.state === "not_open") return [opening(Date.parse(row.opens_at ?? "")), "info"];
+  if (row.nextOpening) return [`its next item ${opening(row.nextOpening)}`, "info"];
   if (row.goods === 0) return ["no items", "quiet"];
   if (row.left !== 0) return [row.waiting === undefined ? "on sale" : "sold in turn", "good"];
   return row.held > 0 ? [`all taken, ${number(row.held)} may come back`, "warn"] : ["sold out", "quiet"];

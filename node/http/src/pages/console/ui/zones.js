@@ -59,16 +59,21 @@ export function offsetName(at) {
   return minutes === 0 ? "UTC" : `UTC${minutes < 0 ? "−" : "+"}${hours}${rest ? `:${`${rest}`.padStart(2, "0")}` : ""}`;
 }
 
-/** @param {number | string} time */
-export const clock = (time) => wallTime(+new Date(time)).slice(11);
+/** As `12:00:30`, with the offset if the clocks show this time twice. @param {number | string} time */
+export function clock(time, withSeconds = true, withOffset = false) {
+  const at = +new Date(time);
+  const wall = wallTime(at);
+  const shown = withSeconds ? wall.slice(11) : wall.slice(11).replace(/:00$/, "");
+  return withOffset || instants(wall).length > 1 ? `${shown} ${offsetName(at)}` : shown;
+}
 
 /** As `20 Nov 2030, 12:00`, with seconds if it has any or they are wanted. @param {number | string} time */
-export function moment(time, withSeconds = false) {
+export function moment(time, withSeconds = false, withOffset = false) {
   const day = format("day", chosen, { day: "numeric", month: "short", year: "numeric" }).format(new Date(time));
-  return `${day}, ${withSeconds ? clock(time) : clock(time).replace(/:00$/, "")}`;
+  return `${day}, ${clock(time, withSeconds, withOffset)}`;
 }
 
 /** As `Wed 20 Nov 2030, 12:00 UTC+1`. @param {number | string} time */
 export function fullMoment(time) {
-  return `${format("weekday", chosen, { weekday: "short" }).format(new Date(time))} ${moment(time)} ${offsetName(+new Date(time))}`;
+  return `${format("weekday", chosen, { weekday: "short" }).format(new Date(time))} ${moment(time, false, true)}`;
 }

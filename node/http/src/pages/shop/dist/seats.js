@@ -216,7 +216,7 @@ w)?C.mine:y?.map?C.taken:e&&!b?C.unsold:C.plain})}var je=`
 #seat-legend button { border-color: transparent }
 #seat-legend button[aria-pressed="true"] { background: var(--bg); border-color: var(--soft) }
 #seats-outside:not(:empty) { padding: 6px 12px; font-size: 14px }
-#seat-legend b { font-weight: 600 }
+#seat-legend b { max-width: 45%; font-weight: 600; overflow-wrap: break-word }
 #seat-legend small { flex: 1 0 auto; color: var(--soft); font-size: 13px }
 #seat-legend span { max-width: 45%; text-align: end; font-variant-numeric: tabular-nums }
 
