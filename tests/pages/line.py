@@ -97,7 +97,7 @@ def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stag
     stage.run("line", "remove", "signed", "--buyer", "ann")
     for page in (desk, phone):
         says(page, "The shop has ended your place.")
-    choose(desk, "Queue up")
+    choose(desk, "Ask to join again")
     says(desk, "Receipt 2-")
     stage.run("order", "release", bob["order"]["id"])
     says(desk, "It is yours, for now")

@@ -33,6 +33,11 @@ export const PAGES_AT_ONCE = 5;
 export const LARGEST_PAGE = 1000;
 /** An export is put together in the browser's memory. */
 export const MAX_EXPORT_ROWS = 1_000_000;
+/** A list of buyers to remove is read in the browser's memory. */
+export const MAX_LISTED_BUYERS = 100_000;
+export const MAX_BUYERS_FILE_BYTES = 64 << 20;
+/** Buyers that a result names before it counts the others. */
+export const NAMED_BUYERS = 3;
 /** The longest address that carries a job. Every browser takes this much. */
 export const MAX_ADDRESS_CHARS = 60_000;
 
@@ -46,6 +51,10 @@ export const TYPING_MS = 300;
 export const SETS_STOCK_LEVEL = 11;
 /** From this level on, a merchant's key can place and replace paid orders. */
 export const MERCHANT_SELLS_LEVEL = 12;
+/** From this level on, a sale can be paused or put off, buyers removed for good, and rules passed at the box office. */
+export const MISHAPS_LEVEL = 13;
+export const MAX_REMOVED_AT_ONCE = 1000;
+export const MAX_BUYER_CHARS = 255;
 export const MAX_ORDER_LINES = 16;
 export const MAX_LINE_UNITS = 1000;
 export const MAX_SKU_BYTES = 128;

@@ -4,6 +4,7 @@ export interface Problem {
   type?: string;
   detail?: string;
   pointer?: string;
+  rule?: string;
   retry_after_ms?: number;
 }
 
@@ -70,7 +71,9 @@ export interface Row {
   sku: string;
   title: string | null;
   state: "open" | "not_open" | "closed";
+  /** Whether it is itself closed, paused or called off. */
   stopped: boolean;
+  halt?: Halt;
   opens_at: string | null;
   closes_at?: string;
   stock: number;
@@ -94,6 +97,17 @@ export interface Row {
   nextOpening?: number;
   /** Added by `withClosedItems`: the free units of closed items. `total` then has them, and `left` does not. */
   closedUnits?: number;
+  /** Added by `withClosedItems`: the word for its stopped items. */
+  closedAs?: "closed" | "paused" | "called off" | "stopped";
+}
+
+/** The pause or call-off of `sku`, which may be a sale above. */
+export interface Halt {
+  kind: "paused" | "called_off";
+  sku: string;
+  since: string;
+  index: number;
+  stays_closed?: boolean;
 }
 
 /** Only the SKU that has the plan itself has this. */
@@ -155,6 +169,7 @@ export interface Sku extends Settings {
   stock: number;
   unlimited?: boolean;
   stopped?: boolean;
+  halt?: Halt;
   max_hold_ttl_ms?: number;
   late_confirm?: string;
   held: number;
@@ -169,6 +184,10 @@ export interface Board {
   joined: number;
   waiting: number;
   served: number;
+  removed?: number;
+  /** Units that staff have sold past the line. */
+  passed?: number;
+  halt?: Halt;
   max_places: number;
   max_quantity: number;
   offer_ttl_ms?: number | null;
@@ -358,6 +377,9 @@ export interface Offer {
   kind?: "sale";
   sale?: string;
   top_sale?: string;
+  opens_at?: string | null;
+  closes_at?: string;
+  halt?: Halt;
   available: number;
   unlimited?: boolean;
   waiting?: number;

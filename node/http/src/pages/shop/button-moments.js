@@ -4,7 +4,7 @@ import { basketLines, hasBasket, hasCategories, unitsOf } from "./basket.js";
 import { msOf, now } from "./clock.js";
 import { sentences, spanText, t, whenText } from "./language.js";
 import { buy } from "./purchase.js";
-import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
+import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, stopText, usablePresale } from "./sale.js";
 import { awaitsSeats, journeyLeft, withSeats } from "./seating.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
@@ -40,10 +40,10 @@ export function byButton(sale) {
   if (until > now()) {
     const head = t(presale && until === msOf(presale.opens_at) ? "presaleOpens" : "opens", { time: whenText(until) });
     const inStock = left && allGoods().length === 1 && t("inStock", { count });
-    const text = sentences(inStock, presaleText(), offer.stopped ? t("pausedEarly") : session.buyer && t("wakesUp"));
+    const text = sentences(inStock, presaleText(), offer.stopped ? stopText(offer, "pausedEarly") : session.buyer && t("wakesUp"));
     return { head, text, until, go: t("notOpenYet"), choice };
   }
-  if (sale.stopped) return { head: t("salePaused"), text: t("pausedText") };
+  if (sale.stopped) return { head: stopText(sale, "salePaused"), text: t("pausedText") };
   if (!allGoods().length) return { head: t("nothingYet"), text: t("keepsLooking") };
   if (journey?.final) return { head: t("journeySoldOut"), text: t("otherStops"), go: t("soldOut"), choice };
   if (journey?.sold_out) {

@@ -82,8 +82,8 @@ export function spanText(ms) {
 }
 
 /** Empty once the time has come. @param {number} until */
-export function countdown(until) {
-  const left = Math.ceil((until - now()) / 1000);
+export function countdown(until, from = now()) {
+  const left = Math.ceil((until - from) / 1000);
   if (!(left > 0)) return "";
   const rest = new Date((left % 86400) * 1000).toISOString().slice(left < 3600 ? 14 : 11, 19);
   return left < 86400 ? rest : t("days", { count: Math.floor(left / 86400), rest });

@@ -4,7 +4,7 @@ import { msOf, now } from "./clock.js";
 import { holdings } from "./holdings.js";
 import { sentences, spanText, t, timeText, whenText } from "./language.js";
 import { isAside, join, mayBeServed, prospectsOf } from "./line.js";
-import { allGoods, chosenGoods, goodsName, goodsOf, isOver } from "./sale.js";
+import { allGoods, chosenGoods, goodsName, goodsOf, isOver, isPaused, stopText } from "./sale.js";
 import { session } from "./session.js";
 import { myPlace, page } from "./state.js";
 
@@ -34,8 +34,10 @@ function crowd(board, least = 0) {
 export function outsideLine(sale, board) {
   const isChosen = chosenGoods().length > 0;
   const offer = (/** @type {string} */ go) => ({ go: isChosen ? go : t("chooseFirst"), action: isChosen ? join : undefined, choice: true });
-  const paused = sale.stopped && t("pausedJoin");
+  const paused = sale.stopped && stopText(sale, "pausedJoin");
   const ends = msOf(board.draw?.draw_at);
+  // Nobody who was removed can enter an open draw. Otherwise only the cluster knows whether the removal is for good.
+  if (myPlace()?.fate === "removed") return { head: t("removed"), ...(ends > now() ? {} : offer(t("askToJoin"))) };
   const head = t("joinDraw");
   if (ends > now()) return { head, text: sentences(crowd(board), sameChance(board), paused), until: ends, ...offer(head) };
   // Only the cluster knows whether this visitor has joined on another device.
@@ -64,12 +66,14 @@ function waitingMoment(sale, board, place) {
   if (mayBeServed(board, place) && !isAside(place)) return lookingUp();
   if (isOver(sale)) return { head: t("saleClosed"), text: t("keepPlaceInCase") };
   const until = lineOpening(board);
-  if (sale.stopped && until <= now()) return { head: t("salePaused"), text: t("keepPlaceInCase") };
   const holdTimes = allGoods().flatMap(({ sku, hold_ttl_ms = 0 }) => (place.choices?.includes(sku) === false ? [] : [hold_ttl_ms]));
   const ttl = board.offer_ttl_ms ?? (holdTimes.length ? Math.min(...holdTimes) : 0);
   const waits = ttl ? t("offerWaits", { span: spanText(ttl) }) : t("orderAtTurn");
   const stay = until > now() ? t("mayClose", { time: timeText(until), waits }) : t("keepOpen", { waits });
-  const advice = sentences(stay, sale.stopped && t("pausedEarly"));
+  if (sale.stopped && until <= now()) {
+    return { head: stopText(sale, "salePaused"), text: isPaused(sale) ? sentences(t("keepPlace"), stay) : t("keepPlaceInCase") };
+  }
+  const advice = sentences(stay, sale.stopped && stopText(sale, "pausedEarly"));
   if (board.draw && !board.draw.seed) {
     const stage = msOf(board.draw.draw_at) > now() ? sameChance(board) : t("resultPending");
     return { head: t(place.rank === undefined ? "inDraw" : "behindDraw"), text: sentences(crowd(board, 1), stage, advice), until };

@@ -64,6 +64,7 @@ export async function followPlace() {
   const { board } = page;
   await learnRank();
   const place = waitingPlace();
+  if (board && !place) await followRemoval(board);
   if (!board || !place) return;
   // A ticket that the board lacks is that of a removed SKU, or was lost in a restore.
   const mayBeLost = board.index >= place.index && place.ticket >= board.joined;
@@ -72,6 +73,13 @@ export async function followPlace() {
   const answer = await call("GET", `places/${place.id}`);
   await takePlace(answer);
   if (answer.body.status === "waiting" && answer.body.index >= board.index) waitedAt = turnMark(board, answer.body);
+}
+
+/** The shop may take a removal back. That changes the board's count. @param {Board} board */
+async function followRemoval({ removed = 0 }) {
+  const place = myPlace();
+  if (place?.fate !== "removed" || removed === removedChecked) return;
+  if (await takePlace(await call("GET", `places/${place.id}`))) removedChecked = removed;
 }
 
 async function learnRank() {
@@ -126,7 +134,7 @@ export async function join() {
   for (let tries = 0; tries < JOIN_TRIES; tries++) {
     const deadline = now() + APPLY_WITHIN_MS;
     const answer = await post(linePath(), deadline, { json }, ({ body }) => body.retry_after_ms <= LONGEST_JOIN_PAUSE_MS);
-    page.note = answer.kind === "place-state" ? t("hadPlace") : "";
+    page.note = answer.kind === "place-state" ? t(answer.body.rule === "removed" ? "stillRemoved" : "hadPlace") : "";
     if (await takePlace(answer)) return;
     const wait = answer.body.retry_after_ms ?? 250 * 2 ** tries;
     page.note = answer.status === 401 && session.token && tries === 0 ? "" : joinRefusal(answer, wait);

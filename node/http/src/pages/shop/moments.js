@@ -3,11 +3,11 @@
 import { byButton } from "./button-moments.js";
 import { msOf, now } from "./clock.js";
 import { holdings, myUnits } from "./holdings.js";
-import { sentences, t, whenText } from "./language.js";
+import { countdown, sentences, t, whenText } from "./language.js";
 import { insideLine, outsideLine, placeNote } from "./line-moments.js";
-import { isOffer, pay, unitsIn, urgentHold } from "./orders.js";
+import { isOffer, pay, standsStill, unitsIn, urgentHold } from "./orders.js";
 import { buy } from "./purchase.js";
-import { allGoods, goodsName, hasLine, isOver, isTrain, limitNow, usablePresale } from "./sale.js";
+import { allGoods, goodsName, goodsOf, hasLine, isCalledOff, isOver, isTrain, limitNow, usablePresale } from "./sale.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
 import { myOrders, myPlace, myPurchase, page, waitingPlace } from "./state.js";
@@ -24,11 +24,12 @@ export function moment() {
   const hold = urgentHold();
   if (since && (page.isBusy || !page.isReady)) return { head: t("ordering"), text: t("notTwice"), go: t("oneMoment") };
   if (!page.isReady) return { head: t("oneMoment") };
-  if (hold) return holdMoment(hold);
+  if (hold && !isCalledOff(sale)) return holdMoment(hold);
   if (since) return { head: t("mayHaveOrdered"), text: t("notTwice"), go: t("askAgain"), action: buy };
+  const paid = myOrders().filter((order) => order.status === "confirmed");
+  if (isCalledOff(sale)) return { head: t("calledOff"), text: sentences(t("nothingMore"), myOrders().length && t("askForRefund")) };
   const place = waitingPlace();
   if (sale && board && place) return insideLine(sale, board, place);
-  const paid = myOrders().filter((order) => order.status === "confirmed");
   if (paid.length && !(page.wantsMore && canOrderMore())) return paidMoment(paid);
   if (sale === null) return { head: t("notForSale"), text: t("checkLink") };
   if (!sale || (hasLine() && !board)) return { head: t("oneMoment") };
@@ -48,24 +49,35 @@ export function contentOf({ lines }) {
   return lines.map(({ sku, quantity }) => `${quantity} × ${goodsName(sku)}`).join(", ");
 }
 
-const goodsOf = (/** @type {Order} */ order) => contentOf(order) && t("yourGoods", { content: contentOf(order) });
+const choiceText = (/** @type {Order} */ order) => contentOf(order) && t("yourGoods", { content: contentOf(order) });
+
+/** Names the goods of these orders that are called off, if any. @param {Order[]} orders */
+function calledOffText(orders) {
+  const names = new Set(orders.flatMap(({ lines }) => lines.flatMap(({ sku }) => (isCalledOff(goodsOf(sku)) ? goodsName(sku) : []))));
+  return names.size > 0 && t("goodsCalledOff", { names: [...names].join(", ") });
+}
 
 /** @param {KeptOrder} order @returns {Moment} */
 function holdMoment(order) {
+  const [isStill, off] = [standsStill(order), calledOffText([order])];
+  if (off) return { head: t("cannotPay"), text: sentences(off, t("askForRefund")), order };
   const until = msOf(order.expires_at);
-  if (until <= now()) return { head: t("timeUp"), text: t("checkingOrder") };
+  if (until <= now() && !isStill) return { head: t("timeUp"), text: t("checkingOrder") };
   const wasDrawn = (myPlace()?.ticket ?? Infinity) < (page.board?.draw?.drawn ?? 0);
   const button = shop.checkout() ? { go: t("payNow"), action: () => pay(order) } : { go: t("heldForYou") };
-  const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), t(shop.checkout() ? "payInTime" : "heldInTime"));
-  return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: goodsOf(order), until, order, ...button };
+  const advice = isStill ? [t("standsStill"), shop.checkout() && t("payAnyway")] : [t(shop.checkout() ? "payInTime" : "heldInTime")];
+  const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), ...advice);
+  const timer = isStill ? { figure: countdown(order.left || until - now(), 0) } : { until };
+  return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: choiceText(order), order, ...timer, ...button };
 }
 
 /** @param {KeptOrder[]} paid @returns {Moment} */
 function paidMoment(paid) {
   const more = { go: t("orderMore"), action: () => Object.assign(page, { wantsMore: true }) };
-  const terms = paid.length === 1 ? goodsOf(paid[0]) : "";
+  const terms = paid.length === 1 ? choiceText(paid[0]) : "";
   const head = t("yours", { count: unitsIn(paid) });
-  return { head, text: t("confirmed", { count: paid.length }), terms, ...(canOrderMore() ? more : {}) };
+  const off = calledOffText(paid);
+  return { head, text: sentences(t("confirmed", { count: paid.length }), off, off && t("askForRefund")), terms, ...(canOrderMore() ? more : {}) };
 }
 
 function canOrderMore() {
@@ -105,5 +117,6 @@ export function remark() {
   const end = newest && newest.status !== "held" && newest.status !== "confirmed" && (newest.replaced_by ? "replaced" : newest.status);
   const ended = end && !newest.seen && !waitingPlace() && t(end);
   const failing = session.state === "failing" && t("signInFailing");
-  return page.note || page.trouble || failing || (page.isReady && !urgentHold() && (ended || placeNote(Boolean(newest)))) || "";
+  const putOff = page.putOffTo > now() && page.putOffTo === msOf(page.sale?.opens_at) && !isCalledOff(page.sale) && t("putOff");
+  return page.note || page.trouble || failing || (page.isReady && !urgentHold() && (ended || placeNote(Boolean(newest)))) || putOff || "";
 }

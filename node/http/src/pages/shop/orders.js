@@ -3,7 +3,7 @@
 import { call } from "./calls.js";
 import { msOf, now } from "./clock.js";
 import { t } from "./language.js";
-import { allGoods } from "./sale.js";
+import { allGoods, goodsOf, isPaused } from "./sale.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
 import { myOrders, myPurchase, page } from "./state.js";
@@ -13,9 +13,14 @@ import { myOrders, myPurchase, page } from "./state.js";
 const MOST_KEPT_ORDERS = 24;
 /** A node that does not answer must not keep a buyer from the checkout. */
 const BEFORE_PAYMENT_MS = 4000;
+/** A slow answer makes the time that a paused hold has left look shorter, by less than this. */
+const READS_DIFFER_MS = 10000;
 
 export const isLive = (/** @type {Order} */ order) => order.status === "held" || order.status === "confirmed";
 export const isOffer = (/** @type {Order} */ order) => order.node === 0;
+
+/** Whether a pause has stopped the time of this hold. @param {Order} order */
+export const standsStill = ({ lines }) => lines.some(({ sku }) => isPaused(goodsOf(sku)));
 
 /** The hold that ends first. */
 export function urgentHold() {
@@ -35,8 +40,12 @@ export function keepOrder(order) {
   const old = all.find(({ id }) => id === order.id);
   if (order.buyer !== session.buyer || (old && old.index > order.index)) return;
   if (!old && isLive(order)) page.wantsMore = false;
-  const extended = old?.extended || order.extended || msOf(order.expires_at) > msOf(old?.expires_at);
-  const kept = { missed: isOffer(order) && document.hidden, ...old, ...order, extended };
+  // An extension adds exactly a hold's time. A pause adds any other.
+  const added = msOf(order.expires_at) - msOf(old?.expires_at);
+  const extended = old?.extended || order.extended || allGoods().some((goods) => added > 0 && added === goods.hold_ttl_ms);
+  const rest = standsStill(order) ? msOf(order.expires_at) - now() : 0;
+  const left = rest && old?.left && Math.abs(rest - old.left) < READS_DIFFER_MS ? old.left : rest;
+  const kept = { missed: isOffer(order) && document.hidden, ...old, ...order, extended, left };
   const newestFirst = [kept, ...all.filter((other) => other !== old)].sort((a, b) => msOf(b.created_at) - msOf(a.created_at));
   myOrders(newestFirst.filter((one, at) => at === 0 || isLive(one) || one === kept).slice(0, MOST_KEPT_ORDERS));
 }
@@ -107,5 +116,6 @@ export async function pay(order) {
   const signal = AbortSignal.timeout(BEFORE_PAYMENT_MS);
   await (isOffer(order) && !extended ? step(id, "extend", signal) : readOrder(id, signal));
   const latest = myOrders().find((one) => one.id === id);
-  if (latest?.status === "held" && msOf(latest.expires_at) > now()) location.assign(shop.checkout().replaceAll("{order}", id));
+  if (latest?.status !== "held") return;
+  if (standsStill(latest) || msOf(latest.expires_at) > now()) location.assign(shop.checkout().replaceAll("{order}", id));
 }

@@ -5,7 +5,9 @@ import { now } from "./clock.js";
 import { element, resize, show, write } from "./dom.js";
 import { myUnits } from "./holdings.js";
 import { t, timeText } from "./language.js";
-import { allGoods, chosenGoods, goodsName, hasLine, isOver, isTrain, limitNow, MOST_CHOICES, openingOf } from "./sale.js";
+import {
+  allGoods, chosenGoods, goodsName, hasLine, isCalledOff, isOver, isTrain, limitNow, MOST_CHOICES, openingOf, stopText,
+} from "./sale.js";
 import { seatPicker } from "./seating.js";
 import { ownLook } from "./settings.js";
 import { page } from "./state.js";
@@ -85,9 +87,9 @@ function drawOptions(all, chosen) {
 
 /** @param {Offer} goods */
 export function stateText(goods) {
-  if (isOver(goods)) return t("optionClosed");
+  if (isOver(goods)) return t(isCalledOff(goods) ? "optionCalledOff" : "optionClosed");
   if (goods.sold_out && !isTrain(goods)) return t(goods.final ? "optionSoldOut" : "optionTaken");
-  if (goods.stopped && !page.sale?.stopped) return t("optionPaused");
+  if (goods.stopped && !page.sale?.stopped) return stopText(goods, "optionPaused");
   if (openingOf(goods) > Math.max(now(), openingOf(page.sale ?? goods))) return t("optionFrom", { time: timeText(openingOf(goods)) });
   if (isTrain(goods)) return "";
   return goods.available > FEW_UNITS ? t("optionAvailable") : t("left", { count: goods.available });

@@ -20,7 +20,7 @@ const REFUSALS = {
   "presale-full": (problem) => sentences(t("presaleFull"), t("everybodyAt", { time: whenText(msOf(problem.opens_at)) })),
   "not-goods": () => t("refused"),
   "in-line": (problem) => t(problem.waiting ? "othersWait" : "soldByDraw"),
-  closed: () => t("wasClosed"),
+  closed: ({ rule }) => t(rule === "paused" ? "wasPaused" : "wasClosed"),
   unauthorized: () => t(session.token ? "signInRefused" : "signInFirst"),
   forbidden: (problem) => t(problem.rule === "standing" ? "noStanding" : "mayNotOrder"),
 };

@@ -13,6 +13,12 @@ import { page } from "./state.js";
 /** @import { Answer, Offer } from "./types.js" */
 
 export const MOST_CHOICES = 4;
+const PAUSE_TEXTS = /** @type {const} */ ({
+  salePaused: "onPause",
+  pausedEarly: "onPauseEarly",
+  pausedJoin: "onPauseJoin",
+  optionPaused: "optionOnPause",
+});
 
 /** Returns whether the cluster answered. @returns {Promise<boolean>} */
 export async function readSale() {
@@ -24,7 +30,10 @@ export async function readSale() {
     page.picked = body.kind === "sale" ? [] : [page.sku];
     page.sku = body.top_sale;
     return readSale();
-  } else page.sale = { ...body, skus: body.skus && bySize(body.skus) };
+  } else {
+    if (page.sale && msOf(body.opens_at) > (msOf(page.sale.opens_at) || now())) page.putOffTo = msOf(body.opens_at);
+    page.sale = { ...body, skus: body.skus && bySize(body.skus) };
+  }
   if (page.sale?.kind === "sale") Object.assign(page.sale, stateOfGoods());
   return true;
 }
@@ -32,10 +41,11 @@ export async function readSale() {
 /** The cluster counts no units of closed goods in their sale, so it calls a sale sold out that is only closed for now, or over. */
 function stateOfGoods() {
   const [all, running] = [allGoods(), allGoods().filter((goods) => !isOver(goods))];
-  if (!running.length) return all.length ? { state: "closed", stopped: false } : {};
+  if (!running.length) return all.length ? { state: "closed", stopped: false, halt: all.every(isCalledOff) && all[0].halt } : {};
   const left = running.filter((goods) => !isGone(goods));
-  if (left.length) return left.every((goods) => goods.stopped) ? { stopped: true, final: false } : {};
-  return running.every((goods) => goods.stopped) ? { stopped: true } : {};
+  const rest = left.length ? left : running;
+  const halt = rest.every(isPaused) && rest[0].halt;
+  return rest.every((goods) => goods.stopped) ? { stopped: true, halt, final: page.sale?.final && !left.length } : {};
 }
 
 /** A size that the shop added later belongs between its neighbours. Sizes are names that differ in a last number. @param {Offer[]} all */
@@ -96,7 +106,13 @@ export function goodsName(sku) {
 export const priceOf = ({ sku, sale = "" }) => ownLook("price", sku) || (sale === page.sku ? "" : ownLook("price", sale));
 
 /** @param {Offer} offer */
-export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped);
+export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped) || isCalledOff(offer);
+
+export const isCalledOff = (/** @type {Offer | null | undefined} */ offer) => offer?.halt?.kind === "called_off";
+export const isPaused = (/** @type {Offer | undefined} */ offer) => offer?.halt?.kind === "paused";
+
+/** A text about a stopped sale. The names with `paused` are older than pauses, and speak of a closed one. @param {Offer} offer */
+export const stopText = (offer, /** @type {keyof typeof PAUSE_TEXTS} */ name) => t(isPaused(offer) ? PAUSE_TEXTS[name] : name);
 
 /** The presales that have not ended, earliest first. */
 export function comingPresales() {

@@ -29,6 +29,8 @@ export const page = {
   isBusy: false,
   /** A buyer with a confirmed order has asked for the button again. */
   wantsMore: false,
+  /** The new opening, if the page has seen the sale put off. */
+  putOffTo: 0,
   /** The result of the last action. */
   note: "",
   /** Why the page may be out of date. */

@@ -23,6 +23,8 @@ export interface Offer {
   final: boolean;
   state: "not_open" | "open" | "closed";
   stopped?: boolean;
+  /** Its pause or call-off, or that of a sale above it. */
+  halt?: { kind: "paused" | "called_off" };
   opens_at?: string | null;
   closes_at?: string;
   per_buyer_limit?: number;
@@ -86,6 +88,8 @@ export interface Order {
 /** What the browser adds to an order. */
 export interface KeptOrder extends Order {
   extended?: boolean;
+  /** The milliseconds that a hold has left, if it was read during a pause. */
+  left?: number;
   /** It is an offer that came while the page was hidden. */
   missed?: boolean;
   /** The buyer has gone on since it ended. */

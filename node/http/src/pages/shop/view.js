@@ -47,7 +47,7 @@ export function draw() {
   const texts = { title, terms, head, text, go, timer: countdown(until) || figure, note: remark() };
   for (const [id, value] of Object.entries(texts)) write(element(id), value);
   element("timer").classList.toggle("wordy", (texts.timer ?? "").length > 12);
-  announce(title, order);
+  announce(title, go ? order : undefined);
   drawLook(shown);
   drawOrders(shown);
   drawProof();
@@ -57,7 +57,7 @@ export function draw() {
   show("sign-in", session.state === "out" && page.sale);
   element("sign-in").setAttribute("href", shop.signIn().replaceAll("{page}", encodeURIComponent(location.pathname + location.search)));
   show("release", order);
-  show("extend", order && !order.extended);
+  show("extend", order && go && !order.extended);
   show("leave", place);
   show("notify", place && mayAskToNotify());
   main.classList.toggle("with-bar", needsBar());

@@ -2,7 +2,7 @@
 
 import { call, may } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { lineNote } from "../sales/catalog.js";
+import { backOnSale, lineNote } from "../sales/catalog.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, numberField, option, radios } from "../ui/forms.js";
@@ -105,13 +105,14 @@ function cancel(order, step, items) {
   const retired = order.retired?.length ?? 0;
   const others = retired > 0 ? " except those of retired items," : "";
   const isAllRetired = retired === order.lines.length;
-  const units = isAllRetired ? "Its items are retired, so nothing goes back on sale," : `The units go back on sale at once,${others}`;
+  const halt = items.haltOf(order.lines);
+  const units = isAllRetired ? "Its items are retired, so nothing goes back on sale," : `The units ${backOnSale(halt)},${others}`;
   const hasParts = order.lines.length > 1 || order.lines[0].quantity > 1;
   const onlyWhole = hasParts && order.erased ? " Its buyer is erased, so it can only be cancelled whole." : "";
   const hint = "For damaged goods, or a house seat. They leave the stock, and seats are blocked.";
   const canWriteOff = step === "cancel" && retired === 0 && !order.lines.some(({ from }) => from);
   const offSale = option("Keep them off sale", hint, {});
-  const line = lineNote(isAllRetired ? 0 : Math.max(...order.lines.map(({ sku }) => items.topOf(sku)?.waiting ?? 0)));
+  const line = lineNote(isAllRetired ? 0 : Math.max(...order.lines.map(({ sku }) => items.topOf(sku)?.waiting ?? 0)), halt);
   return {
     question: "Cancel the order?",
     effect: `${units}${canWriteOff ? " unless you keep them off. This" : " and this"} cannot be undone. ${money}${onlyWhole}${line}`,

@@ -2,18 +2,19 @@
 
 import { address, saleAddress } from "../address.js";
 import { call, may, unless } from "../api.js";
+import { now } from "../cluster/watch.js";
 import { unansweredNotice } from "../office/counter.js";
 import { canChange } from "../office/views.js";
 import { catalog } from "../sales/catalog.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, button, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
-import { journeyText, number, seatsText } from "../ui/words.js";
+import { duration, journeyText, number, seatsText } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
 import { earlierOrders, linkLines, orderLink, replacedNotice } from "./links.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
-/** @import { History, Line, Lines, Order, View } from "../types.js" */
+/** @import { Halt, History, Line, Lines, Order, View } from "../types.js" */
 
 /** The history is read from disk, so it is read again only this often while the order stays the same. */
 const HISTORY_EVERY_MS = 15_000;
@@ -72,6 +73,7 @@ export async function orderView(id) {
 
   async function refresh() {
     const order = await readOrder(id);
+    await items.update();
     const state = JSON.stringify([order.status, order.lines, order.payment, order.erased]);
     if (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS) {
       const reading = may("readOrderHistory") ? /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)) : undefined;
@@ -102,7 +104,7 @@ export async function orderView(id) {
       ["Replaces", order.replaces && orderLink(order.replaces)],
       ["Replaced by", order.replaced_by && orderLink(order.replaced_by)],
       ["Placed", moment(order.created_at, true)],
-      ["Held until", order.status === "held" && order.expires_at && moment(order.expires_at, true)],
+      holdFact(order, items.haltOf(order.lines)),
       ["Shop’s notes", order.metadata && h("code", {}, JSON.stringify(order.metadata))],
     );
     const title = `Order of ${buyerText(order)}`;
@@ -126,6 +128,15 @@ export async function orderView(id) {
     );
   }
   return { title: `Order of ${buyerText(first)}`, element, refresh };
+}
+
+/** @param {Order} order @param {Halt} [halt] @returns {[name: string, value: string | false]} */
+function holdFact({ status, expires_at }, halt) {
+  if (status !== "held" || !expires_at) return ["Held until", false];
+  if (!halt) return ["Held until", moment(expires_at, true)];
+  if (halt.kind === "called_off") return ["Held until", `${moment(expires_at, true)}. Its sale is called off, so it cannot be paid.`];
+  const left = duration(Math.max(0, Date.parse(expires_at) - now()));
+  return ["Held", `Its sale is paused. It does not expire, and can be paid. After the pause it has about ${left} left.`];
 }
 
 /** The payments of the orders that this one has replaced, newest first. @param {Order} order */

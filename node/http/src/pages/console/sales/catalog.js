@@ -4,7 +4,7 @@ import { call, skuPath, unless } from "../api.js";
 import { counted, duration } from "../ui/words.js";
 import { nameOf } from "./state.js";
 
-/** @import { Offer } from "../types.js" */
+/** @import { Halt, Offer } from "../types.js" */
 /** @typedef {ReturnType<typeof catalog>} Catalog */
 
 /** It keeps what it has read for as long as its view is shown. */
@@ -43,6 +43,10 @@ export function catalog() {
 
   return {
     read,
+    /** Reads all sales again, for their present state. */
+    update: () => Promise.all([...known.values()].flatMap(({ sku, sale }) => (sale ? [] : readOne(sku).catch(unless("unknown-sku"))))),
+    /** A call-off comes first. @param {{sku: string}[]} lines */
+    haltOf: (lines) => lines.flatMap(({ sku }) => known.get(sku)?.halt ?? []).sort((a, b) => a.kind.localeCompare(b.kind)).at(0),
     /** A SKU that cannot be read keeps its bare name. @param {{sku: string}[]} lines */
     learn: (lines) => Promise.all(lines.map(({ sku }) => read(sku).catch(unless()))),
     get: (/** @type {string} */ name) => known.get(name),
@@ -57,10 +61,17 @@ export function catalog() {
   };
 }
 
-/** Where free units go while buyers wait. Otherwise empty. @param {number | undefined} waiting @param {number | null} [offerMs] */
-export function lineNote(waiting, offerMs) {
+/** When units that come back are on sale again. @param {Halt} [halt] */
+export const backOnSale = (halt) =>
+  !halt ? "go back on sale at once" : halt.kind === "paused" ? "go back on sale when the pause ends" : "go back into the stock";
+
+/**
+ * Where free units go while buyers wait. Otherwise empty.
+ * @param {number | undefined} waiting @param {Halt} [halt] @param {number | null} [offerMs]
+ */
+export function lineNote(waiting, halt, offerMs) {
   const expire = offerMs ? `expire after ${duration(offerMs)}` : "expire";
-  return waiting
+  return waiting && halt?.kind !== "called_off"
     ? ` The line has ${counted(waiting, "waiting buyer")}, so the units go to them first, as offers that ${expire}. ` +
         "A buyer who is away loses the offer and the place, so tell them beforehand."
     : "";

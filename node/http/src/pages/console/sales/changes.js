@@ -9,7 +9,8 @@ import { h } from "../ui/dom.js";
 import { Wrong, explained, numberField, textField } from "../ui/forms.js";
 import { counted, number, quoted } from "../ui/words.js";
 import { lineNote } from "./catalog.js";
-import { isDraft, isLimitless, isOver, leftText, nameOf } from "./state.js";
+import { canPause, pauseButton } from "./pause.js";
+import { isDraft, isLimitless, isOver, leftText, nameOf, ownHalt } from "./state.js";
 
 /** @import { Act, Board, Offer, Row, Settings, Sku } from "../types.js" */
 
@@ -29,6 +30,9 @@ export async function listSkus(sale) {
   return all;
 }
 
+const PRESALES_ARE_FIXED =
+  "Buyers have joined the line, so a presale cannot end later than it does now. To move the opening and the presales together, " +
+  "press “Put off”. Every place stays.";
 export const CHANGED_MEANWHILE = "Somebody else has changed this meanwhile. Reload the page to see how.";
 
 /**
@@ -54,11 +58,13 @@ export async function saveSettings(seen, wanted, more) {
   const { body: present, etag } = await exchange(skuPath(seen.sku));
   const changes = ownChanges(/** @type {Settings} */ (seen), wanted, present);
   if (Object.keys(changes).length === 0) return;
-  await call(skuPath(seen.sku), { method: "PATCH", body: { ...changes, ...more }, headers: { "If-Match": etag } });
+  await call(skuPath(seen.sku), { method: "PATCH", body: { ...changes, ...more }, headers: { "If-Match": etag } }).catch((error) => {
+    throw isFailure(error) && error.problem.rule === "presale-with-line" ? new Wrong(PRESALES_ARE_FIXED) : error;
+  });
 }
 
-/** The buttons of a row, as far as the key allows them. @param {Row} row */
-export function rowButtons(row) {
+/** The buttons of a row, as far as the key allows them. A table offers a pause only for a whole sale. @param {Row} row */
+export function rowButtons(row, isListed = false) {
   const text = row.is_sale ? "Change capacity" : "Change stock";
   const onclick = () =>
     Promise.all([readSku(row.sku), readLineNote(row.sku)]).then(
@@ -67,25 +73,35 @@ export function rowButtons(row) {
     );
   // A call-off keeps the sale closed. Without this, a later one would list today's refunds as still to be made.
   if (!row.stopped) localStorage.removeItem(callOffNote(row.sku));
-  const switches = row.stopped || !(isOver(row) || isDraft(row));
+  const isClosed = ownHalt(row) === "paused" ? row.halt?.stays_closed : row.stopped;
+  // Reopening would end its own pause too, and changes nothing under a sale that is called off.
+  const isIdle = ownHalt(row) ? ownHalt(row) === "paused" && isClosed : row.halt?.kind === "called_off";
+  const switches = !isIdle && (isClosed || !(isOver(row) || isDraft(row)));
   return [
     // The stock of a SKU with a plan changes only by blocking seats.
     may("adjustStock") &&
       !row.seating &&
       h("button", { type: "button", "data-key": "adjust", "aria-label": `${text}: ${row.sku}`, onclick }, text),
+    !(isListed && row.sale && !ownHalt(row)) && pauseButton(row),
     may("closeSku", "openSku") &&
       switches &&
-      offer(row.stopped ? "Reopen sale" : "Close sale", row.sku, () => (row.stopped ? reopen(row) : close(row))),
+      offer(isClosed ? "Reopen sale" : "Close sale", row.sku, () => (isClosed ? reopen(row) : close(row))),
   ];
 }
 
 /** Where this browser notes when it began to call a sale off. @param {string} sku */
 export const callOffNote = (sku) => `holdfast call-off ${live.overview?.cluster.cluster_id} ${sku}`;
 
+/** @param {Row} row */
+const sellsAgain = ({ halt }) => (halt?.kind === "paused" ? "when the pause of its sale ends" : "at once");
+
 /** @param {Row} row @returns {Act} */
 const close = (row) => ({
   question: `Close the sale of ${quoted(nameOf(row))}?`,
-  effect: "New orders are refused at once, until you reopen it. Units that are held can still be paid.",
+  effect:
+    "New orders are refused at once, until you reopen it. Units that are held can still be paid." +
+    (row.halt ? " It then stays closed when the pause ends." : " Holds and offers still expire.") +
+    (canPause(row) ? " To interrupt the sale for a while, pause it instead: then nobody loses a hold or an offer." : ""),
   confirm: "Close the sale",
   isGrave: true,
   run: () => call(skuPath(row.sku, "/close"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is closed.`),
@@ -94,7 +110,7 @@ const close = (row) => ({
 /** @param {Row} row @returns {Act} */
 const reopen = (row) => ({
   question: `Reopen the sale of ${quoted(nameOf(row))}?`,
-  effect: `Buyers can order again at once, within the hours of the sale. Units left: ${leftText(row)}.`,
+  effect: `Buyers can order again ${sellsAgain(row)}, within the hours of the sale. Units left: ${leftText(row)}.`,
   confirm: "Reopen the sale",
   run: () => call(skuPath(row.sku, "/open"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is reopened.`),
 });
@@ -102,10 +118,10 @@ const reopen = (row) => ({
 /** The line belongs to the top sale. @param {string} name */
 async function readLineNote(name) {
   /** @type {Offer} */
-  const { top_sale, waiting } = await call(skuPath(name, "/availability"));
+  const { top_sale, waiting, halt } = await call(skuPath(name, "/availability"));
   if (waiting === undefined) return "";
   const board = await /** @type {Promise<Board>} */ (call(skuPath(top_sale ?? name, "/line"))).catch(unless("no-line"));
-  return lineNote(board?.choices?.find(({ sku }) => sku === name)?.waiting ?? board?.waiting, board?.offer_ttl_ms);
+  return lineNote(board?.choices?.find(({ sku }) => sku === name)?.waiting ?? board?.waiting, halt, board?.offer_ttl_ms);
 }
 
 /** @param {Sku} sku @param {string} line says where new units go while buyers wait @returns {Act} */

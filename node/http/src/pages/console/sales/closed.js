@@ -4,7 +4,7 @@ import { unless } from "../api.js";
 import { now } from "../cluster/watch.js";
 import { CLOSED_ITEMS_EVERY_MS } from "../limits.js";
 import { listSkus } from "./changes.js";
-import { isLimitless, isOver, isTrain } from "./state.js";
+import { haltWord, isLimitless, isOver, isTrain } from "./state.js";
 
 /** @import { Row, Sku } from "../types.js" */
 
@@ -54,7 +54,10 @@ export async function withClosedItems(row) {
   if (free === open && !isAllOver) return { ...row, nextOpening };
   const isHalted = freeUnits(sale, all, (sku) => !hasEnded(sku)) > 0;
   const closedItems = row.left !== 0 || isOver(row) ? undefined : isAllOver ? "over" : isHalted ? "stopped" : undefined;
-  if (free === Infinity) return { ...row, closedItems, nextOpening, total: null };
+  const stopped = all.filter((sku) => sku.stopped || hasEnded(sku));
+  const [word, other] = new Set(stopped.map(({ sku, halt }) => (halt?.sku === sku ? haltWord(halt) : "closed")));
+  const closedAs = other ? "stopped" : word;
+  if (free === Infinity) return { ...row, closedItems, closedAs, nextOpening, total: null };
   const total = Math.max(free + sale.held + sale.confirmed, row.total ?? 0);
-  return { ...row, closedItems, nextOpening, total, closedUnits: total - (row.total ?? 0) };
+  return { ...row, closedItems, closedAs, nextOpening, total, closedUnits: total - (row.total ?? 0) };
 }

@@ -1,6 +1,6 @@
 // The line or draw of a sale: setting it up, watching it, and ending it.
 
-import { address, go } from "../address.js";
+import { address, go, saleAddress } from "../address.js";
 import { call, may, skuPath, unless } from "../api.js";
 import { DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_LINE_SKUS, MAX_PER_SECOND, MAX_PLACES, MAX_PLACE_UNITS } from "../limits.js";
 import { announce, ask, offer } from "../ui/acts.js";
@@ -49,6 +49,7 @@ export async function lineTab(row, sku) {
         [number(board.joined), "have joined", "joined"],
         [number(board.waiting), "are waiting"],
         [number(board.served), "got an offer", "served"],
+        ...(board.removed ? [/** @type {[string, string, string]} */ ([number(board.removed), "were removed", "removed"])] : []),
       ),
     );
     const choices = board.choices?.map((choice) => {
@@ -61,11 +62,12 @@ export async function lineTab(row, sku) {
     });
     const buttons = [
       may("listPlaces") && button(address(["export"], { sku: row.sku, what: "places" }), "Export the buyers"),
+      may("removeBuyers") && button(saleAddress(row.sku, "remove"), "Remove buyers"),
       may("endLine") && endButton(row.sku, board),
     ];
     patch(
       rest,
-      card(board.draw ? "The draw" : "The line", factsOf(board), h("div", "buttons start", buttons)),
+      card(board.draw ? "The draw" : "The line", factsOf(board), passedNote(board), h("div", "buttons start", buttons)),
       choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Waiting#", "Held#", "Left#"], choices)) : "",
     );
   }
@@ -76,7 +78,8 @@ export async function lineTab(row, sku) {
 function factsOf(board) {
   const { draw } = board;
   if (!draw) return h("p", {}, "Buyers are served in the order in which they joined.");
-  const state = draw.seed ? "drawn" : typeof draw.drawn === "number" ? "the list is frozen, and waits for the number" : "buyers can join";
+  const open = board.halt?.kind === "called_off" ? "the sale is called off, so nobody can join" : "buyers can join";
+  const state = draw.seed ? "drawn" : typeof draw.drawn === "number" ? "the list is frozen, and waits for the number" : open;
   return facts(
     ["State", state],
     ["Joining ends", fullMoment(draw.draw_at)],
@@ -87,13 +90,20 @@ function factsOf(board) {
   );
 }
 
+/** @param {Board} board */
+const passedNote = ({ passed }) =>
+  passed !== undefined &&
+  h("p", {}, `Staff have sold ${counted(passed, "unit")} past the line. Anybody can read this number. The audit log has each order.`);
+
+const GENTLER = " You can pause the sale, put it off or remove single buyers instead. Then the others keep their places.";
+
 /** @param {string} sku @param {Board} board */
 const endButton = (sku, board) =>
   offer("End the line", "", () => ({
     question: "End the line for ever?",
     effect:
       `${counted(board.waiting, "waiting buyer")} will lose their place, and a draw cannot be checked any more. ` +
-      "Orders stay. What is left goes to the first who order.",
+      (board.halt?.kind === "called_off" ? "Orders stay." : `Orders stay. What is left goes to the first who order.${GENTLER}`),
     confirm: "End the line",
     isGrave: true,
     run: () => call(skuPath(sku, "/line"), { method: "DELETE" }).then(() => "The line is ended."),

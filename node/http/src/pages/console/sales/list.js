@@ -11,6 +11,7 @@ import { counted, number, quoted } from "../ui/words.js";
 import { zoneName } from "../ui/zones.js";
 import { jobAddress } from "./handover.js";
 import { settleJob, unfinishedJobs } from "./job.js";
+import { stoppedItems } from "./state.js";
 import { skuTable } from "./table.js";
 
 /** @returns {import("../types.js").View} */
@@ -28,7 +29,9 @@ export function listView() {
     // A train, or an item without a limit, has no number to add.
     const least = skus.reduce((sum, { left }) => sum + (left ?? 0), 0);
     const closed = skus.reduce((sum, { closedUnits = 0 }) => sum + closedUnits, 0);
-    const all = closed > 0 ? `left, and ${matching > skus.length ? "at least " : ""}${number(closed)} in closed items` : "left";
+    const [word, other] = new Set(skus.flatMap(({ closedUnits, closedAs }) => (closedUnits ? closedAs : [])));
+    const where = stoppedItems(other ? "stopped" : word);
+    const all = closed > 0 ? `left, and ${matching > skus.length ? "at least " : ""}${number(closed)} in ${where}` : "left";
     const left = totals.left === null ? [least > 0 ? `${number(least)}+` : "–", "left, not all counted"] : [number(totals.left), all];
     const { q } = parameters();
     const scope = `${counted(totals.goods, "item")}${q ? ` found by ${quoted(q)}` : " in all"}. Times are in ${zoneName()}.`;

@@ -20,7 +20,7 @@ const ABOUT = "A presale lets chosen buyers order before the opening, from the s
 
 export const BESIDE_LINE =
   "Buyers can join the line or draw during a presale, and get the rest from the opening on. Orders in a presale pass the line. " +
-  "Once somebody has joined, the presales cannot be made to end later.";
+  "Once somebody has joined, the presales can end later only if you put the whole sale off.";
 
 /** Outside mode `keys` nobody checks who a buyer is. @param {string} consequence */
 export function anyNameOption(consequence) {

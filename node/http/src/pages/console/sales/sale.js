@@ -18,14 +18,21 @@ import { addTab } from "./create.js";
 import { jobAddress } from "./handover.js";
 import { unfinishedJobs } from "./job.js";
 import { lineTab } from "./line.js";
+import { haltNotice } from "./pause.js";
+import { postponeButton } from "./postpone.js";
 import { presalesTab } from "./presales.js";
+import { removalTab } from "./removal.js";
 import { settingsTab } from "./settings.js";
-import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip } from "./state.js";
+import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip, stoppedItems } from "./state.js";
 import { readTable, skuTable } from "./table.js";
 
 /** @import { Row, Sku, Tab, View } from "../types.js" */
 
-/** @type {{part: string, name: string, has: (row: Row, sku: Sku) => boolean, open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]} */
+/**
+ * A page `within` a tab has no tab of its own.
+ * @type {{part: string, name: string, within?: string, has: (row: Row, sku: Sku) => boolean,
+ *   open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]}
+ */
 const TABS = [
   { part: "", name: "Overview", has: () => true, open: overviewTab },
   { part: "seats", name: "Seats", has: (row, sku) => Boolean(row.seating ?? sku.picture) && may("readMap", "readPlan"), open: seatsTab },
@@ -35,6 +42,7 @@ const TABS = [
   { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
   { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
   { part: "line", name: "Line or draw", has: (row) => !row.sale, open: lineTab },
+  { part: "remove", name: "Remove buyers", within: "line", has: (row) => !row.sale && may("removeBuyers"), open: removalTab },
   { part: "copy", name: "Copy", has: (row) => row.is_sale && !row.sale && !isIncomplete(row) && may("createSku"), open: copyTab },
   { part: "call-off", name: "Call off", has: (row) => !isDraft(row) && may("closeSku", "patchSku", "cancelOrder"), open: callOffTab },
 ];
@@ -56,8 +64,9 @@ export async function saleView(name, part = "") {
   const job = unfinishedJobs().find(({ plan }) => plan.sale === first.sku);
   const top = h("div", "stack live");
   const [warnings, readHazards] = [h("div", { id: "hazards", class: "stack", hidden: true }), hazardsOf(first.sku)];
-  const links = tabs.map(({ part, name }) =>
-    h("a", { href: saleAddress(first.sku, ...(part ? [part] : [])), "aria-current": part === chosen.part && "page" }, name),
+  const current = chosen.within ?? chosen.part;
+  const links = tabs.flatMap(({ part, name, within }) =>
+    within ? [] : h("a", { href: saleAddress(first.sku, ...(part ? [part] : [])), "aria-current": part === current && "page" }, name),
   );
   const others = ["Orders", "Export"].map((text) => may("listOrders") && link(address([text.toLowerCase()], { sku: first.sku }), text));
 
@@ -69,7 +78,8 @@ export async function saleView(name, part = "") {
     const back = row.sale ? [saleAddress(row.sale), row.sale] : [address(["sales"]), "Sales"];
     patch(
       top,
-      heading(nameOf(row), { back, beside: stateChip(row), below, actions: [shop, ...rowButtons(row)] }),
+      heading(nameOf(row), { back, beside: stateChip(row), below, actions: [shop, ...rowButtons(row), postponeButton(row)] }),
+      haltNotice(row, part),
       part === "" && nextStep(row, job && jobAddress(job.id, job.plan)),
     );
     await tab.refresh?.(row);
@@ -86,8 +96,10 @@ export async function saleView(name, part = "") {
 function nextStep(row, job) {
   /** @type {(tone: string, text: string, needs: string, href: string, action: string) => HTMLElement} */
   const step = (tone, text, needs, href, action) => notice(tone, h("p", {}, text), may(needs) && button(href, action, true));
-  if (row.closedItems === "stopped" && row.state !== "closed" && !isDraft(row))
-    return notice("warn", h("p", {}, "Nobody can order: all items with units left are closed. Reopen them under “Items”."));
+  if (row.closedItems === "stopped" && row.state !== "closed" && !isDraft(row)) {
+    const way = { closed: " Reopen them", paused: " Resume them", stopped: " See why", "called off": "" }[row.closedAs ?? "closed"];
+    return notice("warn", h("p", {}, `Nobody can order: all items with units left are ${row.closedAs}.${way && `${way} under “Items”.`}`));
+  }
   if (row.sale) return undefined;
   if (isIncomplete(row)) {
     const text = "Creating this sale is not finished, so nobody can order.";
@@ -109,7 +121,7 @@ function nextStep(row, job) {
       "Schedule it",
     );
   const text = "The draw waits for its public number.";
-  return row.awaits_number && step("warn", text, "drawLine", saleAddress(row.sku, "line"), "Enter the number");
+  return row.awaits_number && row.halt?.kind !== "called_off" && step("warn", text, "drawLine", saleAddress(row.sku, "line"), "Enter the number");
 }
 
 /** @param {Row} first @returns {Tab} */
@@ -129,7 +141,7 @@ function overviewTab(first) {
       figures(
         [number(row.confirmed), "units sold", "sold"],
         [number(row.held), "held, not yet paid", "held"],
-        [leftText(row), row.closedUnits ? `left, and ${number(row.closedUnits)} in closed items` : "left", "left"],
+        [leftText(row), row.closedUnits ? `left, and ${number(row.closedUnits)} in ${stoppedItems(row.closedAs)}` : "left", "left"],
         last,
       ),
       bar(row, "bar tall"),

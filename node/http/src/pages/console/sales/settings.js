@@ -9,10 +9,13 @@ import { form, minutesField, numberField, pair, textField } from "../ui/forms.js
 import { guarded } from "../ui/leaving.js";
 import { card, notice } from "../ui/parts.js";
 import { remove, saveSettings } from "./changes.js";
+import { canPostpone } from "./postpone.js";
 import { scheduleFields } from "./schedule.js";
 import { isIncomplete } from "./state.js";
 
 /** @import { Row, Settings, Sku, Tab } from "../types.js" */
+
+const LATER = "To move the opening, the closing and the presales together, press “Put off” at the top.";
 
 /** @param {string} hint @param {number | null} [value] */
 export const limitField = (hint, value) => numberField("Most units for one buyer", 1, MAX_BUYER_LIMIT, { isOptional: true, value, hint });
@@ -31,7 +34,7 @@ export function settingsTab(row, sku) {
   const schedule = !isIncomplete(sku) && scheduleFields(sku);
   const unfinished = notice("warn", h("p", {}, "It can be scheduled when it has all its items. Its overview says how to finish it."));
   const cards = [
-    card("Schedule", schedule ? schedule.element : unfinished),
+    card("Schedule", schedule ? schedule.element : unfinished, canPostpone(row) && h("p", "soft", LATER)),
     card("Details", title.element, hold ? pair(limit, hold) : [pair(limit), h("p", "soft", "The time to pay is a setting of each item.")]),
   ];
 

@@ -10,7 +10,7 @@ import { chip } from "../ui/parts.js";
 import { number } from "../ui/words.js";
 import { moment } from "../ui/zones.js";
 
-/** @import { Row, Seating, Sku } from "../types.js" */
+/** @import { Halt, Row, Seating, Sku } from "../types.js" */
 
 export const INCOMPLETE = "9999-01-01T00:00:00.000Z";
 export const DRAFT = "9998-01-01T00:00:00.000Z";
@@ -37,15 +37,28 @@ export const leftText = (row) =>
 /** @param {{closes_at?: string}} row */
 export const isOver = (row) => row.closes_at !== undefined && Date.parse(row.closes_at) <= now();
 
+/** Whether it is itself paused or called off, and no sale above it. @param {Row} row */
+export const ownHalt = ({ sku, halt }) => (halt?.sku === sku ? halt.kind : undefined);
+
+/** @param {Halt} halt */
+export const haltWord = ({ kind }) => (kind === "paused" ? "paused" : "called off");
+
+/** As “closed items”. @param {Row["closedAs"]} word */
+export const stoppedItems = (word = "closed") => `${word.replace(" ", "-")} items`;
+
 /** @param {Row} row */
 export const stateChip = (row) => chip(...state(row));
 
 /** @param {Row} row @returns {[text: string, tone: string]} */
 function state(row) {
   if (isDraft(row)) return isIncomplete(row) ? ["incomplete", "warn"] : ["draft", "quiet"];
+  if (row.halt) {
+    const word = haltWord(row.halt) + (row.halt.stays_closed ? " and closed" : "");
+    return [ownHalt(row) ? word : `its sale is ${word}`, row.halt.kind === "paused" ? "warn" : "bad"];
+  }
   if (row.stopped) return ["closed", "bad"];
   if (row.state === "closed") return isOver(row) || !row.sale ? ["over", "quiet"] : ["its sale is closed", "bad"];
-  if (row.closedItems) return row.closedItems === "over" ? ["over", "quiet"] : ["its items are closed", "bad"];
+  if (row.closedItems) return row.closedItems === "over" ? ["over", "quiet"] : [`its items are ${row.closedAs}`, row.closedAs === "paused" ? "warn" : "bad"];
   if (row.awaits_number) return ["the draw needs its number", "warn"];
   if (row.presale) return [`presale ${row.presale}`, "good"];
   if (row.state === "not_open") return [opening(Date.parse(row.opens_at ?? "")), "info"];

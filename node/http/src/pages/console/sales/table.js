@@ -8,7 +8,7 @@ import { amount, link, pager, table, unseenHeading } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { rowButtons } from "./changes.js";
 import { withClosedItems } from "./closed.js";
-import { bar, leftText, nameOf, stateChip } from "./state.js";
+import { bar, leftText, nameOf, stateChip, stoppedItems } from "./state.js";
 
 /** @import { Row, Table } from "../types.js" */
 
@@ -119,7 +119,7 @@ function tableRow(row, sale, mayAct, isInner) {
     row.title && row.sku,
     row.is_sale && counted(row.goods, "item"),
     row.sale !== sale && !isInner && `in ${row.sale}`,
-    row.closedUnits && `${counted(row.closedUnits, "unit")} in closed items`,
+    row.closedUnits && `${counted(row.closedUnits, "unit")} in ${stoppedItems(row.closedAs)}`,
     row.waiting !== undefined && !row.sale && (row.waiting > 0 || !row.stopped) && `${counted(row.waiting, "buyer")} in line`,
   ];
   const name = h(
@@ -132,6 +132,6 @@ function tableRow(row, sale, mayAct, isInner) {
   );
   const numbers = [amount("sold", row.confirmed), amount("held", row.held), amount("left", leftText(row))];
   // A sale's capacity is changed on its own page: here it would be taken for stock.
-  const buttons = mayAct && h("td", "actions", h("div", "buttons", rowButtons(row).slice(row.is_sale ? 1 : 0)));
+  const buttons = mayAct && h("td", "actions", h("div", "buttons", rowButtons(row, true).slice(row.is_sale ? 1 : 0)));
   return h("tr", { "data-key": row.sku, class: isInner && "inner" }, name, h("td", "wide", stateChip(row)), numbers, buttons);
 }

@@ -17,7 +17,7 @@ export function blocking(parts, step, isTrain, waiting) {
   const hint = `Such as “${step === "block" ? "Camera" : "Camera is gone"}”. The report shows it.`;
   const reason = textField("Reason", { maxlength: 200, hint });
   const route = isTrain ? ", on the whole route" : "";
-  const effect = step === "block" ? `Off sale until you unblock them${route}` : `On sale again at once${route}`;
+  const effect = step === "block" ? `Off sale until you unblock them${route}` : `On sale again whenever the sale is open${route}`;
   const line = step === "unblock" ? lineNote(waiting) : "";
   return {
     question: `${verb} ${seats}?`,

@@ -1,0 +1,120 @@
+// Puts a sale off. The preview repeats the rule of `inventory/src/state/commands/postpone.rs`.
+
+import { go } from "../address.js";
+import { call, exchange, may, skuPath, unless } from "../api.js";
+import { now } from "../cluster/watch.js";
+import { needsLevel, raisesLevel } from "../level.js";
+import { announce, ask } from "../ui/acts.js";
+import { fill, h } from "../ui/dom.js";
+import { Wrong, explained, pair } from "../ui/forms.js";
+import { facts } from "../ui/parts.js";
+import { timeField, zoneField } from "../ui/times.js";
+import { quoted } from "../ui/words.js";
+import { fullMoment } from "../ui/zones.js";
+import { CHANGED_MEANWHILE, readSku } from "./changes.js";
+import { isDraft, isOver, nameOf } from "./state.js";
+
+/** @import { Act, Board, Offer, Row, Sku } from "../types.js" */
+
+/** @param {Row} row */
+export const canPostpone = (row) => may("postponeSku") && !row.sale && !isDraft(row) && !isOver(row) && row.halt?.kind !== "called_off";
+
+/** @param {Row} row */
+export function postponeButton(row) {
+  const board = () => /** @type {Promise<Board>} */ (call(skuPath(row.sku, "/line"))).catch(unless("no-line"));
+  const onclick = () =>
+    Promise.all([readSku(row.sku), /** @type {Promise<Offer>} */ (call(skuPath(row.sku, "/availability"))), board()]).then(
+      ([sku, { skus = [] }, line]) => ask(postpone(row, sku, skus, line?.ended ? undefined : line)),
+      (error) => announce(explained(error)),
+    );
+  return canPostpone(row) && h("button", { type: "button", "data-key": "postpone", onclick }, "Put off");
+}
+
+/** The time from which the distance counts, unless that is now. @param {Sku} sku @param {Offer[]} under */
+function openingOf(sku, under) {
+  const ofItems = under.filter(({ kind }) => kind !== "sale").map(({ opens_at }) => opens_at ?? "");
+  return sku.opens_at ?? (ofItems.sort()[0] || undefined);
+}
+
+/** @param {Sku} sku @param {Offer[]} under @param {Board | undefined} board @param {number} at the new opening */
+function preview(sku, under, board, at) {
+  const opening = openingOf(sku, under);
+  const by = at - (opening ? Date.parse(opening) : now());
+  const moved = (/** @type {string} */ time) => Date.parse(time) + by;
+  const instead = (/** @type {string} */ text) => h("p", "soft", `instead of ${text}`);
+  // Without an opening the distance depends on the moment of the click.
+  const shown = (/** @type {string} */ time) =>
+    opening ? fullMoment(moved(time)) : `about ${fullMoment(moved(time) - (moved(time) % 60_000))}`;
+  const presales = (sku.presales ?? []).map(({ name, opens_at, closes_at }) => {
+    const ends = [closes_at, sku.opens_at].flatMap((time) => time ?? []).sort()[0];
+    const again = Date.parse(ends) <= now() && moved(ends) > now() && h("p", "soft", "It was over, and will run again.");
+    return h("div", {}, h("p", {}, `${name}: ${shown(opens_at)} to ${shown(ends)}`), again);
+  });
+  const hasOwnHours = under.some(
+    (one) => (one.opens_at ?? null) !== (sku.opens_at ?? null) || (one.closes_at ?? null) !== (sku.closes_at ?? null),
+  );
+  const draw = board?.draw;
+  const isClosed = draw && Date.parse(draw.draw_at) <= now();
+  return facts(
+    ["Opens", [h("p", {}, fullMoment(at)), opening && instead(fullMoment(opening))]],
+    ["Closes", sku.closes_at ? [h("p", {}, shown(sku.closes_at)), instead(fullMoment(sku.closes_at))] : "never"],
+    ["Presales", presales.length > 0 && presales],
+    ["Items", hasOwnHours && "Their own hours move by as much."],
+    [
+      "The draw",
+      draw && (isClosed ? "Joining has ended, and the draw stays as it is." : `It keeps its time: ${fullMoment(draw.draw_at)}.`),
+    ],
+  );
+}
+
+/** @param {Sku} sku */
+const hoursOf = ({ opens_at, closes_at, presales }) => JSON.stringify([opens_at, closes_at, presales]);
+
+/** @param {Row} row @param {Sku} sku @param {Offer[]} under @param {Board} [board] @returns {Act} */
+function postpone(row, sku, under, board) {
+  const opens = timeField("New opening", null);
+  const shown = h("div", { id: "moved", "aria-live": "polite" });
+  const fields = h("div", "stack", pair(opens, zoneField(opens)), shown);
+
+  /** Throws a `Wrong`. */
+  function read() {
+    const [time, opening] = [opens.readFuture() ?? "", openingOf(sku, under)];
+    if (opening && time <= opening) throw opens.wrong(`Choose a time after the present opening, ${fullMoment(opening)}.`);
+    return time;
+  }
+
+  function draw() {
+    try {
+      fill(shown, preview(sku, under, board, Date.parse(read())));
+    } catch (error) {
+      if (!(error instanceof Wrong)) throw error;
+      fill(shown, h("p", "soft", "Enter a later opening to see the new hours."));
+    }
+  }
+  fields.addEventListener("input", draw);
+  fields.addEventListener("change", draw);
+  draw();
+
+  const places = board ? " Every buyer keeps the place in the line, and gets no offer before the new opening." : "";
+  const holds = row.held > 0 ? ` Orders stay${row.halt ? "." : ", and holds still expire unless you pause the sale too."}` : "";
+  const stops = row.halt ? " It stays paused until you resume it." : row.stopped ? " It stays closed until you reopen it." : "";
+  return {
+    question: `Put off ${quoted(nameOf(row))}?`,
+    effect: `Its opening, its closing and its presales move by the same time.${places}${holds}${stops}${raisesLevel()}`,
+    confirm: "Put the sale off",
+    fields: [fields],
+    run: async () => {
+      const opens_at = read();
+      /** @type {{body: Sku, etag: string}} */
+      const { body: present, etag } = await exchange(skuPath(sku.sku));
+      // Otherwise an earlier attempt has done it.
+      if (present.opens_at !== opens_at) {
+        if (hoursOf(present) !== hoursOf(sku)) throw new Wrong(CHANGED_MEANWHILE);
+        const request = { method: "POST", body: { opens_at }, headers: { "If-Match": etag } };
+        await call(skuPath(sku.sku, "/postpone"), request).catch(needsLevel(" Until then you can change its hours in its settings."));
+      }
+      go();
+      return `${quoted(nameOf(row))} is put off until ${fullMoment(opens_at)}.`;
+    },
+  };
+}
