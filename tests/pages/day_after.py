@@ -219,6 +219,7 @@ def a_house_seat_is_sold_once(stage: Stage) -> None:
     says(page, "The sale to critic got no clear answer")
     expect(page.get_by_role("button", name="Review the sale")).to_be_hidden()
     act(page, "Find out", "Send it again")
+    follow(page, "Show the order")
     heads(page, "Order of critic")
     says(page, "by anna")
     [order] = stage.call("GET", "/v1/orders?buyer=critic")["orders"]

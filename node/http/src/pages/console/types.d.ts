@@ -5,6 +5,12 @@ export interface Problem {
   detail?: string;
   pointer?: string;
   rule?: string;
+  sku?: string;
+  available?: number;
+  limit?: number;
+  bought?: number;
+  waiting?: number;
+  opens_at?: string;
   retry_after_ms?: number;
 }
 
@@ -281,6 +287,9 @@ export interface Order extends Links {
   /** The SKUs of its lines that are retired. Another SKU may have such a name now. */
   retired?: string[];
   created_at: string;
+  /** How staff have entered it, and when it was first placed if they said so. */
+  channel?: "box_office" | "import";
+  placed_at?: string;
   expires_at?: string | null;
   reference?: string | null;
   payment?: string | null;
@@ -377,6 +386,9 @@ export interface Offer {
   kind?: "sale";
   sale?: string;
   top_sale?: string;
+  stopped?: boolean;
+  per_buyer_limit?: number;
+  presales?: { name: string; opens_at: string; closes_at: string }[];
   opens_at?: string | null;
   closes_at?: string;
   halt?: Halt;
@@ -384,7 +396,7 @@ export interface Offer {
   unlimited?: boolean;
   waiting?: number;
   /** `sku` has the plan. */
-  seating?: { sku: string };
+  seating?: { sku: string; stops?: string[] };
   skus?: Offer[];
 }
 

@@ -22,6 +22,8 @@ const action = (text, onclick, label) => h("button", { type: "button", onclick, 
 export async function cartFields(items, lines, sale) {
   const old = ticketsOf(lines);
   let tickets = ticketsOf(lines);
+  /** The sale whose items can be added. */
+  let shown = sale;
   /** @type {(() => void)[]} */
   let checks = [];
   /** @type {ReturnType<typeof seatChooser> | undefined} */
@@ -38,12 +40,12 @@ export async function cartFields(items, lines, sale) {
   /** @param {Ticket} ticket */
   function ticketRow(ticket) {
     const { sku, seat, isHouse } = ticket;
-    const top = items.topOf(sku);
-    const alike = items.itemsOf((seat ? items.get(sku)?.seating?.sku : top?.sku) ?? sku).filter(({ seating }) => !seating === !seat);
-    const label = seat ? `${isHouse ? "House seat" : "Seat"} ${seat}${journeyText(ticket)}` : "Item";
+    const [top, seating] = [items.topOf(sku), items.get(sku)?.seating];
+    const alike = items.itemsOf(seating?.sku ?? top?.sku ?? sku).filter((one) => !one.seating === !seating);
+    const label = (seat ? `${isHouse ? "House seat" : "Seat"} ${seat}` : seating ? "Best seats" : "Item") + journeyText(ticket);
     const item = selectField(label, alike.map(choiceOf), sku, { hint: top?.kind && lines.length > 0 ? items.fullName(top.sku) : "" });
     const units = seat ? undefined : numberField("Units", 1, MAX_LINE_UNITS, { value: ticket.quantity });
-    item.control.onchange = () => Object.assign(ticket, { sku: item.control.value });
+    item.control.oninput = () => Object.assign(ticket, { sku: item.control.value });
     if (units) {
       units.control.oninput = () => Object.assign(ticket, { quantity: Number(units.text()) || 1 });
       checks.push(() => Object.assign(ticket, { quantity: units.read() }));
@@ -64,15 +66,20 @@ export async function cartFields(items, lines, sale) {
     list.dispatchEvent(new Event("input", { bubbles: true }));
   }
 
-  /** @param {Offer[]} offers without seats */
-  function addField(offers) {
-    const item = selectField("Add an item", [["", "Choose one"], ...offers.map(choiceOf)]);
+  /** A train is offered only while its plan is shown, because that has the fields for the journey. */
+  function drawAdding() {
+    const offers = items.itemsOf(shown).filter(({ sku, seating }) => !seating?.stops || chooser?.has(sku));
+    const choices = offers.map(choiceOf);
+    for (const choice of choices) if (items.get(choice[0])?.seating) choice[1] += " (best seats)";
+    const item = selectField("Add an item", choices.length === 1 ? choices : [["", "Choose one"], ...choices]);
     const add = () => {
-      if (!item.control.value) return item.control.focus();
-      set([...tickets, { sku: item.control.value, quantity: 1 }]);
-      item.control.value = "";
+      const sku = item.control.value;
+      if (!sku) return item.control.focus();
+      const same = tickets.find((ticket) => ticket.sku === sku && !ticket.seat);
+      if (same) same.quantity++;
+      set(same ? tickets : [...tickets, { sku, quantity: 1, ...(chooser?.has(sku) && chooser.journey()) }]);
     };
-    return h("div", "ticket", item.element, action("Add", add));
+    fill(adding, offers.length > 0 && h("div", "ticket", item.element, action("Add", add)));
   }
 
   /** @param {string} name of a sale or category @param {HTMLElement} [parts] the choice among the plans of its sale */
@@ -82,6 +89,7 @@ export async function cartFields(items, lines, sale) {
     await made?.refresh();
     chooser?.end();
     chooser = made;
+    drawAdding();
     if (parts) return plan.lastChild?.replaceWith(made?.element ?? "");
     const heading = h("h2", {}, "Seats of ", h("bdi", {}, items.fullName(name)));
     fill(plan, hall && [heading, hall.apart.length > 0 && partsField(name, hall), made?.element]);
@@ -98,9 +106,8 @@ export async function cartFields(items, lines, sale) {
 
   /** @param {string} name */
   async function show(name) {
+    shown = name;
     await showPlan(name);
-    const plain = items.itemsOf(name).filter(({ seating }) => !seating);
-    fill(adding, plain.length > 0 && addField(plain));
   }
 
   async function showOther() {
@@ -131,5 +138,9 @@ export async function cartFields(items, lines, sale) {
 
   const dates = lines.length > 0 && h("div", "ticket", other.element, action("Show", showOther));
   const element = card(lines.length > 0 ? "The new order" : "The order", list, adding, dates);
-  return { plan, element, old, read, refresh: () => chooser?.refresh(), end: () => chooser?.end() };
+  const clear = () => {
+    set([]);
+    drawAdding();
+  };
+  return { plan, element, old, tickets: () => tickets, read, clear, refresh: () => chooser?.refresh(), end: () => chooser?.end() };
 }

@@ -1,18 +1,21 @@
 // The form that sells at the box office, or changes a paid order. Both place one confirmed order, which may replace another.
 
 import { address, go } from "../address.js";
-import { call, caller, isFailure, newKey } from "../api.js";
+import { call, caller, isFailure, newKey, unless } from "../api.js";
 import { live, now } from "../cluster/watch.js";
+import { RAISE, raisesLevel } from "../level.js";
 import { MERCHANT_SELLS_LEVEL } from "../limits.js";
 import { linesText } from "../orders/order.js";
 import { notedRequest } from "../orders/unanswered.js";
-import { lineNote } from "../sales/catalog.js";
+import { backOnSale, lineNote } from "../sales/catalog.js";
 import { ask, offer } from "../ui/acts.js";
-import { h, patch } from "../ui/dom.js";
+import { fill, h, patch } from "../ui/dom.js";
 import { Wrong, form, option, textField } from "../ui/forms.js";
-import { guarded } from "../ui/leaving.js";
-import { card, facts, notice } from "../ui/parts.js";
+import { guarded, markSaved } from "../ui/leaving.js";
+import { button, card, facts, notice } from "../ui/parts.js";
 import { cartFields } from "./cart.js";
+import { APART, refusalText } from "./refusals.js";
+import { haltText, ruleFields } from "./rules.js";
 import { chairOf, linesOf, without } from "./tickets.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
@@ -20,23 +23,21 @@ import { chairOf, linesOf, without } from "./tickets.js";
 /** @import { Ticket } from "./tickets.js" */
 /** @typedef {import("../orders/unanswered.js").Noted & {body: {buyer: string, replaces?: string}}} Request */
 
-const RAISE = "An operator must upgrade every node, and then run “holdfast level raise” while all are up.";
-const MEANWHILE = "so your change was not made. Go back to see how it is now.";
-/** The node's own sentences are for programmers. @type {Record<string, string>} */
-const REFUSALS = {
-  "order-stale": `A part of this order was cancelled meanwhile, ${MEANWHILE}`,
-  "order-replaced": `Somebody else has changed this order meanwhile, ${MEANWHILE}`,
-  "order-state": `This order was cancelled meanwhile, ${MEANWHILE}`,
-  "seat-taken": "One of these seats is no longer available, so nothing was done. Go back, and choose another.",
-  "idempotency-key-reused": "An earlier attempt of this form has gone through. Find it under Orders.",
-  "older-member": `The cluster cannot do this yet. ${RAISE}`,
-};
+/**
+ * The page that sends an order. Without `sold`, the new order's page is shown.
+ * @typedef {{items: Catalog, rules?: ReturnType<typeof ruleFields>, sold?: (order: Order) => Promise<void>}} Desk
+ */
+
+/** Each walk-in is a buyer of her own, so none counts towards the limit of another. */
+const WALK_IN = "walk-in-";
+const newWalkIn = () => WALK_IN + Array.from(crypto.getRandomValues(new Uint32Array(2)), (part) => part.toString(36)).join("");
+const customerText = (/** @type {string} */ buyer) => (buyer.startsWith(WALK_IN) ? "a walk-in" : buyer);
 
 /** @param {Order} order */
 export const unitsOf = ({ lines }) => lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
-/** The change of an order, or a sale at the box office, that may lack an answer. @param {string} subject an order's id or a SKU */
-function placing(subject) {
+/** The change of an order, or a sale at the box office, that may lack an answer. @param {string} subject @param {Desk} desk */
+function placing(subject, { items, rules, sold }) {
   /** @param {Request} request @returns {Promise<Order>} */
   const attempt = ({ body, key, anyAge }) =>
     call("/v1/orders", { method: "POST", body: { ...body, any_age: anyAge }, headers: { "Idempotency-Key": key } });
@@ -45,20 +46,22 @@ function placing(subject) {
   /** @param {Request} request */
   async function send(request) {
     const order = await noted.send(request).catch((error) => {
-      throw isFailure(error, ...Object.keys(REFUSALS)) && !error.isUnknown ? new Wrong(REFUSALS[error.type]) : error;
+      const text = isFailure(error) && !error.isUnknown && (refusalText(error, items) || rules?.learn(error, request.body.buyer));
+      throw text ? new Wrong(text) : error;
     });
-    go(address(["orders", order.id]));
+    if (sold) await sold(order);
+    else go(address(["orders", order.id]));
     return request.body.replaces ? "The order is changed." : "The order is sold.";
   }
   return { ...noted, send };
 }
 
-/** @param {string} subject an order's id or a SKU */
-export function unansweredNotice(subject) {
-  const { unanswered, send } = placing(subject);
+/** @param {string} subject an order's id or a SKU @param {Desk} desk */
+export function unansweredNotice(subject, desk) {
+  const { unanswered, send } = placing(subject, desk);
   const request = unanswered();
   if (!request) return undefined;
-  const what = request.body.replaces ? "change of this order" : `sale to ${request.body.buyer}`;
+  const what = request.body.replaces ? "change of this order" : `sale to ${customerText(request.body.buyer)}`;
   const repeat = offer("Find out", "", () => ({
     question: `Finish the ${what}?`,
     effect: "The same request is sent again. If the first one arrived, nothing happens twice.",
@@ -87,10 +90,17 @@ function notesOf(order) {
 
 /** @param {Catalog} items which has read the sale and the order @param {string} sale @param {Order} [order] the one to change */
 export async function counter(items, sale, order) {
-  const [subject, key] = [order?.id ?? `at ${sale}`, newKey()];
+  const subject = order?.id ?? `at ${sale}`;
+  let [key, walkIn] = [newKey(), newWalkIn()];
   const cart = await cartFields(items, order?.lines ?? [], sale);
-  const hint = order ? "Enter another to pass the order on." : "An id of your shop, or an e-mail address. Limits count by it.";
+  const rules = ruleFields(items, sale, cart.old);
+  const desk = { items, rules, sold: order ? undefined : nextCustomer };
+  const named = "Leave it empty for a walk-in. Or an id of your shop, or an e-mail address: limits count by it.";
+  const hint = order ? "Enter another to pass the order on." : named;
   const buyer = textField("Buyer", { value: order?.buyer, maxlength: 255, hint });
+  const buyerName = () => (!order && /^(walk in)?$/i.test(buyer.text()) ? walkIn : buyer.text());
+  const apart = option(APART, "Otherwise they are side by side, or nothing is sold.", {});
+  const isBest = (/** @type {{sku: string, seats?: string[]}} */ { sku, seats }) => !seats && Boolean(items.get(sku)?.seating);
   const options = { value: order?.reference, maxlength: 200, isOptional: true, hint: "A name, or the number of a receipt." };
   const reference = textField("Reference", options);
   const offSale = option("Keep returned units off sale", "For damaged goods, or a house seat.", {});
@@ -101,16 +111,18 @@ export async function counter(items, sale, order) {
   /** @param {Ticket[]} tickets */
   function check(tickets) {
     if (tickets.length === 0) throw new Wrong(order ? "Nothing would be left. To return all, cancel the order." : "Choose what to sell.");
-    const seats = without(tickets, cart.old, (ticket) => chairOf(items, ticket)).filter(({ seat }) => seat);
+    const seats = without(tickets, cart.old, (ticket) => chairOf(items, ticket)).filter(({ sku }) => items.get(sku)?.seating);
     if (seats.some(({ isHouse }) => isHouse) && !seats.every(({ isHouse }) => isHouse))
       throw new Wrong("House seats and free seats cannot be taken in one step. Take the house seats first, and then change the order.");
-    if (!/^[!-~]+$/.test(buyer.text())) throw buyer.wrong("Enter an id or an e-mail address, without spaces or accents.");
+    if (!/^[!-~]+$/.test(buyerName()))
+      throw buyer.wrong("Enter an id or an e-mail address, without spaces or accents. A name belongs in the reference.");
   }
 
   /** @param {Ticket[]} freed */
   function changeEffect(freed) {
     const waiting = Math.max(0, ...freed.map(({ sku }) => items.topOf(sku)?.waiting ?? 0));
-    const back = ` The returned units ${offSale.control.checked ? "stay off sale." : `go on sale at once.${lineNote(waiting)}`}`;
+    const halt = items.haltOf(freed);
+    const back = ` The returned units ${offSale.control.checked ? "stay off sale." : `${backOnSale(halt)}.${lineNote(waiting, halt)}`}`;
     return (
       "A new order replaces this one. Holdfast moves no money: in your shop, charge or refund any difference in price, and deliver " +
       `the new order instead of the old one.${freed.length > 0 ? back : ""}`
@@ -130,23 +142,29 @@ export async function counter(items, sale, order) {
     if (offSale.control.checked && freed.length === 0) throw new Wrong("Nothing comes back that could be kept off sale.");
     const house = tickets.some(({ isHouse }) => isHouse) || undefined;
     const change = order && { replaces: order.id, if_units: unitsOf(order), restock: offSale.control.checked ? false : undefined };
-    const names = { buyer: buyer.text(), reference: newReference || undefined, metadata: isPrivate ? undefined : notesOf(order) };
+    const names = { buyer: buyerName(), reference: newReference || undefined, metadata: isPrivate ? undefined : notesOf(order) };
+    const lines = linesOf(tickets).map((line) => (isBest(line) && apart.control.checked ? { ...line, apart: true } : line));
+    // Only an order that passes a rule is entered: that needs a higher level.
+    const entered = rules.passed().length > 0 ? { pass: rules.passed() } : undefined;
     /** @type {Request} */
-    const request = { key, at: now(), body: Object.assign({ lines: linesOf(tickets), confirm: true, house }, names, change) };
+    const request = { key, at: now(), body: Object.assign({ lines, confirm: true, house, entered }, names, change) };
     const summary = facts(
       ["Gives back", text(gives)],
       ["Gets", text(gets)],
       ["Keeps", text(without(cart.old, gives))],
-      ["Buyer", order && isPassedOn ? `${buyer.text()}, instead of ${order.buyer}` : buyer.text()],
+      ["Buyer", order && isPassedOn ? `${buyer.text()}, instead of ${order.buyer}` : customerText(buyerName())],
+      ["Seats", lines.some(isBest) && `The best that are free, ${apart.control.checked ? "perhaps apart" : "side by side"}`],
+      ["Passes", rules.text(true)],
+      ["In the way", rules.text(false)],
       ["Reference", isRenamed && (newReference || "none")],
       ["The shop’s notes", isPassedOn && Boolean(order?.metadata) && (isPrivate ? "stay with the old order" : "go to the new buyer")],
     );
     const sold = "The order counts as paid at once. Holdfast takes no money: collect it yourself, and hand out the tickets or goods.";
     const later = house ? " If a house seat comes back later, it goes on sale unless you keep it off." : "";
-    const { pending, send } = placing(subject);
+    const { pending, send } = placing(subject, desk);
     ask({
       question: order ? "Change the order?" : "Sell this?",
-      effect: (order ? changeEffect(freed) : sold) + later,
+      effect: (order ? changeEffect(freed) : sold) + later + (entered ? raisesLevel() : ""),
       confirm: order ? "Change the order" : "Sell",
       fields: [summary],
       run: async () => {
@@ -157,17 +175,45 @@ export async function counter(items, sale, order) {
     });
   }
 
+  /** @param {Order} sold */
+  async function nextCustomer(sold) {
+    [key, walkIn] = [newKey(), newWalkIn()];
+    [buyer.control.value, reference.control.value, apart.control.checked] = ["", "", false];
+    rules.next();
+    // For the units that are left. The order is sold even if this fails.
+    await items.update().catch(unless());
+    cart.clear();
+    markSaved();
+    const what = h("p", {}, h("b", {}, `Sold to ${customerText(sold.buyer)}:`), `\n${linesText(sold.lines, [], items)}`);
+    fill(last, notice("good", what, button(address(["orders", sold.id]), "Show the order")));
+    // After the dialog has closed and given the focus back.
+    setTimeout(() => last.focus());
+  }
+
+  function followOrder() {
+    rules.follow(cart.tickets());
+    apart.element.hidden = !cart.tickets().some((ticket) => !ticket.seat && isBest(ticket));
+  }
+  cart.element.append(apart.element);
+  for (const part of [cart.element, buyer.element]) part.addEventListener("input", followOrder);
+  followOrder();
+
   const details = card("Details", buyer.element, reference.element, notes !== "" && sharing.element, order && offSale.element);
   const placed = form(order ? "Review the change" : "Review the sale", [cart.element, details], review);
-  const [obstacles, fields] = [h("div", "unless-empty"), guarded(h("div", "counter", cart.plan, placed.element))];
+  const [obstacles, last] = [h("div", "unless-empty"), h("div", { id: "last-sale", class: "unless-empty", tabindex: -1 })];
+  const fields = h("div", "stack", rules.element, guarded(h("div", "counter", cart.plan, placed.element)));
 
   /** @param {HTMLElement} [outdated] says why the order cannot be changed any more */
   async function refresh(outdated) {
-    const obstacle = unansweredNotice(subject) ?? outdated ?? levelNotice();
+    await items.update();
+    // A change may lead out of a sale that is paused or called off.
+    const halt = order ? undefined : items.get(sale)?.halt;
+    const halted = halt && notice("info", h("p", {}, haltText(items, halt)));
+    const obstacle = unansweredNotice(subject, desk) ?? outdated ?? levelNotice() ?? halted;
     patch(obstacles, obstacle);
     fields.hidden = Boolean(obstacle);
-    if (!obstacle) await cart.refresh();
+    if (!obstacle) await Promise.all([cart.refresh(), rules.refresh()]);
   }
 
-  return { element: h("div", "stack", obstacles, fields), refresh, end: cart.end };
+  return { element: h("div", "stack", obstacles, last, fields), refresh, end: cart.end };
 }

@@ -39,6 +39,8 @@ export function seatChooser(hall, items, cart) {
     return number >= 0 && categoryAt[number]?.sku === items.get(sku)?.seating?.sku ? number : -1;
   }
 
+  /** Whether the seats of this item are in this plan. @param {string} sku */
+  const has = (sku) => [...covered.keys()].some((category) => category.sku === items.get(sku)?.seating?.sku);
   const own = new Set(cart.old.map(seatOf).filter((seat) => seat >= 0));
   const first = cart.tickets().find((ticket) => seatOf(ticket) >= 0);
   const journey = hall.stops && journeyFields(hall.stops, first, changeJourney);
@@ -83,7 +85,7 @@ export function seatChooser(hall, items, cart) {
   }
 
   function changeJourney() {
-    cart.set(cart.tickets().map((ticket) => (seatOf(ticket) >= 0 ? { ...ticket, ...wholeJourney() } : ticket)));
+    cart.set(cart.tickets().map((ticket) => (has(ticket.sku) ? { ...ticket, ...wholeJourney() } : ticket)));
     redraw();
   }
 
@@ -113,5 +115,6 @@ export function seatChooser(hall, items, cart) {
     ],
   );
   if (first) row.turnTo(seatOf(first));
-  return { element: h("div", "stack", journey?.element, tools, canvas, legend, row.elements, note), draw, refresh, end: () => view.end() };
+  const element = h("div", "stack", journey?.element, tools, canvas, legend, row.elements, note);
+  return { element, has, journey: wholeJourney, draw, refresh, end: () => view.end() };
 }

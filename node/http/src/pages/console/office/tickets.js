@@ -1,4 +1,4 @@
-// An order while it is edited: one ticket for each seat, and one for all units of an item without seats.
+// An order while it is edited: one ticket for each seat, and one for all units of an item without seats, or for its best seats.
 
 import { MAX_ORDER_LINES } from "../limits.js";
 import { Wrong } from "../ui/forms.js";
@@ -18,6 +18,7 @@ export function linesOf(tickets) {
     const line = lines.find((other) => other.sku === sku);
     if (!line) lines.push({ sku, quantity, seats: seat ? [seat] : undefined, from, to });
     else if (line.from !== from || line.to !== to) throw new Wrong("All seats of one item in an order must have the same journey.");
+    else if (!line.seats !== !seat) throw new Wrong("Of one item, take either the best seats or seats that you choose.");
     else Object.assign(line, { quantity: line.quantity + quantity, seats: seat ? [...(line.seats ?? []), seat] : undefined });
   }
   if (lines.length > MAX_ORDER_LINES) throw new Wrong(`An order can have at most ${MAX_ORDER_LINES} different items.`);

@@ -39,6 +39,8 @@ const EVENTS = {
   "order-amended": ["Amended", "quiet"],
 };
 
+const CHANNELS = { box_office: "Box office", import: "Imported" };
+
 /** @param {Order} order */
 export const statusChip = ({ status, replaced_by }) =>
   replaced_by ? chip("replaced", "quiet") : chip(...(STATUSES.get(status ?? "") ?? [status ?? "unknown", "quiet"]));
@@ -103,12 +105,14 @@ export async function orderView(id) {
       ["Paid before", earlier.length > 0 && earlier.map((line) => line.cloneNode(true))],
       ["Replaces", order.replaces && orderLink(order.replaces)],
       ["Replaced by", order.replaced_by && orderLink(order.replaced_by)],
-      ["Placed", moment(order.created_at, true)],
+      ["Channel", order.channel && (CHANNELS[order.channel] ?? order.channel)],
+      ["First placed", order.placed_at && moment(order.placed_at, true)],
+      [order.placed_at || order.channel === "import" ? "Entered here" : "Placed", moment(order.created_at, true)],
       holdFact(order, items.haltOf(order.lines)),
       ["Shop’s notes", order.metadata && h("code", {}, JSON.stringify(order.metadata))],
     );
     const title = `Order of ${buyerText(order)}`;
-    const unanswered = pendingNotice(order) ?? unansweredNotice(order.id);
+    const unanswered = pendingNotice(order) ?? unansweredNotice(order.id, { items });
     const change = canChange(order) && button(address(["orders", order.id, "change"]), "Change the order");
     patch(
       element,

@@ -50,6 +50,7 @@ export function catalog() {
     /** A SKU that cannot be read keeps its bare name. @param {{sku: string}[]} lines */
     learn: (lines) => Promise.all(lines.map(({ sku }) => read(sku).catch(unless()))),
     get: (/** @type {string} */ name) => known.get(name),
+    pathOf,
     /** @param {string} name @returns {Offer | undefined} */
     topOf: (name) => pathOf(name)[0],
     /** As “Hamlet, 14 March: Stalls, Adult”. @param {string} name */

@@ -40,7 +40,7 @@ export const isOver = (row) => row.closes_at !== undefined && Date.parse(row.clo
 /** Whether it is itself paused or called off, and no sale above it. @param {Row} row */
 export const ownHalt = ({ sku, halt }) => (halt?.sku === sku ? halt.kind : undefined);
 
-/** @param {Halt} halt */
+/** @param {Pick<Halt, "kind">} halt */
 export const haltWord = ({ kind }) => (kind === "paused" ? "paused" : "called off");
 
 /** As “closed items”. @param {Row["closedAs"]} word */

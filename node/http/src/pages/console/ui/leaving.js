@@ -34,10 +34,12 @@ export function holdsBack({ oldURL, newURL }) {
   return true;
 }
 
-// A form that is saved calls `go`.
-addEventListener("reopen", () => {
+export function markSaved() {
   edited = undefined;
-});
+}
+
+// A form that is saved calls `go`, unless it stays on the page.
+addEventListener("reopen", markSaved);
 addEventListener("beforeunload", (event) => {
   if (isUnsaved()) event.preventDefault();
 });
