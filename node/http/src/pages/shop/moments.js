@@ -77,7 +77,8 @@ function paidMoment(paid) {
   const terms = paid.length === 1 ? choiceText(paid[0]) : "";
   const head = t("yours", { count: unitsIn(paid) });
   const off = calledOffText(paid);
-  return { head, text: sentences(t("confirmed", { count: paid.length }), off, off && t("askForRefund")), terms, ...(canOrderMore() ? more : {}) };
+  const text = sentences(t("confirmed", { count: paid.length }), off, off && t("askForRefund"));
+  return { head, text, terms, ...(canOrderMore() ? more : {}) };
 }
 
 function canOrderMore() {
