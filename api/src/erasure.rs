@@ -29,6 +29,10 @@ pub struct Erasure {
     pub orders: u64,
     /// Places in lines that lost their buyer.
     pub places: u64,
+    /// The ids of other buyers' orders that have replaced one of the buyer's, directly or not, and have a reference or metadata. Those may
+    /// be copies of the buyer's, and are not erased. An erased order no longer leads to them, so ask with `dry_run` first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub later_orders: Vec<String>,
     /// The accepted gaps in history that the search passed. Orders in them are on no node, but may be in older backups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<HistoryGap>,

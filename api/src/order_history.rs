@@ -45,11 +45,29 @@ pub struct HistoryEvent {
     /// Whether a line made the order, when the buyer's turn came.
     #[serde(default, skip_serializing_if = "is_false")]
     pub by_line: bool,
+    /// Of the first event: the seats that were blocked until the order took them as house seats.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub house_seats: Vec<String>,
+    /// How many of the returned units were kept off sale, if any were.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written_off: Option<u64>,
 }
 
 impl HistoryEvent {
     /// An event without its optional fields.
     pub fn new(kind: String, at: Time, index: u64, lines: Vec<LineInfo>) -> Self {
-        Self { kind, at, index, lines, payment: None, replaces: None, replaced_by: None, by: None, by_line: false }
+        Self {
+            kind,
+            at,
+            index,
+            lines,
+            payment: None,
+            replaces: None,
+            replaced_by: None,
+            by: None,
+            by_line: false,
+            house_seats: Vec::new(),
+            written_off: None,
+        }
     }
 }

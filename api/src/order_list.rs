@@ -75,8 +75,9 @@ pub struct OrderSearch {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     #[param(minimum = 1, maximum = 1000)]
     pub limit: Option<u32>,
-    /// Only orders whose buyer, reference or payment contains this text, or that have a seat whose name ends with its words. Case does not
-    /// matter. One page looks at up to 20,000 orders. Not with `key`.
+    /// Only orders whose buyer, reference or payment contains this text, whose id ends with it, or that have a seat whose name ends with
+    /// its words. A payment also finds the orders that replaced its own. Case and accents do not matter. One page looks at up to 20,000
+    /// orders. Not with `key`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(min_length = 1, max_length = 255)]
     pub q: Option<String>,
@@ -133,7 +134,7 @@ pub struct OrderFacts {
     /// When it was cancelled or released, or expired.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Time>,
-    /// The presale that admitted it. For an order from below level 12: those in whose hours it was placed, joined by ` or `.
+    /// The presale that admitted it. In a cluster below level 12: those in whose hours it was placed, joined by ` or `.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
     /// Its partial returns, oldest first.

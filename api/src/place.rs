@@ -104,9 +104,12 @@ pub struct LinePlace {
     /// Whether the buyer was erased. Then `buyer` is empty.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
-    /// The seats of its order. JSON has them in the order's one line, where a [`Place`] has no field for them.
+    /// The seats of its order. JSON has them in the order's lines, where a [`Place`] has no field for them.
     #[serde(skip)]
     pub seats: Vec<String>,
+    /// The order as [`set_order`](Self::set_order) got it, if that has more than `place.order`.
+    #[serde(skip)]
+    whole: Option<Box<OrderInfo>>,
 }
 
 /// Body of `PATCH /v1/places/{place}`.
@@ -145,8 +148,24 @@ impl NewPlace {
 impl LinePlace {
     /// Gives it its order, with the seats.
     pub fn set_order(&mut self, order: OrderInfo) {
-        self.seats = order.lines.first().map(|line| line.seats.clone()).unwrap_or_default();
-        self.place.order = Some(order.into());
+        self.seats = order.lines.iter().flat_map(|line| line.seats.clone()).collect();
+        let plain = Order::from(order.clone());
+        self.whole = (OrderInfo::from(plain.clone()) != order).then(|| Box::new(order));
+        self.place.order = Some(plain);
+    }
+
+    /// Its order with the seats, stops and links that `place.order` has no fields for.
+    pub fn order(&self) -> Option<OrderInfo> {
+        let plain = self.place.order.as_ref()?;
+        // A program may have changed the public field.
+        let whole = self.whole.as_deref().filter(|whole| Order::from(OrderInfo::clone(whole)) == *plain);
+        Some(whole.cloned().unwrap_or_else(|| {
+            let mut order = OrderInfo::from(plain.clone());
+            if let Some(line) = order.lines.first_mut() {
+                line.seats.clone_from(&self.seats);
+            }
+            order
+        }))
     }
 }
 
@@ -169,6 +188,7 @@ impl From<Place> for LinePlace {
             goods: None,
             erased: false,
             seats: Vec::new(),
+            whole: None,
         }
     }
 }

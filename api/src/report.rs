@@ -36,12 +36,15 @@ pub struct SaleReport {
     pub items: Vec<ReportItem>,
     /// The length of a step of the timelines, in milliseconds. It is the shortest that gives at most 200 steps with a change.
     pub step_ms: u64,
+    /// The busiest time, in finer steps than those of a long sale. Absent if nothing was sold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rush: Option<Rush>,
     /// What became of the holds.
     pub holds: HoldCounts,
     /// The time from a hold to its payment. Absent if no hold was paid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<PaymentTimes>,
-    /// The ways in which paid orders came.
+    /// The ways in which paid orders came. Their units, less `total.returned` and plus `total.changed`, are `total.sold`.
     pub channels: Vec<SalesChannel>,
     /// The line, if there is or was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -79,6 +82,9 @@ pub struct ReportItem {
     pub held: u64,
     /// Units that were confirmed and then cancelled. A replacement is no return.
     pub returned: u64,
+    /// Units that it gained by replacements of confirmed orders; negative if it lost some. Orders of the channel `moved` are no gain.
+    #[serde(default)]
+    pub changed: i64,
     /// When it first had no free units, by its own stock or by that of a sale above it. Held units are not free.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sold_out_at: Option<Time>,
@@ -97,6 +103,18 @@ pub struct SoldBy {
     pub at: Time,
     /// Units in confirmed orders at its end.
     pub sold: u64,
+}
+
+/// The busiest part of a sale's busiest hour, for all items together.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Rush {
+    /// The length of a step, in milliseconds.
+    pub step_ms: u64,
+    /// Units in confirmed orders when it began.
+    pub sold_before: u64,
+    /// At most 200 steps in which units were confirmed or cancelled, oldest first.
+    pub timeline: Vec<SoldBy>,
 }
 
 /// Numbers of held orders. `placed` is the sum of `paid`, `expired`, `released`, `replaced` and `open`.
@@ -150,7 +168,7 @@ pub struct PaymentBar {
 pub struct SalesChannel {
     /// `presale`, `line`, `public`, `box_office`, `import`, or `moved` for orders that replaced one of another sale.
     pub channel: String,
-    /// Their presale. For orders from below level 12: those in whose hours they were placed, joined by ` or `.
+    /// Their presale. In a cluster below level 12: those in whose hours they were placed, joined by ` or `.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
     /// Their number.

@@ -146,6 +146,7 @@ def a_damaged_unit_stays_off_sale(stage: Stage) -> None:
     stage.look(page, "after-damaged")
     act(page, "Cancel these units")
     says(page, "Cancelled: 1 unit")
+    says(page, "Kept off sale: 1 unit")
     shoe = stage.call("GET", "/v1/skus/shoe-42")
     assert (shoe["stock"], shoe["confirmed"]) == (5, 1), shoe
 
@@ -222,6 +223,7 @@ def a_house_seat_is_sold_once(stage: Stage) -> None:
     follow(page, "Show the order")
     heads(page, "Order of critic")
     says(page, "by anna")
+    says(page, "House seat: Stalls-B-8")
     [order] = stage.call("GET", "/v1/orders?buyer=critic")["orders"]
     assert (order["status"], order["lines"]) == ("confirmed", [seats("Front-Adult", "B-8")]), order
 

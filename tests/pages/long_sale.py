@@ -4,14 +4,15 @@
 import re
 import time
 
-from harness import call, until
-from office import console
+from harness import NODES, call, run, until
+from office import act, console, enter, heads
 from office import says as console_says
-from playwright.sync_api import Route, expect
+from playwright.sync_api import Page, Route, expect
 from shopping import after, says, sell_sizes, set_up_shop, start_nginx, visit
 from stage import Stage, serving, show_as, staged
 from venue import sell_file
 
+DAY_MS = 86_400_000
 HEBREW = "הופעה חיה 2030!"
 BROKEN_WORDS = """() => {
   const [texts, range, broken] = [document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT), new Range(), []];
@@ -32,6 +33,19 @@ ENDS_ON_THE_LEFT = """(element) => {
 def buy(stage: Stage, sku: str, quantity: int, **more: object) -> str:
     order = {"buyer": f"b{time.monotonic_ns()}", "lines": [{"sku": sku, "quantity": quantity}], "confirm": True, **more}
     return str(call(f"{stage.url(1)}/v1/orders", order)["id"])
+
+
+def on_day(stage: Stage, day: int) -> None:
+    for node in NODES:
+        stage.kill(node)
+        run("flock", stage.data / f"node-{node}/lock", "true")
+    stage.revive(*NODES, clock_offset_ms=day * DAY_MS)
+    until("the day", lambda: stage.call("GET", "/v1/time")["now_ms"] > 1000 * time.time() + (day - 1) * DAY_MS)
+
+
+def stairs(page: Page) -> list[float]:
+    """Where the chart's steps are, in percent of its width."""
+    return [float(at) for at in re.findall(r"H([\d.]+)V", page.locator("#report path.line").get_attribute("d") or "")]
 
 
 def the_page_counts_down_to_the_next_wave(stage: Stage) -> None:
@@ -86,6 +100,44 @@ def a_time_that_the_clocks_repeat_has_its_offset(stage: Stage) -> None:
         expect(page.locator(".heading .chip")).to_have_text(f"opens 28 Oct 2040, {shown.format('UTC')}")
 
 
+def the_report_shows_the_rush_and_adds_up_also_when_the_sale_is_retired(stage: Stage) -> None:
+    stage.run("sale", "create", "tour", "--title", "Winter tour")
+    for sku in ("floor", "balcony"):
+        stage.run("sku", "create", sku, "--sale", "tour", "--stock", 500)
+    orders = []
+    for quantity in (40, 30, 20, 10):
+        orders.append(buy(stage, "floor", quantity))
+        # The report has real times.
+        time.sleep(1)
+    on_day(stage, 2)
+    stage.run("order", "cancel", orders[3], "--any-age")
+    page = console(stage, "sales/tour/report")
+    console_says(page, "Sold now: 90 units")
+    assert len(stairs(page)) == 4 and stairs(page)[-1] > 50, stairs(page)
+    stage.look(page, "long-late-refund")
+    page.context.close()
+
+    on_day(stage, 20)
+    buy(stage, "balcony", 25, replaces=orders[1], any_age=True)
+    buy(stage, "balcony", 45)
+    page = console(stage, "sales/tour/report")
+    console_says(page, "The busiest time: 100 units in")
+    assert len(stairs(page)) == 4 and stairs(page)[-1] > 50, stairs(page)
+    expect(page.locator("#report .card", has_text="Where the units").locator("dd")).to_have_text(["145 units", "−10", "−5", "130 units"])
+    stage.look(page, "long-rush")
+    enter(page, {"Show": "The whole sale"})
+    expect(page.get_by_role("img", name=re.compile(": 130 in the end"))).to_be_visible()
+
+    stage.run("sku", "close", "tour")
+    for sku in ("floor", "balcony", "tour"):
+        stage.run("sku", "retire", sku, "--apply")
+    console_says(page, "only its report is left")
+    heads(page, "Winter tour")
+    act(page, "Update")
+    expect(page.locator("#sold b")).to_have_text("130")
+    stage.look(page, "long-retired")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         start_nginx(running)
@@ -94,4 +146,5 @@ if __name__ == "__main__":
             names_stay_whole_on_a_phone,
             hebrew_runs_from_right_to_left,
             a_time_that_the_clocks_repeat_has_its_offset,
+            the_report_shows_the_rush_and_adds_up_also_when_the_sale_is_retired,
         )

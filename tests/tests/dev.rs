@@ -51,11 +51,11 @@ async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart
         }
         let report =
             async || http::call(dev.admin(2), &Call::get("/v1/skus/festival/report")).await.ok()?.expect(200).ok()?.get("report").cloned();
-        let report = wait::until("the report of the finished sale", limits::READY_WITHIN, report).await?;
-        ensure!(
-            report["total"]["sold"] == http::call(dev.admin(2), &Call::get("/v1/skus/festival")).await?.expect(200)?["confirmed"],
-            "{report}"
-        );
+        let report = wait::until("the report of the festival", limits::READY_WITHIN, report).await?;
+        // Late buyers keep changing only Sunday's figures.
+        let saturday = http::call(dev.admin(2), &Call::get("/v1/skus/festival-saturday")).await?.expect(200)?;
+        ensure!(report["items"][1]["sold"] == saturday["confirmed"], "{report}");
+        ensure!(report["line"]["served"].as_u64() < report["line"]["joined"].as_u64(), "its draw has losers: {report}");
         ensure!(report["adjustments"].as_array().is_some_and(|changes| changes.len() == 1), "it is played once: {report}");
         let at_node = http::call(dev.api(2), &Call::get("/demo/pay")).await?;
         ensure!(at_node.status == 404, "a node has the stand-in payment");

@@ -29,18 +29,17 @@ pub(super) struct WrittenPlace {
 }
 
 impl From<LinePlace> for WrittenPlace {
-    fn from(LinePlace { mut place, fate, by, order_id, choices, is_final, goods, erased, seats }: LinePlace) -> Self {
-        let mut order = place.order.take_if(|_| !seats.is_empty()).map(OrderInfo::from);
-        if let Some(line) = order.as_mut().and_then(|order| order.lines.first_mut()) {
-            line.seats = seats;
-        }
+    fn from(shown: LinePlace) -> Self {
+        let order = shown.order();
+        let LinePlace { mut place, fate, by, order_id, choices, is_final, goods, erased, seats: _, whole: _ } = shown;
+        place.order = None;
         Self { place, order, fate, by, order_id, choices, is_final, goods, erased }
     }
 }
 
 impl From<WrittenPlace> for LinePlace {
     fn from(WrittenPlace { place, order, fate, by, order_id, choices, is_final, goods, erased }: WrittenPlace) -> Self {
-        let mut read = Self { place, fate, by, order_id, choices, is_final, goods, erased, seats: Vec::new() };
+        let mut read = Self { place, fate, by, order_id, choices, is_final, goods, erased, seats: Vec::new(), whole: None };
         if let Some(order) = order {
             read.set_order(order);
         }

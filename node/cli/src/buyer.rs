@@ -69,6 +69,11 @@ fn report(buyer: &str, erasure: &Erasure) -> Vec<String> {
         (_, false) => vec![format!("{what} to erase. Nothing was changed: repeat with --apply.")],
         (_, true) => vec![format!("{what} erased."), ON_DISKS.to_owned()],
     };
+    if !erasure.later_orders.is_empty() {
+        lines.push("Orders were passed on to other buyers, and may have copies of this buyer's reference or metadata:".to_owned());
+        lines.extend(erasure.later_orders.iter().map(|id| format!("  holdfast order show {id}")));
+        lines.push("Only erasing their buyers removes those. Keep this list: it cannot be made again after the erasure.".to_owned());
+    }
     lines.extend(history::passed(&erasure.gaps, "orders"));
     if erasure.is_refused {
         lines.push(format!("The name stays among the refused buyers. To take it off that list: holdfast access accept {}", word(buyer)));

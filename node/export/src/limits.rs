@@ -8,3 +8,7 @@ pub(crate) const STEPS_MS: [u64; 9] = [100, 1_000, 10_000, 60_000, 600_000, 3_60
 pub(crate) const PAYMENT_BAR_SECONDS: [u64; 7] = [10, 30, 60, 120, 300, 600, 1_800];
 /// Most changes of stock that a report lists.
 pub(crate) const MAX_ADJUSTMENTS: usize = 200;
+/// The longest rush of a sale.
+pub(crate) const RUSH_WITHIN_MS: u64 = 3_600_000;
+/// The shortest step of a rush. It is one of [`STEPS_MS`].
+pub(crate) const RUSH_STEP_MS: u64 = 1_000;

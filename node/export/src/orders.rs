@@ -65,9 +65,12 @@ impl Zone {
         TimeZone::get(name).map(Self).map_err(|_| "write the name of a time zone, such as Europe/Berlin".to_owned())
     }
 
+    /// With the offset if the clocks show this time twice.
     fn wall_time(&self, time: Time) -> Option<String> {
         let instant = Timestamp::from_millisecond(time.0.try_into().ok()?).ok()?;
-        Some(self.0.to_datetime(instant).strftime("%Y-%m-%d %H:%M:%S").to_string())
+        let is_repeated = self.0.to_ambiguous_timestamp(self.0.to_datetime(instant)).is_ambiguous();
+        let format = if is_repeated { "%Y-%m-%d %H:%M:%S%:z" } else { "%Y-%m-%d %H:%M:%S" };
+        Some(instant.to_zoned_datetime(self.0.clone()).strftime(format).to_string())
     }
 }
 
@@ -150,4 +153,19 @@ struct Later<'a> {
     paid: Option<Time>,
     ended: Option<Time>,
     presale: Option<&'a str>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_time_in_the_repeated_hour_has_its_offset() {
+        let berlin = Zone::named("Europe/Berlin").unwrap();
+        let wall = |utc: &str| berlin.wall_time(Time(utc.parse::<Timestamp>().unwrap().as_millisecond().try_into().unwrap())).unwrap();
+        assert_eq!(
+            ["2026-10-24T23:59:59Z", "2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z", "2026-10-25T02:00:00Z"].map(wall),
+            ["2026-10-25 01:59:59", "2026-10-25 02:30:00+02:00", "2026-10-25 02:30:00+01:00", "2026-10-25 03:00:00"]
+        );
+    }
 }

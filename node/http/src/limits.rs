@@ -180,6 +180,10 @@ pub const REFUSAL_PROBES: usize = 8;
 pub const SEARCHED_LISTS: usize = 20;
 /// Longest text of a search, in characters.
 pub const MAX_SEARCH_CHARS: usize = 255;
+/// Shortest end of an order's id that a search finds. A shorter one would match orders by chance.
+pub const MIN_SEARCHED_ID_CHARS: usize = 4;
+/// A page of a search ends early when it has read so many replaced orders for their payments.
+pub const SEARCHED_REPLACED_ORDERS: usize = 5_000;
 
 /// Most SKUs that the preview of a drop of history names as being in its way.
 pub(crate) const MAX_BLOCKING_SKUS: usize = 100;

@@ -338,6 +338,11 @@ export interface Erasure {
   gaps?: HistoryGap[];
   /** Whether the name is among the `refused_buyers` of `GET /v1/access`, where it stays. */
   is_refused?: boolean;
+  /**
+   * The ids of other buyers' orders that have replaced one of the buyer's, directly or not, and have a reference or metadata. Those
+   * may be copies of the buyer's, and are not erased. An erased order no longer leads to them, so ask with `dry_run` first.
+   */
+  later_orders?: string[];
 }
 
 /** A sold-out SKU has units again. */
@@ -718,12 +723,16 @@ export interface HistoryEvent {
   by?: string | null;
   /** Whether a line made the order, when the buyer's turn came. */
   by_line?: boolean;
+  /** Of the first event: the seats that were blocked until the order took them as house seats. */
+  house_seats?: string[];
   /** The payment that the order got by this event. */
   payment?: string | null;
   /** Of the last event: the id of the order that has replaced this one. */
   replaced_by?: string | null;
   /** Of the first event: the id of the order that this one has replaced. */
   replaces?: string | null;
+  /** How many of the returned units were kept off sale, if any were. */
+  written_off?: number | null;
 }
 
 /** Log entries whose events are missing: orders, changes of their status, and acts of operators. */
@@ -963,8 +972,9 @@ export interface ListOrdersQuery {
   /** Maximum number of orders on the page: 1–1,000. Default: 100. */
   limit?: number;
   /**
-   * Only orders whose buyer, reference or payment contains this text, or that have a seat whose name ends with its words. Case does
-   * not matter. One page looks at up to 20,000 orders. Not with `key`.
+   * Only orders whose buyer, reference or payment contains this text, whose id ends with it, or that have a seat whose name ends with
+   * its words. A payment also finds the orders that replaced its own. Case and accents do not matter. One page looks at up to 20,000
+   * orders. Not with `key`.
    */
   q?: string;
   /** Adds the `facts` of the orders to the page. */
@@ -1061,7 +1071,7 @@ export interface OrderFacts {
   ended_at?: Time | null;
   /** When it was confirmed. */
   paid_at?: Time | null;
-  /** The presale that admitted it. For an order from below level 12: those in whose hours it was placed, joined by ` or `. */
+  /** The presale that admitted it. In a cluster below level 12: those in whose hours it was placed, joined by ` or `. */
   presale?: string | null;
   /** Its partial returns, oldest first. */
   returns?: PartialReturn[];

@@ -1,6 +1,6 @@
 //! Prints boards and places.
 
-use holdfast_client::api::{Board, ChoiceBoard, LineBoard, LinePlace, OrderInfo, PlaceStatus, SaleState, TicketFate};
+use holdfast_client::api::{Board, ChoiceBoard, LineBoard, LinePlace, PlaceStatus, SaleState, TicketFate};
 
 use super::fates;
 use crate::failure::Failure;
@@ -103,10 +103,7 @@ pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
     fields.extend(shown.fate.map(|fate| ("record", fates::words(fate, shown.by, !shown.choices.is_empty()))));
     fields.extend(shown.is_final.then(|| ("result", LOST.to_owned())));
     output::fields(&fields)?;
-    let Some(mut order) = place.order.clone().map(OrderInfo::from) else { return Ok(()) };
-    if let Some(line) = order.lines.first_mut() {
-        line.seats.clone_from(&shown.seats);
-    }
+    let Some(order) = shown.order() else { return Ok(()) };
     output::line("")?;
     order::show(&order)
 }

@@ -78,8 +78,14 @@ fn timeline(report: &SaleReport) -> Vec<String> {
     table_lines(["BY", "SOLD", ""], &rows)
 }
 
-fn outcomes(SaleReport { holds, payment, channels, line, .. }: &SaleReport) -> Vec<String> {
+fn outcomes(SaleReport { total, rush, holds, payment, channels, line, .. }: &SaleReport) -> Vec<String> {
     let mut fields = Vec::new();
+    if let Some(rush) = rush
+        && let Some((first, last)) = rush.timeline.first().zip(rush.timeline.last())
+    {
+        let (units, seconds) = (last.sold.saturating_sub(rush.sold_before), (last.at.0 + rush.step_ms - first.at.0) / 1_000);
+        fields.push(("rush", format!("{} in {seconds} s from {}", counted(units, "unit"), first.at)));
+    }
     if holds.placed > 0 {
         let ends = format!("{} expired, {} released, {} replaced, {} open", holds.expired, holds.released, holds.replaced, holds.open);
         fields.push(("holds", format!("{} placed: {} paid ({} late), {ends}", holds.placed, holds.paid, holds.paid_late)));
@@ -100,6 +106,9 @@ fn outcomes(SaleReport { holds, payment, channels, line, .. }: &SaleReport) -> V
         };
         let which = channel.presale.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
         fields.push((name, format!("{} in {}{which}", counted(channel.units, "unit"), counted(channel.orders, "order"))));
+    }
+    if total.returned > 0 || total.changed != 0 {
+        fields.push(("afterwards", format!("{} returned, {:+} by changes of orders", counted(total.returned, "unit"), total.changed)));
     }
     if let Some(line) = line {
         let drawn = line.drawn.map(|drawn| format!(", {drawn} in the draw")).unwrap_or_default();

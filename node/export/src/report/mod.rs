@@ -3,6 +3,7 @@
 //! After a gap in history an order may end that was never seen to begin. So every count stops at zero.
 
 mod rows;
+mod rush;
 mod timeline;
 mod waits;
 
@@ -11,9 +12,10 @@ use std::collections::{BTreeMap, VecDeque};
 use holdfast_api::{HoldCounts, LineCounts, ReportItem, SaleReport, SalesChannel, StockChange, Time};
 
 pub use self::rows::{HEADINGS, rows};
+use self::rush::RushFinder;
 use self::timeline::Timeline;
 use self::waits::Waits;
-use crate::limits::MAX_ADJUSTMENTS;
+use crate::limits::{MAX_ADJUSTMENTS, STEPS_MS};
 
 /// Units of an order: the place of each item in the report, with its quantity.
 pub type Units<'a> = &'a [(usize, u32)];
@@ -56,6 +58,7 @@ pub struct Tally {
     /// When the total sold out if those items had units after all.
     strictly: ReportItem,
     timeline: Timeline,
+    rush: RushFinder,
     holds: HoldCounts,
     waits: Waits,
     /// Orders and units.
@@ -74,7 +77,8 @@ impl Tally {
             is_out: vec![false; is_unstocked.len()],
             is_unstocked,
             strictly: ReportItem::default(),
-            timeline: Timeline::new(),
+            timeline: Timeline::with_step(STEPS_MS[0]),
+            rush: RushFinder::default(),
             holds: HoldCounts::default(),
             waits: Waits::default(),
             channels: BTreeMap::new(),
@@ -129,7 +133,9 @@ impl Tally {
     pub fn sell(&mut self, at: Time, units: Units<'_>, channel: Option<Channel>) {
         for &(item, quantity) in units {
             self.items[item].sold += u64::from(quantity);
+            self.items[item].changed += if channel.is_none() { i64::from(quantity) } else { 0 };
             self.timeline.add(at, item, quantity.into());
+            self.rush.add(at, quantity.into());
         }
         let Some(channel) = channel else { return };
         if channel == Channel::Line {
@@ -146,8 +152,13 @@ impl Tally {
             let counted = &mut self.items[item];
             let known = counted.sold.min(quantity.into());
             counted.sold -= known;
-            counted.returned += if is_replaced { 0 } else { u64::from(quantity) };
+            if is_replaced {
+                counted.changed -= i64::from(quantity);
+            } else {
+                counted.returned += u64::from(quantity);
+            }
             self.timeline.add(at, item, -known.cast_signed());
+            self.rush.add(at, -known.cast_signed());
         }
     }
 
@@ -199,12 +210,13 @@ impl Tally {
     pub fn report(&self) -> SaleReport {
         let mut report = SaleReport::default();
         (report.total, report.items) = (self.total.clone(), self.items.clone());
-        report.total.timeline = self.timeline.of(None);
+        (report.total.timeline, report.rush) = (self.timeline.of(None), self.rush.rush());
         for (place, item) in report.items.iter_mut().enumerate() {
             item.timeline = self.timeline.of(Some(place));
             report.total.sold += item.sold;
             report.total.held += item.held;
             report.total.returned += item.returned;
+            report.total.changed += item.changed;
         }
         (report.step_ms, report.holds, report.payment, report.line) = (self.timeline.step_ms(), self.holds, self.waits.times(), self.line);
         report.channels = self.channels.iter().map(|(channel, counts)| channel.shown(*counts)).collect();

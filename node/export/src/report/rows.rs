@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::{ReportItem, SaleReport, Time};
+use holdfast_api::{ReportItem, SaleReport, SoldBy, Time};
 
 use crate::Cell;
 
@@ -21,12 +21,10 @@ pub fn rows(report: &SaleReport) -> Vec<Vec<Cell<'_>>> {
     table.holds();
     table.channels_and_line();
     table.refusals_and_stock();
-    for (section, item) in [("total over time", &report.total)].into_iter().chain(report.items.iter().map(|item| ("item over time", item)))
-    {
-        for step in &item.timeline {
-            let end = Time(step.at.0 + report.step_ms).min(report.as_of);
-            table.add(section, of(item), Some(end), "units sold by then", Some(step.sold), None);
-        }
+    table.timeline("total over time", &report.total, &report.total.timeline, report.step_ms);
+    report.items.iter().for_each(|item| table.timeline("item over time", item, &item.timeline, report.step_ms));
+    if let Some(rush) = &report.rush {
+        table.timeline("rush", &report.total, &rush.timeline, rush.step_ms);
     }
     table.rows
 }
@@ -73,13 +71,21 @@ impl<'a> Table<'a> {
     }
 
     fn item(&mut self, section: &'a str, item: &'a ReportItem) {
-        for (what, units) in [("units sold", item.sold), ("units held", item.held), ("units returned", item.returned)] {
+        let changed = (if item.changed > 0 { "units gained by changes" } else { "units lost by changes" }, item.changed.unsigned_abs());
+        for (what, units) in [("units sold", item.sold), ("units held", item.held), ("units returned", item.returned), changed] {
             self.add(section, of(item), None, what, Some(units), item.retired.then(|| "retired".into()));
         }
         for (what, at) in [("first sold out", item.sold_out_at), ("last sold out", item.last_sold_out_at)] {
             if at.is_some() {
                 self.add(section, of(item), at, what, None, None);
             }
+        }
+    }
+
+    fn timeline(&mut self, section: &'a str, item: &'a ReportItem, steps: &[SoldBy], step_ms: u64) {
+        for step in steps {
+            let end = Time(step.at.0 + step_ms).min(self.report.as_of);
+            self.add(section, of(item), Some(end), "units sold by then", Some(step.sold), None);
         }
     }
 

@@ -13,8 +13,8 @@ pub(super) struct Timeline {
 }
 
 impl Timeline {
-    pub(super) fn new() -> Self {
-        Self { step_ms: STEPS_MS[0], steps: BTreeMap::new() }
+    pub(super) fn with_step(step_ms: u64) -> Self {
+        Self { step_ms, steps: BTreeMap::new() }
     }
 
     pub(super) fn step_ms(&self) -> u64 {

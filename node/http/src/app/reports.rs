@@ -22,7 +22,7 @@ pub(crate) struct Subject {
     pub(crate) paths: Vec<Vec<SkuId>>,
     /// For each of the goods, whether it has no stock.
     pub(crate) is_unstocked: Vec<bool>,
-    /// Those of the top sale, if it has presales.
+    /// Those of the top sale, if it has presales that history does not name.
     pub(crate) presales: Option<Arc<Settings>>,
     pub(crate) lost: Vec<Missing>,
     /// The first entry that is not dropped.
@@ -47,8 +47,6 @@ pub(crate) struct Job {
 pub(crate) struct Recent {
     /// The presale of each open hold that has one.
     pub(crate) presales: BTreeMap<OrderRef, Arc<str>>,
-    /// Whether history has named a presale yet. Below level 12 it never does.
-    pub(crate) has_named_presale: bool,
     /// The last entry that expired holds of the sale, and those holds. A late confirm in the same entry looks like a punctual one.
     pub(crate) expired: (LogIndex, Vec<OrderRef>),
     /// The order of the sale that was cancelled last. Its replacement, if any, follows at once.

@@ -12,6 +12,7 @@ use crate::limits::SKUS_PER_LOCK;
 use crate::line::board;
 use crate::port::Port;
 use crate::reply::Reply;
+use crate::request::text::folded;
 use crate::skus::audit::slices;
 use crate::skus::reply::sale_state;
 
@@ -56,11 +57,11 @@ pub(super) fn searched(text: Option<&str>) -> Result<String, Reply> {
     if text.chars().count() > MAX_TEXT_CHARS {
         return Err(Reply::malformed_at("query/q", format!("The text to find may have at most {MAX_TEXT_CHARS} characters.")));
     }
-    Ok(text.trim().to_lowercase())
+    Ok(folded(text.trim()))
 }
 
 pub(super) fn matches(sku: &Sku, text: &str) -> bool {
-    let has_text = |name: &str| name.to_lowercase().contains(text);
+    let has_text = |name: &str| folded(name).contains(text);
     text.is_empty() || has_text(sku.name.as_str()) || sku.settings.title.as_deref().is_some_and(has_text)
 }
 

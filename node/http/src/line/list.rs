@@ -66,6 +66,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQ
         holdfast_raft::blocking(move || read(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())??;
     for (position, at) in seated {
         match order_of(caller, at).await {
+            Ok(order) if order.lines.iter().all(|line| line.seats.is_empty()) => {}
             Ok(order) => page.places[position].set_order(order),
             // An accepted gap would otherwise refuse this page for ever.
             Err(_) if orders::is_lost(caller, at) => {}
@@ -83,7 +84,9 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     let (tickets, next) = choose(&inventory, sku, query, limit);
     let seen = tickets.into_iter().map(|ticket| Seen::in_state(&inventory, PlaceRef { sku, ticket }));
     let seen = seen.collect::<Result<Vec<_>, _>>()?;
-    let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, order_with_seats(&inventory, &seen.place)?)));
+    // A winner may have changed her order, so any goods of the sale may be in it.
+    let has_seats = inventory.skus_under(sku).into_iter().chain([sku]).any(|sku| inventory.seating(sku).is_some());
+    let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, live_order(&seen.place).filter(|_| has_seats)?)));
     let seated: Vec<_> = seated.collect();
     let stamp = inventory.clock();
     drop(inventory);
@@ -98,10 +101,10 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     Ok(Listed { page, seated, stamp })
 }
 
-/// The order of a place, if it is held or confirmed and has seats. Only the order names them, and reading it may need the disk.
-fn order_with_seats(inventory: &Inventory, place: &Place) -> Option<OrderRef> {
+/// The order of a place, if it is held or confirmed. Only the order names its seats, and reading it may need the disk.
+fn live_order(place: &Place) -> Option<OrderRef> {
     let is_live = record::of(place).is_some_and(|record| matches!(record.fate, TicketFate::Held | TicketFate::Paid));
-    place.order.filter(|_| is_live && inventory.seating(place.goods.unwrap_or(place.at.sku)).is_some())
+    place.order.filter(|_| is_live)
 }
 
 /// The tickets of a page, and the first that it has not looked at.

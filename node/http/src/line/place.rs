@@ -163,10 +163,10 @@ impl Seen {
     }
 }
 
-/// The order of a place, with its seats.
+/// The order of a place, with its seats. Only an order that is no longer held can have links, and that one is read from the order log.
 pub(super) async fn order_of<P: Port>(caller: &Caller<P>, at: OrderRef) -> Result<OrderInfo, Reply> {
     let found = Box::pin(orders::find_order(caller, at)).await?;
-    let mut options = core::OrderOptions::NONE;
+    let mut options: core::OrderOptions = found.notes().collect();
     options.set_seats(&found.seats);
     orders::to_api(caller, (&found.order, &found.retired), &options, found.status, found.index)
 }

@@ -31,6 +31,7 @@ struct Traces {
     /// What erasing them would do.
     judged: UpkeepDone,
     gaps: Vec<HistoryGap>,
+    later: Vec<OrderRef>,
 }
 
 /// Erases a buyer, or says what that would do.
@@ -52,9 +53,11 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
         return Err(behind());
     }
     let (searcher, copy, name) = (caller.clone(), Arc::clone(&state), buyer.clone());
-    let Traces { erasure, judged, gaps } = blocking(move || search(&searcher, &copy, &name)).await??;
+    let Traces { erasure, judged, gaps, later } = blocking(move || search(&searcher, &copy, &name)).await??;
     let mut answer = api::Erasure::default();
     (answer.applied, answer.gaps, answer.index) = (!dry_run, gaps, index.0);
+    let seal = caller.seal()?;
+    answer.later_orders = later.into_iter().map(|order| seal.token(order)).collect();
     answer.is_refused = caller.access()?.refused_buyers.contains(&buyer);
     if dry_run {
         (answer.orders, answer.places) = (judged.orders.into(), judged.places.into());
@@ -76,10 +79,31 @@ fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::i
         return Ok(Err(Reply::new(ProblemType::Stale, NEEDS_GAP)));
     };
     let gaps = found.lost.iter().map(|range| lacks.name(range)).collect();
+    let later = later_orders(caller, buyer, &found.orders)?;
     let erasure = Erasure { orders: found.orders, places: state.tickets_of(buyer) };
     let refused = |refusal| caller.upkeep_refused(longest(state, &erasure, refusal)).at(state.last_index(), state.clock());
     let judged = state.validate_erasure(&erasure).map_err(refused);
-    Ok(judged.map(|judged| Traces { erasure, judged, gaps }))
+    Ok(judged.map(|judged| Traces { erasure, judged, gaps, later }))
+}
+
+/// The orders to which a transfer may have copied the buyer's notes, also with changes. One that cannot be read may have them too.
+fn later_orders<P: Port>(caller: &Caller<P>, buyer: &str, own: &[OrderRef]) -> std::io::Result<Vec<OrderRef>> {
+    let (log, mut later) = (caller.port.orders(), Vec::new());
+    for order in own {
+        let mut next = log.order(*order)?.and_then(|stored| stored.options.replaced_by());
+        while let Some(at) = next {
+            let stored = log.order(at)?;
+            // The chain has come back to the buyer, and the outer loop follows it from there.
+            if stored.as_ref().is_some_and(|stored| *stored.order.buyer == *buyer) {
+                break;
+            }
+            if stored.as_ref().is_none_or(|stored| stored.options.reference().or(stored.options.metadata()).is_some()) {
+                later.push(at);
+            }
+            next = stored.and_then(|stored| stored.options.replaced_by());
+        }
+    }
+    Ok(later)
 }
 
 /// The commands that erase the buyer, in their order.

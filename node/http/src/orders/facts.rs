@@ -12,7 +12,7 @@ use super::order_json::lines_to_api;
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::status_word;
-use crate::skus::{presales, upwards};
+use crate::skus::presales;
 
 /// The stored status of an order, if that tells all its facts. `now` is its status in the state.
 pub(super) fn telling_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
@@ -32,7 +32,7 @@ pub(super) fn of<P: Port>(
     facts.id = id;
     facts.presale = presale.map(Into::into).or_else(|| {
         let inventory = app.port.inventory();
-        order.lines.iter().find_map(|line| presales::running_at(&upwards(&inventory, line.sku).last()?.settings, order.created))
+        order.lines.iter().find_map(|line| presales::running_at(presales::hours_to_guess_by(&inventory, line.sku)?, order.created))
     });
     if let Some(StatusAt { status, since }) = telling {
         note(&mut facts, status, Time(since.0));

@@ -66,7 +66,7 @@ impl Found {
     }
 
     /// Its reference, payment and links, as far as they were read: see [`find_noted`].
-    pub(super) fn notes(&self) -> impl Iterator<Item = OrderOption> {
+    pub(crate) fn notes(&self) -> impl Iterator<Item = OrderOption> {
         use OrderOption::{Payment, Reference, ReplacedBy, Replaces};
         let logged = self.options().iter().filter(|option| matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_)));
         logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options))

@@ -1,10 +1,11 @@
 //! `GET /v1/orders/{id}/history`: the events of one order. It is complete as of the request, says that it is not, or is `stale`.
 
+use std::io;
 use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{HistoryEvent, OrderHistory, Time};
-use holdfast_inventory::{BY_THE_LINE, LogIndex, OrderRef};
+use holdfast_inventory::{BY_THE_LINE, Event, EventKind, LogIndex, OrderRef};
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
@@ -33,20 +34,64 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     if !is_applied || lacks.awaited().iter().any(|range| range.meets(from, to)) {
         return Err(find::behind());
     }
-    let reader = Arc::clone(caller);
-    let stored = find::blocking(move || reader.port.orders().order_history(order)).await?;
+    let (reader, id) = (Arc::clone(caller), caller.seal()?.token(order));
+    let stored = find::blocking(move || read(&reader, order, &id)).await?;
     if caller.is_dropped(order.index) {
         return Err(find::dropped(caller));
     }
-    let (id, mut history) = (caller.seal()?.token(order), OrderHistory::default());
     // Without its page, which is lost, the state may still know a held order.
-    let Some(stored) = stored else { return Ok(history) };
-    history.complete = stored.is_complete && lacks.lost_in(from, to).is_none();
-    history.events = stored.events.iter().map(|event| to_api(caller, &id, event)).collect();
+    let mut history = stored.unwrap_or_default();
+    history.complete &= lacks.lost_in(from, to).is_none();
     if let Some(accepted) = history.events.first_mut() {
         accepted.by_line = found.order.node == BY_THE_LINE;
     }
     Ok(history)
+}
+
+fn read<P: Port>(app: &App<P>, order: OrderRef, id: &str) -> io::Result<Option<OrderHistory>> {
+    let Some(stored) = app.port.orders().order_history(order)? else { return Ok(None) };
+    let mut history = OrderHistory::default();
+    history.complete = stored.is_complete;
+    for (place, event) in stored.events.iter().enumerate() {
+        let ((index, position), mut shown) = (event.log_position, to_api(app, id, event));
+        let entry = app.port.orders().events_of(index)?.unwrap_or_default();
+        let next = stored.events.get(place + 1).filter(|next| next.log_position.0 == index).map(|next| next.log_position.1);
+        let after = || entry.iter().filter(|other| other.position > position && next.is_none_or(|next| other.position < next));
+        shown.by = author(after(), id).or(shown.by);
+        shown.written_off = written_off(after(), id);
+        if place == 0 {
+            shown.house_seats = house_seats(app, &entry[..entry.partition_point(|other| other.position < position)]);
+        }
+        history.events.push(shown);
+    }
+    Ok(Some(history))
+}
+
+/// An order's audit entry follows its event and the event's annotation, which an erasure may have emptied.
+fn author<'a>(mut after: impl Iterator<Item = &'a Event>, id: &str) -> Option<String> {
+    match &after.find(|event| !matches!(event.kind, EventKind::Annotated { .. } | EventKind::Noted { .. }))?.kind {
+        EventKind::Acted(audit_entry) if *audit_entry.action.on == *id => Some(audit_entry.who.to_string()),
+        _ => None,
+    }
+}
+
+/// A write-off is an adjustment with the order's id as its reference. An operator's adjustment has an entry of its own.
+fn written_off<'a>(after: impl Iterator<Item = &'a Event>, id: &str) -> Option<u64> {
+    let units = after.filter_map(|event| match &event.kind {
+        EventKind::Adjusted { delta: delta @ ..0, reference, .. } if reference.as_deref() == Some(id) => Some(delta.unsigned_abs()),
+        _ => None,
+    });
+    units.reduce(u64::saturating_add)
+}
+
+/// In an entry with orders, seats are unblocked only for the order that is accepted next.
+fn house_seats<P: Port>(app: &App<P>, before: &[Event]) -> Vec<String> {
+    let own = before.rsplit(|event| matches!(event.kind, EventKind::Accepted { .. })).next().unwrap_or_default();
+    let names = own.iter().filter_map(|event| match &event.kind {
+        EventKind::Blocked { sku, seats, blocked: false } => Some(app.names.seating(*sku, || app.port.inventory())?.names(seats)),
+        _ => None,
+    });
+    names.flatten().collect()
 }
 
 fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {

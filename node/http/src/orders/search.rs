@@ -1,22 +1,30 @@
-//! `q` of a list: finds orders by a part of their texts, or by a seat. No index helps, because each would cost every order a write. So a page
-//! reads a bounded number of orders, and says how many.
+//! `q` of a list: finds orders by a part of their texts, by the end of their id, or by a seat. No index helps, because each would cost
+//! every order a write. So a page reads a bounded number of orders, and says how many.
 
 use std::collections::HashMap;
 use std::io;
 
-use holdfast_api::limits::MAX_PAGE;
-use holdfast_inventory::{Seating, SkuId, Stamp};
+use holdfast_api::limits::{MAX_CHAIN_ORDERS, MAX_PAGE};
+use holdfast_inventory::{Seating, SkuId, Stamp, Status};
 use holdfast_storage::{ListPage, Query, StoredOrder};
 
 use crate::app::App;
-use crate::limits::{MAX_SEARCH_CHARS, SEARCHED_LISTS};
+use crate::limits::{MAX_SEARCH_CHARS, MIN_SEARCHED_ID_CHARS, SEARCHED_LISTS, SEARCHED_REPLACED_ORDERS};
 use crate::port::Port;
 use crate::reply::Reply;
-use crate::request::text::normalized;
+use crate::request::text::{folded, normalized};
 
-/// The text of a search, in lower case.
+/// The words that the shop page adds to the name of a seat, in its languages.
+const SEAT_WORDS: [&str; 10] = ["section", "coach", "row", "seat", "seats", "block", "wagen", "reihe", "platz", "platze"];
+const CHINESE_SEAT_WORDS: [&str; 5] = ["座位", "号车厢", "区", "排", "座"];
+
+/// The text of a search.
 #[derive(Clone)]
-pub(super) struct Needle(String);
+pub(super) struct Needle {
+    folded: String,
+    /// The same without Chinese words for seats, and with only the first of several seats.
+    seat: String,
+}
 
 /// How far a page has looked.
 #[derive(Clone, Copy, Default)]
@@ -28,27 +36,33 @@ pub(super) struct Searched {
 impl Needle {
     pub(super) fn new(text: &str) -> Result<Self, Reply> {
         let text = normalized(text.trim());
-        if !(1..=MAX_SEARCH_CHARS).contains(&text.chars().count()) || text.contains(char::is_control) {
+        if text.chars().count() > MAX_SEARCH_CHARS || text.contains(char::is_control) || folded(&text).is_empty() {
             let detail = format!("Search for 1 to {MAX_SEARCH_CHARS} characters, without control characters.");
             return Err(Reply::malformed_at("query/q", detail));
         }
-        Ok(Self(lower(&text)))
+        let folded = folded(&text);
+        let list = ["seats ", "platze ", "排 "].iter().find_map(|word| folded.rfind(word));
+        let end = list.and_then(|at| Some(at + folded[at..].find(',')?)).unwrap_or(folded.len());
+        let seat = CHINESE_SEAT_WORDS.iter().fold(folded[..end].to_owned(), |text, word| text.replace(word, " "));
+        Ok(Self { folded, seat })
     }
 
     /// Like [`OrderLog::list`](holdfast_storage::OrderLog::list), with only the orders that match.
     pub(super) fn list<P: Port>(&self, app: &App<P>, asked: &Query) -> io::Result<Option<(ListPage, Searched)>> {
         let (mut found, mut searched, mut plans) = (ListPage::default(), Searched::default(), HashMap::new());
         let mut query = Query { limit: MAX_PAGE as usize, ..asked.clone() };
+        let mut reads = 0;
         for _ in 0..SEARCHED_LISTS {
             let Some(page) = app.port.orders().list(&query)? else { return Ok(None) };
             (found.next, found.lost, query.before) = (page.next, page.lost, page.next);
             for stored in page.orders {
                 let at = stored.order.at;
                 searched = Searched { orders: searched.orders + 1, back_to: Some(stored.order.created) };
-                if self.is_in_texts(&stored) || self.is_seat(app, &stored, &mut plans) {
+                let is_own = self.is_in_texts(&stored) || self.is_id(app, &stored) || self.is_seat(app, &stored, &mut plans);
+                if is_own || self.is_earlier_payment(app, &stored, asked.buyer.is_some(), &mut reads)? {
                     found.orders.push(stored);
                 }
-                if found.orders.len() == asked.limit {
+                if found.orders.len() == asked.limit || reads >= SEARCHED_REPLACED_ORDERS {
                     return Ok(Some((ListPage { next: Some(at), ..found }, searched)));
                 }
             }
@@ -60,29 +74,56 @@ impl Needle {
     }
 
     fn is_in_texts(&self, StoredOrder { order, options, .. }: &StoredOrder) -> bool {
-        [Some(&*order.buyer), options.reference(), options.payment()].into_iter().flatten().any(|text| lower(text).contains(&self.0))
+        [Some(&*order.buyer), options.reference(), options.payment()].into_iter().flatten().any(|text| self.is_in(text))
+    }
+
+    fn is_in(&self, text: &str) -> bool {
+        folded(text).contains(&self.folded)
+    }
+
+    fn is_id<P: Port>(&self, app: &App<P>, stored: &StoredOrder) -> bool {
+        let may_be = self.folded.len() >= MIN_SEARCHED_ID_CHARS && self.folded.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        may_be && app.seal().is_ok_and(|seal| seal.token(stored.order.at).ends_with(&self.folded))
+    }
+
+    /// A payment stays with its order, but it has also paid for those that replaced it. One buyer's list must not tell her the payment of
+    /// another.
+    fn is_earlier_payment<P: Port>(&self, app: &App<P>, stored: &StoredOrder, of_one_buyer: bool, reads: &mut usize) -> io::Result<bool> {
+        let mut next = stored.options.replaces().filter(|_| stored.accepted_status == Status::Confirmed);
+        for _ in 0..MAX_CHAIN_ORDERS {
+            let Some(at) = next else { break };
+            *reads += 1;
+            let Some(old) = app.port.orders().order(at)?.filter(|old| !of_one_buyer || old.order.buyer == stored.order.buyer) else {
+                break;
+            };
+            if old.options.payment().is_some_and(|payment| self.is_in(payment)) {
+                return Ok(true);
+            }
+            next = old.options.replaces().filter(|_| old.accepted_status == Status::Confirmed);
+        }
+        Ok(false)
     }
 
     fn is_seat<P: Port>(&self, app: &App<P>, stored: &StoredOrder, plans: &mut HashMap<SkuId, Option<Seating>>) -> bool {
         stored.options.seats().iter().any(|seated| {
             let seating = plans.entry(seated.map).or_insert_with(|| app.names.seating(seated.map, || app.port.inventory()));
-            seating.as_ref().is_some_and(|seating| seating.names(&seated.seats).iter().any(|name| self.ends(&lower(name))))
+            seating.as_ref().is_some_and(|seating| seating.names(&seated.seats).iter().any(|name| self.ends(&folded(name))))
         })
     }
 
-    /// Whether a name ends with its words: `a 12` and `a12` end `stalls-a-12`, but not `aa-12` or `a-120`.
+    /// Whether a name ends with its words: `a 12`, `a12` and `row a, seat 12` end `stalls-a-12`, but not `aa-12` or `a-120`.
     fn ends(&self, name: &str) -> bool {
-        let (name, wanted) = (words(name), words(&self.0));
-        !wanted.is_empty() && name.ends_with(&wanted)
+        let ends = |name: &[&str], wanted: &[&str]| !wanted.is_empty() && name.ends_with(wanted);
+        let (mut name, mut wanted) = (words(name), words(&self.seat));
+        if ends(&name, &words(&self.folded)) {
+            return true;
+        }
+        // The name may have such a word too, as in `Front Row-7`.
+        for words in [&mut name, &mut wanted] {
+            words.retain(|word| !SEAT_WORDS.contains(word));
+        }
+        ends(&name, &wanted)
     }
-}
-
-/// Each character by itself: a Greek sigma must not depend on where a part ends.
-fn lower(text: &str) -> String {
-    if text.is_ascii() {
-        return text.to_ascii_lowercase();
-    }
-    text.chars().flat_map(char::to_lowercase).map(|c| if c == 'ς' { 'σ' } else { c }).collect()
 }
 
 /// The runs of letters, and those of digits.

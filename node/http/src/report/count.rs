@@ -99,7 +99,6 @@ impl Job {
             self.tally.serve();
         }
         let noted = annotation();
-        self.recent.has_named_presale |= noted.presale().is_some();
         if status == Status::Confirmed {
             let channel = match noted.replaces() {
                 None if noted.is_import() => Some(Channel::Import),
@@ -180,7 +179,7 @@ impl Job {
         if order.node == BY_THE_LINE {
             return Channel::Line;
         }
-        let hours = self.subject.presales.as_ref().filter(|_| !self.recent.has_named_presale);
+        let hours = self.subject.presales.as_ref();
         presale.map(Into::into).or_else(|| presales::running_at(hours?, order.created)).map_or(Channel::Public, Channel::Presale)
     }
 }

@@ -10,6 +10,30 @@ pub(crate) fn normalized(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
+/// The text as a search compares it: in lower case, without accents, and with `ss` for `ß`. Each character is folded by itself, so that a
+/// Greek sigma does not depend on where a part ends.
+pub(crate) fn folded(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    let mut folded = String::with_capacity(text.len());
+    // Other marks, such as those of Japanese and Hindi, make another letter.
+    for c in text.nfkd().flat_map(char::to_lowercase).filter(|c| !('\u{300}'..='\u{36f}').contains(c)).nfc() {
+        match c {
+            'ß' => folded.push_str("ss"),
+            'æ' => folded.push_str("ae"),
+            'œ' => folded.push_str("oe"),
+            'ø' => folded.push('o'),
+            'ł' => folded.push('l'),
+            'đ' => folded.push('d'),
+            'ı' => folded.push('i'),
+            'ς' => folded.push('σ'),
+            c => folded.push(c),
+        }
+    }
+    folded
+}
+
 /// Checks the name of a SKU, and returns it as the state has it: equal texts have equal bytes (NFC).
 pub(crate) fn normal(name: &str) -> Result<Cow<'_, str>, NameError> {
     // Most names are plain, and an order checks each of its names.

@@ -1,5 +1,7 @@
 //! Checks the presales of a SKU's settings, and shows them.
 
+use std::sync::Arc;
+
 use holdfast_api::limits::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES, MAX_STOCK};
 use holdfast_api::{Presale, PresaleInfo, Time, is_presale_name};
 use holdfast_inventory::{self as core, Stamp};
@@ -63,8 +65,14 @@ pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale]
     presales.iter().any(|presale| clock < presale.ends_at(opening))
 }
 
-/// The presales of a top SKU in whose hours `stamp` lies. Below level 12 history does not name an order's presale, but no
-/// other order is accepted in those hours.
+/// The settings by whose hours the presale of an order for `sku` is guessed. Only below level 12, where history does not name it: the hours
+/// may have changed since the order, and nothing records when the cluster reached that level.
+pub(crate) fn hours_to_guess_by(inventory: &core::Inventory, sku: core::SkuId) -> Option<&Arc<core::Settings>> {
+    let settings = &super::upwards(inventory, sku).last()?.settings;
+    (inventory.level() < core::Level::L12_CHAINS && !settings.options.presales().is_empty()).then_some(settings)
+}
+
+/// The presales of a top SKU in whose hours `stamp` lies.
 pub(crate) fn running_at(settings: &core::Settings, stamp: Stamp) -> Option<String> {
     let runs = |presale: &&core::Presale| (presale.opens_at..presale.ends_at(settings.opens_at)).contains(&stamp);
     let names: Vec<&str> = settings.options.presales().iter().filter(runs).map(|presale| &*presale.name).collect();

@@ -1,4 +1,4 @@
-//! `holdfast dev --demo`: four invented sales, one that is over, and a stand-in for the shop around them.
+//! `holdfast dev --demo`: four invented sales, one with invented buyers, and a stand-in for the shop around them.
 //!
 //! The stand-in is a small web server in this process. It does what a real shop and its nginx do: it serves a start page and the prices, passes
 //! the shop page and its calls on to the nodes, and has a checkout. So the nodes have no code for the demo, and no stand-in payment.
@@ -6,11 +6,11 @@
 //! | file | holds |
 //! |---|---|
 //! | `sales`, `theatre` | what is on sale |
-//! | `finished` | a short sale with invented buyers, for its report |
+//! | `festival` | a sale with invented buyers, for its report |
 //! | `site`, `pages` | the pages of the stand-in |
 //! | `proxy` | its way to the nodes |
 
-mod finished;
+mod festival;
 mod proxy;
 mod sales;
 mod site;
@@ -40,9 +40,14 @@ impl Showcase {
     /// Puts everything on sale that the cluster lacks. Returns the address of the start page, and the server.
     pub(super) async fn open(self, layout: &Layout) -> Result<(String, impl Future<Output = std::io::Result<()>> + use<>), Failure> {
         let sales = Sales::new(layout)?;
-        finished::play(&sales).await?;
+        let late_buyers = festival::play(&sales).await?;
         sales.put_on_sale().await?;
         let address = format!("http://{}", self.0.local_addr()?);
-        Ok((address, axum::serve(self.0, site::router(layout.members(), sales)).into_future()))
+        let server = axum::serve(self.0, site::router(layout.members(), sales));
+        Ok((address, async move {
+            // They end with the server.
+            let _late_buyers = late_buyers;
+            server.await
+        }))
     }
 }

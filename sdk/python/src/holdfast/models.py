@@ -345,6 +345,9 @@ class Erasure(Model):
     """The accepted gaps in history that the search passed. Orders in them are on no node, but may be in older backups."""
     is_refused: bool | None = None
     """Whether the name is among the `refused_buyers` of `GET /v1/access`, where it stays."""
+    later_orders: list[str] = field(default_factory=list)
+    """The ids of other buyers' orders that have replaced one of the buyer's, directly or not, and have a reference or metadata. Those
+    may be copies of the buyer's, and are not erased. An erased order no longer leads to them, so ask with `dry_run` first."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -885,12 +888,16 @@ class HistoryEvent(Model):
     """The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers."""
     by_line: bool | None = None
     """Whether a line made the order, when the buyer's turn came."""
+    house_seats: list[str] = field(default_factory=list)
+    """Of the first event: the seats that were blocked until the order took them as house seats."""
     payment: str | None = None
     """The payment that the order got by this event."""
     replaced_by: str | None = None
     """Of the last event: the id of the order that has replaced this one."""
     replaces: str | None = None
     """Of the first event: the id of the order that this one has replaced."""
+    written_off: int | None = None
+    """How many of the returned units were kept off sale, if any were."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -936,7 +943,7 @@ class OrderFacts(Model):
     paid_at: datetime | None = None
     """When it was confirmed."""
     presale: str | None = None
-    """The presale that admitted it. For an order from below level 12: those in whose hours it was placed, joined by ` or `."""
+    """The presale that admitted it. In a cluster below level 12: those in whose hours it was placed, joined by ` or `."""
     returns: list[PartialReturn] = field(default_factory=list)
     """Its partial returns, oldest first."""
 

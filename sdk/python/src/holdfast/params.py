@@ -321,8 +321,9 @@ class ListOrdersQuery(TypedDict):
     limit: NotRequired[int]
     """Maximum number of orders on the page: 1–1,000. Default: 100."""
     q: NotRequired[str]
-    """Only orders whose buyer, reference or payment contains this text, or that have a seat whose name ends with its words. Case does
-    not matter. One page looks at up to 20,000 orders. Not with `key`."""
+    """Only orders whose buyer, reference or payment contains this text, whose id ends with it, or that have a seat whose name ends
+    with its words. A payment also finds the orders that replaced its own. Case and accents do not matter. One page looks at up to
+    20,000 orders. Not with `key`."""
     facts: NotRequired[bool]
     """Adds the `facts` of the orders to the page."""
 

@@ -315,8 +315,19 @@ export interface OrderFacts {
 }
 
 export interface History {
-  events: (Links & { type: string; at: string; lines: Lines; payment?: string; by?: string; by_line?: boolean })[];
+  events: HistoryEvent[];
   complete: boolean;
+}
+
+export interface HistoryEvent extends Links {
+  type: string;
+  at: string;
+  lines: Lines;
+  payment?: string;
+  by?: string;
+  by_line?: boolean;
+  house_seats?: string[];
+  written_off?: number;
 }
 
 export interface FeedEvent {
@@ -407,10 +418,16 @@ export interface ReportItem {
   sold: number;
   held: number;
   returned: number;
+  changed?: number;
   sold_out_at?: string;
   last_sold_out_at?: string;
   /** Running totals, only of the steps with a change. */
-  timeline: { at: string; sold: number }[];
+  timeline: Step[];
+}
+
+export interface Step {
+  at: string;
+  sold: number;
 }
 
 export interface Report {
@@ -419,6 +436,7 @@ export interface Report {
   total: ReportItem;
   items: ReportItem[];
   step_ms: number;
+  rush?: { step_ms: number; sold_before: number; timeline: Step[] };
   holds: Record<"placed" | "paid" | "paid_late" | "expired" | "released" | "replaced" | "open", number>;
   payment?: { median_ms: number; p90_ms: number; longest_ms: number; spread: { up_to_ms?: number; orders: number }[] };
   channels: { channel: "presale" | "line" | "public"; presale?: string; orders: number; units: number }[];

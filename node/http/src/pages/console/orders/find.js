@@ -69,7 +69,7 @@ export async function ordersView() {
 async function find(q, filters) {
   if (!q) return list("Newest orders", "Orders appear here when buyers place them.", filters);
   const order = /^[0-9a-z]{26}$/i.test(q) && (await readOrder(q.toLowerCase()).catch(unless("unknown-order", "malformed")));
-  if (!order) return list(`Orders with ${quoted(q)}`, `No buyer, reference, payment or seat has ${quoted(q)}.`, { ...filters, q });
+  if (!order) return list(`Orders with ${quoted(q)}`, `No buyer, reference, payment, seat or id has ${quoted(q)}.`, { ...filters, q });
   const items = catalog();
   await items.learn(order.lines);
   return card("The order with this id", orderTable([order], items));

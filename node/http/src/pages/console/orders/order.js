@@ -8,7 +8,7 @@ import { canChange } from "../office/views.js";
 import { catalog } from "../sales/catalog.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, button, card, chip, facts, heading, link, notice, table } from "../ui/parts.js";
-import { duration, journeyText, number, seatsText } from "../ui/words.js";
+import { counted, duration, journeyText, number, seatsText } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
 import { earlierOrders, linkLines, orderLink, replacedNotice } from "./links.js";
@@ -155,7 +155,7 @@ async function earlierPayments(order) {
 /** @param {History | undefined} history @param {Order} order @param {Catalog} items */
 function timeline(history, { retired }, items) {
   if (!history) return [h("p", "soft", "The history cannot be read now.")];
-  const steps = history.events.map(({ type, at, lines, payment, by, by_line, replaces, replaced_by }) => {
+  const steps = history.events.map(({ type, at, lines, payment, by, by_line, house_seats, written_off, replaces, replaced_by }) => {
     const [text, tone] = replaced_by ? ["Replaced", "quiet"] : (EVENTS[type] ?? [type, "quiet"]);
     const more = [
       moment(at, true),
@@ -167,6 +167,8 @@ function timeline(history, { retired }, items) {
       "li",
       { "data-tone": tone },
       h("p", {}, h("b", {}, text), lines.length > 0 && `: ${linesText(lines, retired, items)}`),
+      house_seats && h("p", {}, house_seats.length > 1 ? "House seats: " : "House seat: ", h("bdi", {}, seatsText(house_seats))),
+      written_off !== undefined && h("p", {}, `Kept off sale: ${counted(written_off, "unit")}`),
       h("p", "soft", more.filter(Boolean).join(" · ")),
       linkLines({ replaces, replaced_by }),
     );

@@ -39,6 +39,9 @@ const OWN_REASONS = new Map([
 /** @param {import("../ui/dom.js").Child[]} children */
 const rowHead = (...children) => h("th", { scope: "row" }, ...children);
 
+/** @param {number} value */
+const signed = (value) => `${value < 0 ? "−" : value > 0 ? "+" : ""}${number(Math.abs(value))}`;
+
 /** Numbers with their share of the sum. @param {[name: string, value: number][]} all */
 function shares(all) {
   const sum = all.reduce((sum, [, value]) => sum + value, 0) || 1;
@@ -52,18 +55,20 @@ function shares(all) {
 
 /** @param {Report} report @param {Namer} name */
 export function itemsCard({ items }, name) {
+  const hasChanges = items.some(({ changed }) => changed);
   const rows = items.map((item) => {
-    const { sku, retired, sold, held, returned, sold_out_at, last_sold_out_at } = item;
+    const { sku, retired, sold, held, returned, changed = 0, sold_out_at, last_sold_out_at } = item;
     const first = sold_out_at ? [h("span", "on-phone soft", "sold out "), moment(sold_out_at, true)] : h("span", "on-desk", "–");
     return h(
       "tr",
       {},
       rowHead(h("bdi", {}, retired ? nameOf(item) : name(sku)), retired && h("p", "soft", "retired")),
       h("td", "wide", first, last_sold_out_at && h("p", "soft", `last time ${moment(last_sold_out_at, true)}`)),
-      [amount("sold", sold), amount("held", held), amount("returned", returned)],
+      [amount("sold", sold), amount("held", held), amount("returned", returned), hasChanges && amount("by changes", signed(changed))],
     );
   });
-  return card("Items", table("Items", ["Item", "First sold out", "Sold#", "Held#", "Returned#"], rows) || h("p", "soft", "It has none."));
+  const headings = ["Item", "First sold out", "Sold#", "Held#", "Returned#", ...(hasChanges ? ["By changes#"] : [])];
+  return card("Items", table("Items", headings, rows) || h("p", "soft", "It has none."));
 }
 
 /** @param {Report} report */
@@ -96,13 +101,19 @@ export function paymentCard({ payment }) {
 }
 
 /** @param {Report} report */
-export function channelsCard({ channels }) {
+export function channelsCard({ channels, total: { sold, returned, changed = 0 } }) {
   if (channels.length === 0) return undefined;
   const bars = channels.map(({ channel, presale, orders, units }) => {
     const name = channel === "presale" ? `Presale ${presale ?? ""}` : (CHANNELS.get(channel) ?? "Public sale");
     return /** @type {[string, number]} */ ([`${name}, ${counted(orders, "order")}`, units]);
   });
-  return card("Where the units were sold", shares(bars), h("p", "soft", "Counted at payment, without later returns and changes."));
+  const sum = facts(
+    ["Paid", counted(channels.reduce((sum, { units }) => sum + units, 0), "unit")],
+    ["Returned", signed(-returned)],
+    ["By changes", signed(changed)],
+    ["Sold now", counted(sold, "unit")],
+  );
+  return card("Where the units were sold", shares(bars), (returned > 0 || changed !== 0) && sum);
 }
 
 /** @param {Report} report */
@@ -115,6 +126,7 @@ export function lineCard({ line }) {
     ["Paid it", number(line.paid)],
     ["Let it expire", number(line.expired)],
     ["Gave it back", number(line.released)],
+    ["Left without an offer", line.joined > 0 && number(Math.max(0, line.joined - line.served - line.waiting))],
     ["Still waiting", number(line.waiting)],
   );
   return card("The line", numbers);
@@ -137,7 +149,7 @@ export function adjustmentsCard({ adjustments, adjustments_left_out }, name) {
   const rows = [...adjustments].reverse().map(({ at, sku, delta, reason, reference = "" }) => {
     const source = /^[0-9a-z]{26}$/.test(reference) ? orderLink(reference) : h("bdi", {}, reference);
     const cells = [[h("bdi", {}, OWN_REASONS.get(reason) ?? reason), h("p", "soft", source)], moment(at, true)].map((cell) => h("td", "wide", cell));
-    return h("tr", {}, rowHead(h("bdi", {}, name(sku))), cells, amount("units", `${delta < 0 ? "−" : "+"}${number(Math.abs(delta))}`));
+    return h("tr", {}, rowHead(h("bdi", {}, name(sku))), cells, amount("units", signed(delta)));
   });
   const more = adjustments_left_out > 0 && h("p", "soft", `And ${counted(adjustments_left_out, "older change")}.`);
   return card("Changes of stock and seats", table("Changes of stock and seats", ["Item", "Reason", "When", "Units#"], rows), more);

@@ -7,16 +7,16 @@ import { catalog } from "../sales/catalog.js";
 import { nameOf } from "../sales/state.js";
 import { fill, h, patch, say } from "../ui/dom.js";
 import { explained, selectField } from "../ui/forms.js";
-import { figures, link, notice } from "../ui/parts.js";
+import { chip, figures, heading, link, notice } from "../ui/parts.js";
 import { number } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { adjustmentsCard, channelsCard, holdsCard, itemsCard, lineCard, paymentCard, refusalsCard } from "./cards.js";
-import { salesChart } from "./chart.js";
+import { rushOf, salesChart } from "./chart.js";
 
-/** @import { Report, Row, Tab } from "../types.js" */
+/** @import { Report, Tab, View } from "../types.js" */
 /** @import { Namer } from "./cards.js" */
 
-/** @param {Row} row @returns {Tab} */
+/** @param {{sku: string}} sale @returns {Tab} */
 export function reportTab({ sku }) {
   const [element, items] = [h("div", { id: "report", class: "stack" }), catalog()];
   let isShown = true;
@@ -39,6 +39,16 @@ export function reportTab({ sku }) {
     isShown = false;
   };
   return { element, end };
+}
+
+/** All that is left of a retired sale. Fails with `unknown-sku` if no sale had this name. @param {string} sku @returns {Promise<View>} */
+export async function retiredView(sku) {
+  /** @type {{report?: Report}} */
+  const { report } = await insist(() => call(skuPath(sku, "/report")));
+  const [title, { element, end }] = [nameOf(report?.total ?? { sku }), reportTab({ sku })];
+  const below = "It is no longer on sale, and only its report is left.";
+  const top = heading(title, { back: [address(["sales"]), "Sales"], beside: chip("retired", "quiet"), below });
+  return { title: `${title}: Report`, element: h("div", "stack", top, element), end };
 }
 
 /** @param {string} text */
@@ -74,15 +84,16 @@ function parts(report, name) {
 /** @param {Report} report @param {Namer} name */
 function chartCard(report, name) {
   const all = [report.total, ...report.items];
-  const text = (/** @type {number} */ at) => (at === 0 ? "All items" : all[at].retired ? nameOf(all[at]) : name(all[at].sku));
-  const shown = selectField(
-    "Show",
-    all.map((_, at) => [`${at}`, text(at)]),
-  );
+  const text = (/** @type {number} */ at) => (at === 0 ? "The whole sale" : all[at].retired ? nameOf(all[at]) : name(all[at].sku));
+  const rush = rushOf(report);
+  /** @type {[string, string][]} */
+  const choices = (report.items.length > 1 ? all : [report.total]).map((_, at) => [`${at}`, text(at)]);
+  if (rush) choices.unshift(["rush", "The rush"]);
+  const shown = selectField("Show", choices, rush?.isMain ? "rush" : "0");
   const chart = h("div");
-  const draw = () => fill(chart, salesChart(report, all[Number(shown.text())]));
+  const draw = () => fill(chart, shown.text() === "rush" ? rush?.chart() : salesChart(report, all[Number(shown.text())]));
   shown.control.onchange = draw;
   shown.element.classList.add("inline");
   draw();
-  return h("section", "card", h("div", "top", h("h2", {}, "Units sold over time"), report.items.length > 1 && shown.element), chart);
+  return h("section", "card", h("div", "top", h("h2", {}, "Units sold over time"), choices.length > 1 && shown.element), chart);
 }

@@ -1,10 +1,10 @@
 // The page of one sale or item: its heading, its tabs, and the overview.
 
 import { address, saleAddress } from "../address.js";
-import { caller, may } from "../api.js";
+import { caller, may, unless } from "../api.js";
 import { callOffTab } from "../office/call-off.js";
 import { boxOfficeTab } from "../office/views.js";
-import { reportTab } from "../report/tab.js";
+import { reportTab, retiredView } from "../report/tab.js";
 import { hazardsOf } from "../seats/hazards.js";
 import { seatsTab } from "../seats/tab.js";
 import { h, patch } from "../ui/dom.js";
@@ -56,7 +56,9 @@ const needsSignIn = () => caller.mode === "keys";
 /** @param {string} name @param {string} part of the address that names the tab @returns {Promise<View>} */
 export async function saleView(name, part = "") {
   const readRow = async () => withClosedItems((await readTable({ sku: name })).skus[0]);
-  const [first, sku] = await Promise.all([readRow(), readSku(name)]);
+  const reading = Promise.all([readRow(), readSku(name)]);
+  if (may("readReport") && !(await reading.catch(unless("unknown-sku")))) return retiredView(name);
+  const [first, sku] = await reading;
   const tabs = TABS.filter(({ has }) => has(first, sku));
   const chosen = tabs.find((tab) => tab.part === part);
   if (!chosen) return messageView("No such page", "This sale has no such page, or your key does not allow it.");

@@ -1,5 +1,7 @@
-//! A sale that is over when the demo opens. History has the cluster's own times, so invented buyers really go through it, in a few seconds:
-//! a presale, a draw, the public sale and a second batch of tickets. Each part waits for the one before, so a slow machine only takes longer.
+//! A sale with invented buyers. History has the cluster's own times, so they really go through it.
+//!
+//! Its rush takes a few seconds before the demo opens: a presale, a draw, the public sale and a second batch of tickets. Each part waits
+//! for the one before, so a slow machine only takes longer. Late buyers then keep coming until the sale closes.
 
 use std::ops::Range;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -16,7 +18,7 @@ use crate::limits::DEV_PATIENCE;
 const TICKETS: &str = "SKU,Title,Stock
 festival-weekend,Weekend pass,60
 festival-saturday,Saturday,50
-festival-sunday,Sunday,90
+festival-sunday,Sunday,400
 ";
 /// What the buyers want, in turn.
 const WISHES: [&str; 7] = ["weekend", "saturday", "weekend", "sunday", "saturday", "weekend", "sunday"];
@@ -24,6 +26,10 @@ const NAMES: [&str; 11] = ["ada", "bruno", "chen", "dara", "emil", "farah", "gre
 
 /// The time in which the buyers of one part arrive.
 const PART: Duration = Duration::from_secs(1);
+/// The same for the late buyers.
+const LATE_PART: Duration = Duration::from_mins(20);
+/// The longest time that a late buyer takes to pay.
+const LATE_PAYMENT: Duration = Duration::from_secs(90);
 /// The hold time of those who will never pay.
 const SHORT_HOLD: Duration = Duration::from_millis(500);
 
@@ -32,14 +38,15 @@ enum Way {
     Presale,
     Line,
     Public,
+    Late,
 }
 
-/// Plays the sale, unless an earlier start has done so.
-pub(super) async fn play(sales: &Sales) -> Result<(), Failure> {
+/// Plays the rush and returns the late buyers, unless an earlier start has done so.
+pub(super) async fn play(sales: &Sales) -> Result<JoinSet<Result<(), ClientError>>, Failure> {
     let run = async |words: String| sales.run(&words, &[], "").await;
     let create = format!("sale create festival --per-buyer-limit 4 --opens-at {} --title", after(Duration::from_hours(1)));
     if !sales.run(&create, &["Harbour Lights Festival"], "").await? {
-        return Ok(());
+        return Ok(JoinSet::new());
     }
     sales.run("sku import - --sale festival --apply", &[], TICKETS).await?;
     run(format!("presale set festival fans --any-name --opens-at {}", after(Duration::ZERO))).await?;
@@ -48,14 +55,15 @@ pub(super) async fn play(sales: &Sales) -> Result<(), Failure> {
     if run(format!("{line} --draw-at {}", after(2 * PART))).await.is_err() {
         run(line.to_owned()).await?;
     }
-    let waiting = crowd(&sales.holdfast, Way::Line, 0..30);
+    let waiting = crowd(&sales.holdfast, Way::Line, 400..480);
     crowd(&sales.holdfast, Way::Presale, 30..65).join_all().await;
     run(format!("sale set festival --opens-at {}", after(Duration::ZERO))).await?;
     waiting.join_all().await;
     crowd(&sales.holdfast, Way::Public, 65..175).join_all().await;
     sales.run("sku adjust festival-weekend --delta 15 --reason", &["Tickets that the sponsor gave back"], "").await?;
     crowd(&sales.holdfast, Way::Public, 175..220).join_all().await;
-    run("sku close festival".to_owned()).await.map(drop)
+    run(format!("sale set festival --closes-at {}", after(LATE_PART))).await?;
+    Ok(crowd(&sales.holdfast, Way::Late, 220..400))
 }
 
 fn after(time: Duration) -> Time {
@@ -69,15 +77,25 @@ fn crowd(holdfast: &Holdfast, way: Way, numbers: Range<u32>) -> JoinSet<Result<(
 /// One buyer. A refusal ends the visit, and shows in the report.
 async fn visit(holdfast: Holdfast, way: Way, number: u32) -> Result<(), ClientError> {
     let pick = |list: &[&'static str]| list[number as usize % list.len()];
-    let (buyer, sku) = (format!("{}.{number}", pick(&NAMES)), format!("festival-{}", pick(&WISHES)));
+    let wish = match way {
+        // There are too few of these for all who join the draw.
+        Way::Line => "weekend",
+        Way::Late => "sunday",
+        Way::Presale | Way::Public => pick(&WISHES),
+    };
+    let (buyer, sku) = (format!("{}.{number}", pick(&NAMES)), format!("festival-{wish}"));
+    let (part, longest_payment) = if way == Way::Late { (LATE_PART, LATE_PAYMENT) } else { (PART, Duration::from_millis(600)) };
     let (quantity, walks_away) = (1 + u32::from(number % 3 == 1), way != Way::Line && [0, 5].contains(&(number % 13)));
     // Most come early.
-    sleep(PART * (number * 37 % 101).pow(2) / 10_000).await;
+    sleep(part * (number * 37 % 181).pow(2) / 181_u32.pow(2)).await;
     let order = if way == Way::Line {
         let (mut place, mut patience) = (NewPlace::new(buyer), WaitOptions::default());
         (place.quantity, place.choices, patience.timeout) = (quantity, vec![sku], Some(DEV_PATIENCE));
         let place = holdfast.lines().join("festival", &place).await?;
-        let Some(offer) = holdfast.places().wait(&place.place.id, patience).await?.place.order else { return Ok(()) };
+        let Some(offer) = holdfast.places().wait(&place.place.id, patience).await?.place.order else {
+            // The public cannot order while a loser waits.
+            return holdfast.places().leave(&place.place.id).await.map(drop);
+        };
         offer.id
     } else {
         let draft = OrderDraft::new(buyer).line(sku, quantity).reference(format!("WEB-{}", 1_000 + number));
@@ -89,7 +107,7 @@ async fn visit(holdfast: Holdfast, way: Way, number: u32) -> Result<(), ClientEr
         sleep(SHORT_HOLD).await;
         return Ok(());
     }
-    sleep(Duration::from_millis((100 + number * 53 % 500).into())).await;
+    sleep(longest_payment * (100 + number * 53 % 500) / 600).await;
     if number % 13 == 8 {
         return holdfast.orders().release(&order).await.map(drop);
     }
