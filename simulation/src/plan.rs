@@ -38,6 +38,10 @@ pub const CHANGES_FROM: u64 = 6_000_000_000;
 /// of the first [`SEARCHED_SEEDS`].
 pub const SCENARIOS_FROM: u64 = 7_000_000_000;
 
+/// The million seeds from this one on have mishaps and entered orders, unless time is skipped during their sale. Of the first million six in
+/// 31 have, but none that once found a bug, and none of the first [`SEARCHED_SEEDS`].
+pub const MISHAPS_FROM: u64 = 8_000_000_000;
+
 /// The tests search so many seeds of a range for a planted bug.
 pub const SEARCHED_SEEDS: u64 = 200;
 
@@ -291,6 +295,11 @@ impl RunPlan {
     /// Whether orders are replaced too. The remainders are those of no seed that once found a bug.
     pub(crate) fn changes_orders(&self, seed: u64) -> bool {
         !self.skips_time() && (is_among(seed, CHANGES_FROM) || is_among(seed, 0) && matches!(seed % 23, 2 | 4 | 8 | 9 | 13 | 16))
+    }
+
+    /// Whether sales go wrong too, and staff enter orders. The remainders are those of no seed that once found a bug.
+    pub(crate) fn has_mishaps(&self, seed: u64) -> bool {
+        !self.skips_time() && (is_among(seed, MISHAPS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 31, 8..=13))
     }
 
     /// Hours that pass between two attempts of a key would let it order twice.

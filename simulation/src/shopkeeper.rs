@@ -123,6 +123,8 @@ impl Shopkeeper {
         // Money raises the level at once, so the other half of the runs leave that to their first change.
         let has_changes = self.plan.changes_orders(self.seed);
         all.extend(open(&[(has_changes, Feature::Changes), (has_changes && self.seed.is_multiple_of(2), Feature::Money)]).await?);
+        let has_mishaps = self.plan.has_mishaps(self.seed);
+        all.extend(open(&[(has_mishaps, Feature::Entered), (has_mishaps, Feature::Mishaps)]).await?);
         if has_past {
             self.progress.machine_tasks.borrow_mut().push(MachineTask::Sleep(Duration::from_mins(actor.number(DOWN_FOR_MINUTES))));
         }

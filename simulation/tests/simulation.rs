@@ -7,8 +7,8 @@ use std::process::Command;
 use holdfast_inventory::planted::{self, Planted as Core};
 use holdfast_raft::planted::{self as in_raft, Planted as Raft};
 use holdfast_simulation::{
-    CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, Outcome, Planted, SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS as SEEDS, SEATS_FROM,
-    YEARS_FROM, plant, run, trace,
+    CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, Outcome, Planted, SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS as SEEDS,
+    SEATS_FROM, YEARS_FROM, plant, run, trace,
 };
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
@@ -35,7 +35,7 @@ fn kept(seed: u64) -> Outcome {
 
 #[test]
 fn a_seed_repeats_byte_for_byte() {
-    for seed in (0..12).chain(SCENARIOS_FROM + 1..SCENARIOS_FROM + 9) {
+    for seed in (0..12).chain(SCENARIOS_FROM + 1..SCENARIOS_FROM + 9).chain(MISHAPS_FROM..MISHAPS_FROM + 2) {
         let (one, two) = (kept(seed), kept(seed));
         assert!(one.lines > 1_000, "seed {seed} told {} lines", one.lines);
         assert_eq!(trace::difference(&one.text, &two.text), None, "seed {seed}");
@@ -93,6 +93,35 @@ fn every_fault_of_the_scenarios_fires() {
         missing.retain(|kind| !outcome.counts.faults.contains_key(kind));
     }
     assert_eq!(missing, Vec::<&str>::new(), "not fired within {SEEDS} seeds");
+}
+
+/// The cases that give the rules of mishaps and of entered orders something to judge.
+const MISHAPS_AND_ENTRIES: [&str; 14] = [
+    "Mishaps: a basket refused in a pause",
+    "Mishaps: a hold that a pause has lengthened",
+    "Mishaps: an offer that a pause has lengthened",
+    "Mishaps: a sale put off",
+    "Mishaps: a removed buyer kept out",
+    "Mishaps: a removal taken back",
+    "Mishaps: a payment refunded by a call-off",
+    "Mishaps: a payment refused and refunded after a call-off",
+    "Entered: entered past a presale and a line",
+    "Entered: refused by a rule that it did not name",
+    "Entered: refused by the stock",
+    "Entered: an import that brings its units",
+    "Entered: an import repeated",
+    "Entered: an old import repeated after an erasure",
+];
+
+#[test]
+fn every_mishap_and_every_kind_of_entered_order_is_drawn() {
+    let (mut missing, mut seeds) = (Vec::from(MISHAPS_AND_ENTRIES), MISHAPS_FROM..MISHAPS_FROM + SEEDS);
+    while let Some(seed) = seeds.next().filter(|_| !missing.is_empty()) {
+        let outcome = run(seed, false);
+        assert_eq!(outcome.violations, Vec::<String>::new(), "seed {seed}");
+        missing.retain(|case| !outcome.counts.acts.contains_key(*case));
+    }
+    assert_eq!(missing, Vec::<&str>::new(), "not drawn within {SEEDS} seeds");
 }
 
 #[test]

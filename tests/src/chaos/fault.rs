@@ -88,6 +88,8 @@ kinds! {
     F47 => "the leader killed while all others are short of processor time",
     F48 => "five voters: one down, and the leader's links to two others half work",
     F49 => "the oldest history dropped meanwhile",
+    F50 => "sales paused, put off and called off, and buyers removed from a draw meanwhile",
+    F51 => "orders entered and imported meanwhile, beside lines, presales and erasures",
 }
 
 impl fmt::Display for FaultKind {
@@ -132,6 +134,6 @@ mod tests {
             assert_eq!(kind.to_string().parse::<FaultKind>().unwrap(), *kind);
         }
         assert!("F99".parse::<FaultKind>().is_err());
-        assert_eq!(FaultKind::ALL.len(), 49);
+        assert_eq!(FaultKind::ALL.len(), 51);
     }
 }

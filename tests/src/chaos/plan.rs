@@ -3,7 +3,9 @@
 //! The number of the round decides, and no chance: any four rounds in a row have every kind but F32 and F48, which have clusters of
 //! their own.
 
-use super::fault::FaultKind::{self, F21, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41, F42, F43, F45, F49};
+use super::fault::FaultKind::{
+    self, F21, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41, F42, F43, F45, F49, F50, F51,
+};
 use super::faults;
 use super::limits::{APART_EVERY_ROUNDS, PLAIN_EVERY_ROUNDS};
 use super::machine::Machine;
@@ -11,9 +13,9 @@ use super::machine::Machine;
 /// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
 /// Only one round drops history (F49), so that the others can check all of it at their end.
 const ROUTINES: [&[FaultKind]; 4] = [
-    &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45],
+    &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F50, F51],
     &[F31],
-    &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49],
+    &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49, F50, F51],
     &[F29, F30, F33, F34, F35, F36, F37, F38, F43],
 ];
 
@@ -80,12 +82,12 @@ impl RoundPlan {
 
     /// Whether the cluster forgets keys and orders as early as it can.
     pub fn forgets(&self) -> bool {
-        [F36, F37, F38, F39, F43, F45, F49].into_iter().any(|kind| self.has(kind))
+        [F36, F37, F38, F39, F43, F45, F49, F51].into_iter().any(|kind| self.has(kind))
     }
 
     /// Whether the cluster has a past that it has forgotten when the faults begin.
     pub fn has_past(&self) -> bool {
-        self.has(F36) || self.has(F39) || self.has(F45) || self.has(F49)
+        [F36, F39, F45, F49, F51].into_iter().any(|kind| self.has(kind))
     }
 
     /// Whether the cluster has a secret, and so encrypts the traffic between its nodes.
@@ -144,7 +146,7 @@ mod tests {
     #[test]
     fn a_round_for_due_kinds_has_them_with_its_routines_or_is_left_out() {
         let with = |due: &[FaultKind], number| RoundPlan::with(due, FaultKind::ALL, number);
-        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49]);
+        assert_eq!(with(&[F6], 2).unwrap().kinds, [F6, F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49, F50, F51]);
         assert!(with(&[F28], 1).is_none() && with(&[F32], 0).is_none() && with(&[F28], 2).unwrap().has(F1));
         assert!((0..4).all(|number| with(FaultKind::ALL, number) == RoundPlan::of(FaultKind::ALL, number)));
     }

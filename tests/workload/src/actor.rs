@@ -90,6 +90,12 @@ impl Actor {
         *lock(&self.notes).counts.entry((self.feature, what)).or_default() += 1;
     }
 
+    /// Counts what a judge has seen in a feed. The feed of each member gives the same, so it replaces the earlier counts.
+    pub(crate) fn count_once(&self, seen: &[&'static str]) {
+        let counts = seen.iter().map(|what| ((self.feature, *what), seen.iter().filter(|other| *other == what).count() as u64));
+        lock(&self.notes).counts.extend(counts);
+    }
+
     /// Counts the main case of its feature.
     pub(crate) fn prove(&self, what: &'static str) {
         self.count(what);
@@ -154,6 +160,21 @@ impl Actor {
             sleep(Duration::from_millis(self.number(RETRY_PAUSE_MS))).await;
         }
         Ok(None)
+    }
+
+    /// Like `repeat` through all faults, but sometimes a first attempt is given up early.
+    pub(crate) async fn repeat_hastily(&self, request: &Request) -> Result<Option<Answer>> {
+        let mut is_first = true;
+        if let Some(hasty) = self.hasty(request) {
+            is_first =
+                self.attempt(request.how.nodes[0].unwrap_or_else(|| self.driver.pick(self)), &hasty).await.err() == Some(Missed::NotSent);
+        }
+        Ok(self.repeat(request, false).await?.map(|answer| Answer { is_first: is_first && answer.is_first, ..answer }))
+    }
+
+    /// The same for a request whose key cannot grow too old.
+    pub(crate) async fn insist_hastily(&self, request: &Request) -> Result<Answer> {
+        self.repeat_hastily(request).await?.with_context(|| format!("I20: the key of {request:?} grew too old"))
     }
 
     /// Sometimes: the request with a timeout that is too short.

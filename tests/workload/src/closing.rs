@@ -9,6 +9,8 @@ use holdfast_client::oracle::{Closing, Judgement, Ledger, Terms, judge_with_sale
 use memchr::memmem;
 
 use crate::changes::CHANGED;
+use crate::entered::ENTERED;
+use crate::mishaps::MISHAP;
 use crate::money::PRICED;
 use crate::seats::SEATED;
 use crate::shop::HELD;
@@ -33,10 +35,16 @@ pub struct Feed {
     pub(crate) changes: Vec<ChangeEvent>,
     /// The events of SKUs with a price.
     pub(crate) priced: Vec<ChangeEvent>,
+    /// The events of SKUs that are paused and called off.
+    pub(crate) mishaps: Vec<ChangeEvent>,
+    /// The events of SKUs at which staff enter orders.
+    pub(crate) entered: Vec<ChangeEvent>,
     /// The time before which its history is dropped.
     pub(crate) dropped_before: Option<Time>,
     /// The index of its last event.
     pub(crate) end: u64,
+    /// The cluster time of that event, in milliseconds.
+    pub(crate) end_ms: u64,
 }
 
 impl Feed {
@@ -50,8 +58,9 @@ impl Feed {
         if memmem::find(text, past::ARCHIVED.as_bytes()).is_some() {
             return Ok(());
         }
-        let Self { seats, seasons, changes, priced, .. } = self;
-        for (name, events) in [(SEATED, seats), (past::SEASON, seasons), (CHANGED, changes), (PRICED, priced)] {
+        let Self { seats, seasons, changes, priced, mishaps, entered, .. } = self;
+        let kept = [(SEATED, seats), (past::SEASON, seasons), (CHANGED, changes), (PRICED, priced), (MISHAP, mishaps), (ENTERED, entered)];
+        for (name, events) in kept {
             events.extend(memmem::find(text, name.as_bytes()).map(|_| serde_json::from_slice(text)).transpose()?);
         }
         if memmem::find(text, ASIDE.as_bytes()).is_some() {
@@ -59,7 +68,7 @@ impl Feed {
         } else {
             self.ledger.push(event, &mut recorder.book().history.names);
         }
-        self.end = event.index;
+        (self.end, self.end_ms) = (event.index, event.at.0);
         Ok(())
     }
 }

@@ -6,8 +6,10 @@ use futures_util::future::try_join_all;
 
 use crate::changes::Changes;
 use crate::closing::Feed;
+use crate::entered::Entering;
 use crate::keys::Keys;
 use crate::lines::{Choices, Queue};
+use crate::mishaps::Mishaps;
 use crate::money::Money;
 use crate::past::{Archive, Guests, OldOrders, Season};
 use crate::payments::Payments;
@@ -50,6 +52,10 @@ pub enum Feature {
     Money,
     /// A drop of the oldest history. The driver opens it first, and makes the cluster forget its orders.
     Archive,
+    /// Pauses, a sale that is put off, removals from a draw, and call-offs.
+    Mishaps,
+    /// Orders that staff enter and import, beside lines and presales. The driver may let the cluster forget its first orders.
+    Entered,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -76,6 +82,8 @@ enum State {
     Changes(Box<Changes>),
     Money(Money),
     Archive(Archive),
+    Mishaps(Box<Mishaps>),
+    Entered(Box<Entering>),
 }
 
 impl Feature {
@@ -103,6 +111,8 @@ impl Feature {
             Self::Changes => State::Changes(Box::pin(Changes::open(actor)).await?.into()),
             Self::Archive => State::Archive(Archive::open(actor).await?),
             Self::Money => State::Money(Box::pin(Money::open(actor)).await?),
+            Self::Mishaps => State::Mishaps(Mishaps::open(actor).await?.into()),
+            Self::Entered => State::Entered(Box::pin(Entering::open(actor)).await?.into()),
         })
     }
 }
@@ -126,6 +136,8 @@ impl Workload {
             State::Changes(changes) => changes.play().boxed_local(),
             State::Money(money) => money.play(actor).boxed_local(),
             State::Archive(archive) => archive.play(actor).boxed_local(),
+            State::Mishaps(mishaps) => mishaps.play().boxed_local(),
+            State::Entered(entering) => entering.play().boxed_local(),
         };
         played.await.context(self.name.clone())
     }
@@ -139,8 +151,10 @@ impl Workload {
             State::Changes(changes) => changes.settle(*node).await,
             _ => Ok(()),
         };
-        if let State::Keys(keys) = &self.state {
-            keys.settle(actor, members).await.context(self.name.clone())?;
+        match &self.state {
+            State::Keys(keys) => keys.settle(actor, members).await.context(self.name.clone())?,
+            State::Mishaps(mishaps) => Box::pin(mishaps.settle()).await.context(self.name.clone())?,
+            _ => {}
         }
         try_join_all(members.iter().map(at)).await.map(drop).context(self.name.clone())
     }
@@ -160,6 +174,8 @@ impl Workload {
                 State::Changes(changes) => changes.check(feed),
                 State::Money(money) => money.check(feed),
                 State::Archive(archive) => archive.check(actor, *node, feed).await,
+                State::Mishaps(mishaps) => Box::pin(mishaps.check(*node, feed)).await,
+                State::Entered(entering) => Box::pin(entering.check(*node, feed)).await,
                 State::Keys(_) | State::Tour(_) | State::Settings => Ok(()),
             };
             checked.with_context(|| format!("{} at node {node}", self.name))

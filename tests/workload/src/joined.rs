@@ -98,7 +98,7 @@ fn as_item(request: &Request) -> Option<(&'static str, Value)> {
         item["id"] = id.into();
         return Some((CONFIRMS, item));
     }
-    let is_change = ["replaces", "if_units", "any_age", "restock", "house"].iter().any(|field| item.get(field).is_some());
+    let is_change = ["replaces", "if_units", "any_age", "restock", "house", "entered"].iter().any(|field| item.get(field).is_some());
     item["idempotency_key"] = request.key.clone().filter(|_| rest.is_empty() && !is_change)?.into();
     Some((ORDERS, item))
 }

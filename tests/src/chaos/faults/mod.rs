@@ -77,8 +77,8 @@ pub fn needs_proxies(kind: FaultKind) -> bool {
 
 /// Whether a kind is one of the [`routines`](super::routines), which go on beside the faults.
 pub fn is_routine(kind: FaultKind) -> bool {
-    use FaultKind::{F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49};
-    matches!(kind, F28 | F29 | F30 | F31 | F33 | F34 | F35 | F36 | F37 | F38 | F39 | F43 | F45 | F49)
+    use FaultKind::{F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49, F50, F51};
+    matches!(kind, F28 | F29 | F30 | F31 | F33 | F34 | F35 | F36 | F37 | F38 | F39 | F43 | F45 | F49 | F50 | F51)
 }
 
 /// Whether a fault has a cluster of its own, which is slow or has five voters.

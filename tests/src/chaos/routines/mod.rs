@@ -1,5 +1,5 @@
-//! F28 to F31, F33 to F39, F43, F45 and F49: what operators and shops do all the time, beside the faults of a round. All but certificates and backups
-//! are workloads of `holdfast-workload`.
+//! F28 to F31, F33 to F39, F43, F45 and F49 to F51: what operators and shops do all the time, beside the faults of a round. All but
+//! certificates and backups are workloads of `holdfast-workload`.
 //!
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
 //! the round. Only then does it count as fired.
@@ -19,7 +19,7 @@ use holdfast_workload::{Feature, Workload, lock, past};
 
 use super::authority::Authority;
 use super::crowd::Crowd;
-use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49};
+use super::fault::FaultKind::{self, F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49, F50, F51};
 use super::fault::Made;
 use super::limits::{BETWEEN_SALES, PAST};
 use super::plan::RoundPlan;
@@ -27,7 +27,7 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 14] = [
+const FEATURES: [(FaultKind, Feature); 16] = [
     (F49, Feature::Archive),
     (F28, Feature::Keys),
     (F30, Feature::Line),
@@ -42,6 +42,8 @@ const FEATURES: [(FaultKind, Feature); 14] = [
     (F43, Feature::SeatLine),
     (F45, Feature::Changes),
     (F45, Feature::Money),
+    (F50, Feature::Mishaps),
+    (F51, Feature::Entered),
 ];
 
 /// The routines of a round, and what they did.
@@ -67,7 +69,7 @@ impl Routines {
             workloads.push((
                 kind,
                 feature,
-                Ok(if matches!(kind, F36 | F39 | F45 | F49) { vec![feature.open(crowd, 0).await?] } else { Vec::new() }),
+                Ok(if matches!(kind, F36 | F39 | F45 | F49 | F51) { vec![feature.open(crowd, 0).await?] } else { Vec::new() }),
             ));
         }
         if plan.has_past() {

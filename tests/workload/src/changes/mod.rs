@@ -24,7 +24,7 @@ use holdfast_client::api::OrderInfo;
 use self::judge::Call;
 use crate::closing::Feed;
 use crate::seats::{Theatre, Venue};
-use crate::{Actor, Answer, Missed, Request, Ware};
+use crate::{Actor, Answer, Request, Ware};
 
 /// A part of the name of each of its SKUs.
 pub(crate) const CHANGED: &str = "-changed-";
@@ -109,12 +109,7 @@ impl Changes {
     /// Repeats a request until its answer is definite, and notes that for the judge. Sometimes a first attempt is given up early. `None` if
     /// the outcome stays unknown.
     async fn send(&self, request: &Request) -> Result<Option<Answer>> {
-        let (actor, mut is_first) = (&self.actor, true);
-        if let Some(hasty) = actor.hasty(request) {
-            is_first = actor.attempt(request.how.nodes[0].unwrap_or_else(|| actor.driver.pick(actor)), &hasty).await.err()
-                == Some(Missed::NotSent);
-        }
-        let answer = actor.repeat(request, false).await?.map(|answer| Answer { is_first: is_first && answer.is_first, ..answer });
+        let answer = self.actor.repeat_hastily(request).await?;
         self.calls.borrow_mut().push(Call::of(request, answer.as_ref()));
         Ok(answer)
     }

@@ -88,8 +88,8 @@ impl Clerk {
                 what if what.starts_with(&adjusted) => act.who == format!("{}.{}", self.key.name, self.key.number),
                 what if what.starts_with(&format!("sku adjust {SKU}")) => act.who.starts_with("clerk-"),
                 what if is_open && what.starts_with("key create ") => act.who == "root",
-                // Mode `open` looks at no key for this.
-                what if is_open && what.starts_with("plan add ") => act.who == "anyone",
+                // Mode `open` looks at no key for these.
+                what if is_open && (what.starts_with("plan add ") || what.starts_with("order import ")) => act.who == "anyone",
                 // These have the key that the driver gives the shop.
                 what if what.starts_with("order house sale ") || what.starts_with("order write-off ") => !act.who.starts_with("clerk-"),
                 _ => act.who.split('.').next() == Some(actor.scale.operator),
@@ -107,13 +107,23 @@ impl Clerk {
 
 /// A node's acts, oldest first, up to `last`. A call without an answer may still arrive after that.
 async fn acts_at(actor: &Actor, node: u64, last: &str) -> Result<Vec<Act>> {
+    let mut acts = read_acts(actor, node, 20).await?;
+    acts.truncate(acts.iter().position(|act| act.act == last).map_or(usize::MAX, |at| at + 1));
+    Ok(acts)
+}
+
+/// A node's acts, oldest first.
+pub(crate) async fn all_acts(actor: &Actor, node: u64) -> Result<Vec<Act>> {
+    read_acts(actor, node, 1_000).await
+}
+
+async fn read_acts(actor: &Actor, node: u64, limit: u32) -> Result<Vec<Act>> {
     let (mut acts, mut before) = (Vec::new(), Some(String::new()));
     while let Some(query) = before {
-        let page: ActList = actor.get(&Request::get(format!("{}?limit=20{query}", paths::ACCESS_LOG)).admin().at(node)).await?;
+        let page: ActList = actor.get(&Request::get(format!("{}?limit={limit}{query}", paths::ACCESS_LOG)).admin().at(node)).await?;
         acts.extend(page.acts);
         before = page.next.map(|next| format!("&before={next}"));
     }
     acts.reverse();
-    acts.truncate(acts.iter().position(|act| act.act == last).map_or(usize::MAX, |at| at + 1));
     Ok(acts)
 }

@@ -16,6 +16,7 @@ use serde_json::json;
 use sha2::Sha256;
 use tokio::time::{Instant, sleep};
 
+pub(crate) use self::acts::all_acts;
 use self::acts::{Clerk, act};
 use crate::limits::POLL_EVERY;
 use crate::shop::HELD;

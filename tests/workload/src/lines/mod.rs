@@ -54,7 +54,7 @@ pub(crate) struct Joiner {
     pub(crate) shown: LinePlace,
     token: Option<String>,
     /// Whether every attempt to join was answered. If not, one may arrive late and undo a leave or a release.
-    is_settled: bool,
+    pub(crate) is_settled: bool,
 }
 
 impl Line {

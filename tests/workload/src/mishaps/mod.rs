@@ -1,0 +1,131 @@
+//! Sales go wrong while they sell. Operators pause and resume a show, one of its goods, a shirt and a raffle, at once and at any nodes. The
+//! raffle is put off and loses some buyers. In the end the show and the raffle are called off.
+//!
+//! An attempt without an answer may take effect at any later time. So the judges take the acts from the audit log, and compare them with the
+//! change feed and with all answers.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `show` | buyers who hold and pay, and the refunds of a call-off |
+//! | `raffle` | a draw that is put off and loses buyers, and its judge |
+//! | `halts` | the pauses and call-offs of the audit log |
+//! | `judge` | orders, deadlines and payments against them |
+
+mod halts;
+mod judge;
+mod raffle;
+mod show;
+
+use std::cell::RefCell;
+
+use anyhow::{Context, Result, ensure};
+use futures_util::future::try_join_all;
+use holdfast_client::api::{SkuInfo, paths};
+
+use self::halts::Halts;
+use self::judge::Heard;
+use self::raffle::Raffle;
+use self::show::Show;
+use crate::closing::Feed;
+use crate::ware::audit;
+use crate::{Actor, Request, keys};
+
+/// A part of the name of each of its SKUs.
+pub(crate) const MISHAP: &str = "-mishap-";
+
+/// The length of a hold or an offer, in hundredths of a sale. Many pauses are longer.
+const HOLD: u64 = 15;
+const OPERATORS: u32 = 3;
+/// Of each operator in one sale.
+const PAUSES: u32 = 2;
+
+#[derive(Debug)]
+pub(crate) struct Mishaps {
+    actor: Actor,
+    heard: RefCell<Heard>,
+    sales: RefCell<Vec<(Show, Raffle)>>,
+}
+
+impl Mishaps {
+    pub(crate) async fn open(actor: &Actor) -> Result<Self> {
+        actor.raise_level().await?;
+        Ok(Self { actor: actor.fork(), heard: RefCell::default(), sales: RefCell::default() })
+    }
+
+    /// One sale after another.
+    pub(crate) async fn play(&self) -> Result<()> {
+        loop {
+            let name = format!("aside{MISHAP}{}", self.sales.borrow().len());
+            let (show, mut raffle) = tokio::try_join!(Show::open(&self.actor, &name), Raffle::open(&self.actor, &name))?;
+            let skus = [&show.sale, &show.goods[0], &show.goods[2], &raffle.sku].map(String::clone);
+            let pauses = try_join_all((0..OPERATORS).map(|_| self.pause_some(&skus)));
+            tokio::try_join!(Box::pin(show.play(self)), Box::pin(raffle.play(self)), pauses)?;
+            self.sales.borrow_mut().push((show, raffle));
+            if !self.actor.turn(0..50).await {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Every hold ends once nothing is paused. A late attempt may have paused a SKU again.
+    pub(crate) async fn settle(&self) -> Result<()> {
+        let skus: Vec<String> =
+            self.sales.borrow().iter().flat_map(|(show, raffle)| show.goods.iter().chain([&raffle.sku]).cloned()).collect();
+        for sku in &skus {
+            let have_ended = async || {
+                let audit = self.actor.must(&audit(sku)).await?;
+                if audit["held"] != 0 {
+                    self.halt(paths::RESUME, sku).await?;
+                }
+                ensure!(audit["held"] == 0, "I43: the holds do not end after their pauses: {audit}");
+                Ok(())
+            };
+            self.actor.eventually(have_ended).await?;
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn check(&self, node: u64, feed: &Feed) -> Result<()> {
+        let acts = keys::all_acts(&self.actor, node).await?;
+        let (halts, end) = (Halts::of(&acts), (feed.end, feed.end_ms));
+        let seen = judge::judge(&self.heard.borrow(), &halts, &feed.mishaps, end)?;
+        self.actor.count_once(&seen);
+        let raffles: Vec<Raffle> = self.sales.borrow().iter().map(|(_, raffle)| raffle.clone()).collect();
+        for raffle in &raffles {
+            raffle.check(&self.actor, node, &acts, feed).await.with_context(|| raffle.sku.clone())?;
+        }
+        Ok(())
+    }
+
+    async fn pause_some(&self, skus: &[String]) -> Result<()> {
+        for _ in 0..PAUSES {
+            let sku = self.actor.any(skus);
+            self.actor.pause(0..35).await;
+            if self.halt(paths::PAUSE, sku).await? {
+                self.actor.prove("a pause");
+                self.actor.pause(2..25).await;
+                self.halt(paths::RESUME, sku).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Pauses, resumes or calls off. False if that is refused because of a call-off.
+    async fn halt(&self, path: &str, sku: &str) -> Result<bool> {
+        let request = Request::new("POST", paths::fill(path, sku)).admin();
+        let answer = self.actor.insist_hastily(&request).await?;
+        if path != paths::CALL_OFF && answer.is("sale-rule") && answer.body.contains("called-off") {
+            return Ok(false);
+        }
+        let shown: SkuInfo = answer.expect(200).context(request.path)?;
+        let verb = path.rsplit('/').next().unwrap_or_default();
+        self.heard.borrow_mut().acts.push((format!("sku {verb} {sku}"), shown));
+        Ok(true)
+    }
+
+    /// The second one must keep the index of the first.
+    async fn call_off(&self, sku: &str) -> Result<()> {
+        self.halt(paths::CALL_OFF, sku).await?;
+        self.halt(paths::CALL_OFF, sku).await.map(|_| self.actor.count("a call-off"))
+    }
+}
