@@ -279,7 +279,6 @@ def a_called_off_show_invites_nobody(stage: Stage) -> None:
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
-        running.run("level", "raise")
         set_up_shop(running, **SHOP)
         start_nginx(running)
         running.kill(3)

@@ -78,10 +78,10 @@ class Stage(Site):
         self.become_operator()
         self.run("access", "keys")
 
-    def revive(self, *nodes: int, clock_offset_ms: int = 0) -> None:
+    def revive(self, *nodes: int, clock_offset_ms: int = 0, flags: tuple[str, ...] = ()) -> None:
         for node in nodes:
             place = [f"--config={self.data}/cluster.toml", f"--node={node}", f"--data={self.data}/node-{node}"]
-            self.start(f"node-{node}", self.program, "serve", *place, f"--clock-offset-ms={clock_offset_ms}")
+            self.start(f"node-{node}", self.program, "serve", *place, *flags, f"--clock-offset-ms={clock_offset_ms}")
         until("all nodes", lambda: all(call(f"{self.url(node)}/readyz") for node in NODES))
 
     def page(self, locale: str = "en-US", has_touch: bool = False, zone: str | None = None) -> Page:

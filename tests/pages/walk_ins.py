@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """With a node down, a merchant sells at the door: to walk-ins, the best seats, and past the rules of a sale. Needs chromium and axe-core."""
 
+import shutil
 from typing import Any
 
-from harness import call, until
+from harness import NODES, call, until
 from office import act, enter, field, follow, heads, lose_the_answer, says, tick, visit
 from playwright.sync_api import Page, expect
 from stage import Stage, staged
-from trade import key_of, merchant, sell
+from trade import merchant, sell
 
 HOURS, PRESALE = "Sell although it is not open", "Sell without access to the presale"
 LINE, LIMIT = "Sell past the line", "Sell more than the limit"
@@ -47,6 +48,16 @@ def is_refused(page: Page, why: str) -> None:
     act(page, "Back")
 
 
+def found_at_level_12(stage: Stage) -> None:
+    """`dev` begins at the newest level, so only its configuration is used."""
+    dev = stage.dev()
+    dev.terminate()
+    dev.wait()
+    for node in NODES:
+        shutil.rmtree(stage.data / f"node-{node}")
+    stage.revive(*NODES, flags=("--bootstrap", "--founding-level=12"))
+
+
 def stop_a_node(stage: Stage) -> None:
     stage.kill(3)
     until("a leader", lambda: stage.call("GET", "/v1/skus/x-1/availability?consistency=linearizable"))
@@ -57,7 +68,7 @@ def below_level_13_an_ordinary_sale_works_and_a_rule_is_not_passed(stage: Stage)
     for _ in range(2):
         act(page, "Add")
         sells(page, "Sold to a walk-in:\n1 × Gala")
-    assert len({order["buyer"] for order in orders(stage, "x-1")}) == 3
+    assert len({order["buyer"] for order in orders(stage, "x-1")}) == 2
     act(page, "Add", "Add")
     tick(page, LIMIT)
     act(page, "Review the sale")
@@ -184,12 +195,10 @@ def a_change_passes_rules_and_an_imported_order_shows_its_time(stage: Stage) -> 
 
 
 if __name__ == "__main__":
-    with staged(__doc__) as running:
+    with staged(__doc__, has_dev=False) as running:
+        found_at_level_12(running)
         running.ask_for_keys()
         create(running, "x-1", stock=9, per_buyer_limit=1)
-        # A merchant's first order raises the level to 12.
-        first = {"buyer": "first", "lines": [{"sku": "x-1", "quantity": 1}], "confirm": True}
-        call(f"{running.url(1)}/v1/orders", first, credential=key_of(running, "merchant"))
         stop_a_node(running)
         running.play(below_level_13_an_ordinary_sale_works_and_a_rule_is_not_passed)
         running.revive(3)
