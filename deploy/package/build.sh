@@ -41,7 +41,7 @@ tree=$stage/$name
 mkdir -p "$tree"/{bin,lib/systemd/system} "$tree"/share/{bash-completion/completions,zsh/site-functions,fish/vendor_completions.d,doc/holdfast}
 # The names of functions stay, for backtraces and profiles.
 strip --strip-debug -o "$tree/bin/holdfast" "$binary"
-cp deploy/systemd/*.service "$tree/lib/systemd/system"
+cp deploy/{systemd,backup}/*.service "$tree/lib/systemd/system"
 "$binary" completions bash >"$tree/share/bash-completion/completions/holdfast"
 "$binary" completions zsh >"$tree/share/zsh/site-functions/_holdfast"
 "$binary" completions fish >"$tree/share/fish/vendor_completions.d/holdfast.fish"

@@ -1,4 +1,4 @@
-//! Limits of `init`, `dev`, `backup`, `restore` and `verify --data`.
+//! Limits of `init`, `setup`, `dev`, `backup`, `restore` and `verify --data`.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -83,6 +83,17 @@ pub(crate) const CERTIFICATE_BACKDATED: Duration = Duration::from_hours(24);
 pub(crate) const MAX_HOST_BYTES: usize = 253;
 /// Most bytes between two dots of a host name.
 pub(crate) const MAX_LABEL_BYTES: usize = 63;
+
+/// Most files in the folder of a node.
+pub(crate) const MAX_NODE_FILES: usize = 32;
+/// Most bytes of these files as JSON.
+pub(crate) const MAX_NODE_FILES_JSON_BYTES: usize = 16 << 20;
+/// Longest wait of `setup` for the cluster to sell, to have a backup, or to admit a node.
+pub(crate) const SETUP_STEP_WITHIN: Duration = Duration::from_mins(2);
+/// Pause between two of its questions.
+pub(crate) const SETUP_PAUSE: Duration = Duration::from_millis(200);
+/// Longest wait for a machine to answer `ssh`.
+pub(crate) const SETUP_SSH_CONNECT_SECONDS: u32 = 20;
 
 /// SKUs that one line of a restore's text names.
 pub(crate) const RESTORE_NAMED_SKUS: usize = 20;

@@ -1,5 +1,6 @@
 //! `holdfast serve`: runs one node.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -47,6 +48,9 @@ pub(crate) struct ServeArgs {
     /// Begin a new cluster at this level at most, to test the rise of the level. Give it to all founders.
     #[arg(long, hide = true, default_value_t = Level::NEWEST.0, value_parser = clap::value_parser!(u16).range(..=i64::from(Level::NEWEST.0)))]
     founding_level: u16,
+    /// Overrides `cluster.bind_host`, for `holdfast dev`.
+    #[arg(long, hide = true)]
+    bind_host: Option<IpAddr>,
     /// Stop when standard input closes, so that the node does not outlive the process that started it.
     #[arg(long, hide = true)]
     stop_on_stdin_close: bool,
@@ -54,7 +58,7 @@ pub(crate) struct ServeArgs {
 
 /// How a new node becomes a member. On a directory that belongs to the cluster these do nothing.
 #[derive(Debug, Args)]
-struct JoinArgs {
+pub(crate) struct JoinArgs {
     /// Join the running cluster of the other members in the configuration, if the data directory is empty. Needs the cluster secret.
     #[arg(long)]
     join: bool,
@@ -67,8 +71,18 @@ struct JoinArgs {
 }
 
 impl JoinArgs {
-    fn wanted(&self) -> Option<Join> {
+    pub(crate) fn wanted(&self) -> Option<Join> {
         self.join.then(|| Join { vote: self.vote, replaces: self.replace.map(NodeId) })
+    }
+
+    /// The same options for another process.
+    pub(crate) fn flags(&self) -> String {
+        let replace = self.replace.map(|old| format!("--replace {old}"));
+        [self.join.then_some("--join"), self.vote.then_some("--vote"), replace.as_deref()]
+            .into_iter()
+            .flatten()
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 }
 
@@ -85,7 +99,8 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -
     if args.stay_down {
         holdfast_node_process::stay_down::enable(&stop);
     }
-    let (config, node) = (Config::load(&args.config).map_err(of_node)?, NodeId(args.node));
+    let (mut config, node) = (Config::load(&args.config).map_err(of_node)?, NodeId(args.node));
+    config.cluster.bind_host = args.bind_host.or(config.cluster.bind_host);
     config.require_member(&args.config, node).map_err(of_node)?;
     holdfast_node_process::log::start(&config.log, &NEEDLESS_LOGS).map_err(Failure::Failed)?;
     for warning in config.warnings().into_iter().chain(slow_build) {

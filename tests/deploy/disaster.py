@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types the manual from `init` to a restore on other machines, with nginx, Prometheus, the continuous backup and a webhook sender.
+"""Types the manual from `setup` to a restore on other machines, with nginx, Prometheus, the continuous backup and a webhook sender.
 
 A disk is replaced, the operator's folder is lost, and then every node. Needs what `going_live.py` needs, nginx, prometheus, openssl and curl.
 """
@@ -95,10 +95,8 @@ def await_backup(operator: Operator, around: Machine, order: Any) -> None:
 
 def replace_a_disk(operator: Operator, machine: Machine) -> None:
     machine.types("systemctl stop holdfast@2 && rm -r /var/lib/holdfast/node-2")
-    enroll, start = blocks(GOING_LIVE, "Replace a lost disk")
-    operator.types(enroll)
-    machine.types(start)
-    operator.awaits("holdfast member list | grep '^2 .* gone'")
+    operator.types(*blocks(GOING_LIVE, "Replace a lost disk"))
+    operator.types("holdfast member list | grep '^2 .* gone'")
 
 
 def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Machine], nodes: dict[int, int]) -> None:
@@ -109,6 +107,7 @@ def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Mach
     surround(checks, operator, machines[AROUND], nodes, "with a new folder")
     for machine, node in nodes.items():
         operator.types(copy.replace("node-1", f"node-{node}").replace(address(1), address(machine)))
+    machines[1].types("systemctl restart holdfast-backup")
     operator.types("openssl x509 -in cluster/ca.pem -out new-ca.pem")
     for machine in nodes:
         operator.awaits(f"curl -sS --cacert new-ca.pem https://{address(machine)}:7110/v1/time")
@@ -118,12 +117,16 @@ def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Mach
 def restore(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
     write, copy, start, wait, move_folder = steps("Restore the cluster")
     operator.forgets()
-    checks.that("shop-web.1 (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
+    name = (operator.dir / "cluster/shop-web.key").read_text().rpartition(".")[0]
+    checks.that(f"{name} (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
     for node, machine in enumerate(ELSEWHERE, 1):
         operator.types(for_node(copy, node))
         machines[machine].types(for_node(start, node))
     operator.awaits(wait)
     machines[AROUND].types(move_folder)
+    operator.types("holdfast monitor remove machine-1:/var/lib/holdfast-backups")
+    operator.types(f"holdfast setup {' '.join(map(address, ELSEWHERE))}")
+    checks.that(machines[ELSEWHERE[0]].types("systemctl is-active holdfast-backup") == "active", "setup gives the restored cluster a backup")
 
 
 def main() -> None:
@@ -134,13 +137,13 @@ def main() -> None:
         network = Network(site)
         machines = {number: Machine(network, number) for number in (*FOUNDERS, NEWCOMER, AROUND, *ELSEWHERE)}
         operator, around, receiver = Operator(site, network), machines[AROUND], Receiver(site)
-        start_selling(checks, operator, machines)
+        start_selling(checks, operator)
         shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
         surround(checks, operator, around, nodes, "at first")
         around.types(blocks(GOING_LIVE, "Surround it")[3].replace("https://shop.example/hooks", receiver.url))
         until("a webhook", lambda: shop.sells() and receiver.buyers)
 
-        a_node_joins(checks, operator, machines[NEWCOMER])
+        a_node_joins(checks, operator)
         operator.types(f"holdfast member drain {NEWCOMER}")
         replace_a_disk(operator, machines[2])
         nodes |= {NEWCOMER: NEWCOMER, 2: 5}

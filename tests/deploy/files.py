@@ -13,6 +13,8 @@ from harness import TOP
 MEMORY_MB, MEMORY_MB_A_MILLION = 100 + 300 + 80 + 270, 170 + 120
 DISK_MB, DISK_MB_A_MILLION = 4_300 + 100, 2 * 120 + 200 + 550
 DEBIAN_PACKAGE_OF = {"/bin/kill": "procps"}
+# Every Debian has these.
+ESSENTIAL = {"+/bin/rm"}
 AGGREGATIONS = "sum|min|max|avg|group|count|count_values|stddev|stdvar|quantile|topk|bottomk"
 
 
@@ -51,7 +53,7 @@ def the_package_depends_on_what_the_units_run() -> None:
     (depends,) = re.findall(r"^Depends: (.*)$", text("package/build.sh"), re.MULTILINE)
     for unit in (TOP / "deploy/systemd").iterdir():
         for program in re.findall(r"^Exec\w+=(\S+)", unit.read_text(), re.MULTILINE):
-            assert program.endswith("/holdfast") or DEBIAN_PACKAGE_OF[program] in depends.split(", "), f"{unit.name} runs {program}"
+            assert program.endswith("/holdfast") or program in ESSENTIAL or DEBIAN_PACKAGE_OF[program] in depends.split(", "), f"{unit.name} runs {program}"
 
 
 def mixes_clusters(expression: str) -> list[str]:

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Types docs/operating/going-live.md, but what `disaster.py` does: from the Debian package to nodes that systemd runs, on machines made of namespaces.
+"""Types docs/operating/going-live.md, but what `one_machine.py`, `disaster.py` and `offsite.py` do:
+from the Debian package to nodes that systemd runs, on machines made of namespaces.
 
-Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, tcpdump, ip, dpkg-dev, and
+Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, sshd, tcpdump, ip, dpkg-dev, and
 what `balancers.py` needs.
 """
 
@@ -35,7 +36,7 @@ NEED_A_KEY: list[tuple[int, str, str, object]] = [
     (ADMIN, "PATCH", "/v1/access", {"mode": "open"}),
     (ADMIN, "POST", "/v1/backup", None),
 ]
-# The machines have no SSH.
+# Copies to the folder in which `Machine.types` works.
 SCP = r"""scp() {
   local word host path words=()
   for word; do
@@ -82,7 +83,7 @@ class Operator:
 
     def __init__(self, site: Site, network: Network) -> None:
         self.dir, self.opening = site.dir, SCP
-        self.env = {"PATH": f"{network.installed}/usr/bin:{PATH}", "MACHINES": str(network.memory)}
+        self.env = {"PATH": f"{site.dir}/bin:{network.installed}/usr/bin:{PATH}", "MACHINES": str(network.memory)}
 
     def types(self, commands: str) -> str:
         said = run("bash", "-ec", f"{self.opening}\n{commands}", cwd=self.dir, env=self.env, seconds=2 * PATIENCE_SECONDS)
@@ -141,15 +142,21 @@ def for_node(commands: str, node: int) -> str:
     return re.sub(r"(node-|holdfast@|10\.0\.0\.1?)1\b", rf"\g<1>{node}", commands)
 
 
-def start_selling(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
-    checks.that(is_printed(operator.types(*blocks(PAGE, "Write the files"))), "init prints what the page shows")
-    copy, start = blocks(PAGE, "Start the nodes")
+def start_selling(checks: Checks, operator: Operator) -> None:
+    (commands,) = blocks(PAGE, "Start on three machines")
+    checks.that("held" in operator.types(commands), f"{len(commands.splitlines())} commands lead from three machines to a first order")
+    operator.types(*blocks(PAGE, "Make keys"))
+
+
+def start_without_ssh(operator: Operator, machines: dict[int, Machine]) -> None:
+    write, start = blocks(PAGE, "Without SSH")
+    init, copy = write.splitlines()
+    operator.types(init)
     for node in FOUNDERS:
         operator.types(for_node(copy, node))
         machines[node].types(for_node(start, node))
     until("the founders", lambda: all(map(operator.is_ready, FOUNDERS)))
     operator.types(*blocks(PAGE, "Make keys"))
-    operator.types(*blocks(PAGE, "Sell"))
 
 
 def finds_nothing(operator: Operator) -> bool:
@@ -158,17 +165,14 @@ def finds_nothing(operator: Operator) -> bool:
     return [line.split(":")[0] for line in lines] == ["expected orders", "not set up", "ok"]
 
 
-def go_live(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
-    start_selling(checks, operator, machines)
+def go_live(checks: Checks, operator: Operator) -> None:
+    start_selling(checks, operator)
     checks.that(finds_nothing(operator), "doctor finds nothing")
     checks.that("peers:       encrypted\n" in operator.types("holdfast status"), "status says that the peers are encrypted")
 
 
-def a_node_joins(checks: Checks, operator: Operator, newcomer: Machine) -> None:
-    enroll, start = blocks(PAGE, "Add a node")
-    operator.types(enroll)
-    newcomer.types(start)
-    until("the new node", lambda: operator.is_ready(NEWCOMER))
+def a_node_joins(checks: Checks, operator: Operator) -> None:
+    operator.types(*blocks(PAGE, "Add a node"))
     order = json.loads(operator.types(f"holdfast buy tee-m --buyer {BUYER} --json --api https://{address(NEWCOMER)}:{API}"))
     checks.that(order["status"] == "held", "a node joins, and sells")
 
@@ -244,8 +248,8 @@ def main() -> None:
         operator, strangers = Operator(site, network), [Stranger(node) for node in machines]
         until("the strangers", lambda: all(stranger.seen["https", 0] for stranger in strangers))
         with capture(site, "encrypted") as encrypted:
-            go_live(checks, operator, machines)
-            a_node_joins(checks, operator, machines[NEWCOMER])
+            go_live(checks, operator)
+            a_node_joins(checks, operator)
             a_certificate_is_renewed(checks, operator, machines[1])
             a_later_start_founds_nothing(checks, operator, machines[2])
             a_failed_start_fails_its_command(checks, operator, machines[2])

@@ -1,7 +1,8 @@
 """Debian machines made of namespaces, each with its own files, address and systemd. Call `isolate` first.
 
 A machine sees this system's files through an overlay in memory, and the kernel's settings read-only, so it changes nothing here. Its systemd knows
-the package's units, those of the load balancer and the monitoring, those that a script installs, and empty targets.
+the package's units, those of the load balancer and the monitoring, those that a script installs, and empty targets. Root logs in to each with the network's
+own SSH key.
 """
 
 import os
@@ -16,8 +17,13 @@ from harness import PATIENCE_SECONDS, TOP, Site, run, until
 BRIDGE = "drill"
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 TARGETS = ("multi-user", "basic", "sysinit", "shutdown", "network-online", "timers")
-UNITS = ("holdfast@", "holdfast-webhook@", "nginx", "keepalived", "prometheus", "prometheus-alertmanager")
+UNITS = ("holdfast@", "holdfast-webhook@", "holdfast-backup", "holdfast-restic", "nginx", "keepalived", "prometheus", "prometheus-alertmanager")
 LOG = "var/log/holdfast.log"
+SSHD = """[Service]
+Type=notify
+RuntimeDirectory=sshd
+ExecStart=/usr/sbin/sshd -D -e -f /dev/null -h /etc/ssh/drill -o AuthorizedKeysFile=/etc/ssh/drill.pub -o LogLevel=ERROR
+"""
 # Runs in new namespaces: makes $1 the root, and runs the other arguments there.
 ENTER = """
 cd "$1" && shift
@@ -42,7 +48,7 @@ class Network:
     """A bridge, and the files of a system on which the Debian package of the site's program is installed."""
 
     def __init__(self, site: Site) -> None:
-        package = run(TOP / "deploy/package/build.sh", "--binary", site.program, "--out", site.dir).splitlines()[1]
+        self.package = package = run(TOP / "deploy/package/build.sh", "--binary", site.program, "--out", site.dir).splitlines()[1]
         self.site, self.memory = site, site.dir / "machines"
         self.memory.mkdir()
         run("mount", "-t", "tmpfs", "-o", "size=4g", "none", self.memory)
@@ -51,6 +57,8 @@ class Network:
         run("ip", "address", "add", f"{address(100)}/24", "dev", BRIDGE)
         root = self.overlay("installed", "/")
         shutil.copy(package, root / "holdfast.deb")
+        # Or each run of dpkg would index all man pages.
+        (root / "var/lib/man-db/auto-update").unlink(missing_ok=True)
         run(*UNSHARE, root, "dpkg", "--install", "/holdfast.deb", env={"PATH": PATH})
         (root / "holdfast.deb").unlink()
         (root / "units/service.d").mkdir(parents=True)
@@ -63,8 +71,23 @@ class Network:
         (root / "etc/systemd/system").mkdir()
         for target in TARGETS:
             (root / f"units/{target}.target").write_text("[Unit]\nDefaultDependencies=no\n")
+        self.allow_ssh(root)
         run("umount", root)
         self.installed = self.memory / "installed/changes"
+
+    def allow_ssh(self, root: Path) -> None:
+        """One key is that of all hosts and of their operator. The `ssh` in the site's `bin` uses it, and nothing of this system's user."""
+        key = root / "etc/ssh/drill"
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key)
+        (root / "etc/ssh/drill.hosts").write_text(f"* {key.with_suffix('.pub').read_text()}")
+        (root / "units/sshd.service").write_text(SSHD)
+        with (root / "units/multi-user.target").open("a") as target:
+            target.write("Wants=sshd.service\nAfter=sshd.service\n")
+        (self.site.dir / "bin").mkdir()
+        for script, top in ((root / "usr/sbin/ssh", ""), (self.site.dir / "bin/ssh", self.memory / "installed/changes")):
+            options = f"-F /dev/null -i {top}/etc/ssh/drill -o IdentitiesOnly=yes -o BatchMode=yes -o UserKnownHostsFile={top}/etc/ssh/drill.hosts"
+            script.write_text(f'#!/bin/sh\nexec /usr/bin/ssh {options} "$@"\n')
+            script.chmod(0o755)
 
     def overlay(self, name: str, below: str) -> Path:
         changes, work, root = (self.memory / name / part for part in ("changes", "work", "root"))
@@ -97,6 +120,7 @@ class Machine:
         self.root = network.overlay(name, f"{network.installed}:/")
         self.home = self.root / "srv/operator"
         self.home.mkdir(parents=True)
+        (self.root / "etc/hostname").write_text(name)
         for log, shown in ((LOG, name), ("console.log", f"{name}-systemd")):
             (self.root / log).touch()
             site.callback(shutil.copy, self.root / log, site.dir / f"{shown}.log")

@@ -17,7 +17,7 @@ from http.client import HTTPException
 from typing import NamedTuple
 
 from disaster import AROUND, ELSEWHERE, steps
-from going_live import API, FOUNDERS, Operator, for_node, start_selling
+from going_live import API, FOUNDERS, Operator, for_node, start_without_ssh
 from going_live import PAGE as GOING_LIVE
 from harness import SKU, TOP, Checks, Site, arguments, blocks, http, isolate, order_of, until
 from machines import Machine, Network, address
@@ -59,7 +59,7 @@ class Buyers(threading.Thread):
 def back_up(checks: Checks, operator: Operator, around: Machine) -> None:
     write, _, install, _ = blocks(GOING_LIVE, "Surround it")
     operator.types("\n".join(line for line in write.splitlines() if address(AROUND - 1) not in line))
-    around.types("\n".join(line for line in install.splitlines() if re.search("^cd |backup", line)))
+    around.types(install.replace("install.sh", "install.sh backup"))
     until("the first base", lambda: list((around.root / "var/lib/holdfast-backups").glob("base-*")))
     for block in blocks(PAGE, "Set it up"):
         around.types(block.replace(STORAGE, REPOSITORY))
@@ -102,7 +102,7 @@ def main() -> None:
         network = Network(site)
         machines = {number: Machine(network, number) for number in (*FOUNDERS, AROUND, *ELSEWHERE)}
         operator = Operator(site, network)
-        start_selling(checks, operator, machines)
+        start_without_ssh(operator, machines)
         operator.types(f"holdfast sku create {SKU} --stock 1000000 --hold-ttl-ms 0")
         back_up(checks, operator, machines[AROUND])
 

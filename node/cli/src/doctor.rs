@@ -1,5 +1,7 @@
 //! `holdfast doctor`: says what would go wrong in a sale, and how to fix it. It only reads. `checks` judges.
 
+use std::cmp::Reverse;
+
 use clap::{Args, ValueEnum as _};
 use holdfast_node_process::terminal;
 use serde::Serialize;
@@ -86,14 +88,18 @@ impl Report {
                 }
             }
         }
-        all.sort_by_key(|(finding, _)| finding.verdict != Verdict::Fault);
+        all.sort_by_key(|(finding, _)| Reverse(finding.verdict));
         all
     }
 
     fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for (Finding { verdict, problem, fix }, checks) in self.findings() {
-            let word = if *verdict == Verdict::Fault { "FAULT" } else { "NOT CHECKED" };
+            let word = match verdict {
+                Verdict::Fault => "FAULT",
+                Verdict::Unchecked => "NOT CHECKED",
+                Verdict::Ok | Verdict::Skipped => "RISK",
+            };
             let [problem, fix] = [problem, fix].map(|text| terminal::one_line(text));
             lines.extend([format!("{word} {}: {problem}", checks.join(", ")), format!("  fix: {fix}"), String::new()]);
         }

@@ -29,7 +29,7 @@ mod limit;
 pub mod limits;
 mod line;
 pub mod list;
-mod member;
+pub mod member;
 pub mod monitor;
 pub mod order;
 pub mod output;

@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::io::{self, Write};
 
+use holdfast_node_process::systemd::{self, Level};
 use holdfast_node_process::terminal;
 use serde::Serialize;
 
@@ -17,7 +18,7 @@ pub fn line(text: &str) -> Result<(), Failure> {
 
 /// Writes one line to standard error. Ignores errors: a command must not fail because it cannot warn.
 pub fn warning(text: &str) {
-    writeln!(io::stderr(), "{}", terminal::lines(text)).ok();
+    writeln!(io::stderr(), "{}", systemd::ranked(Level::WARN, &terminal::lines(text))).ok();
 }
 
 /// Writes a value as JSON, indented.

@@ -6,6 +6,7 @@ use std::{process, thread};
 
 use crate::exit::Exit;
 use crate::limits::LAST_WORD_WITHIN;
+use crate::systemd::{self, Level};
 use crate::{log, stay_down, terminal};
 
 /// Writes `sentence` to standard error and ends the process. It waits for no thread and closes nothing.
@@ -19,7 +20,7 @@ pub fn leave(sentence: String, exit: Exit) -> ! {
         // Never released: no other thread may write after the sentence.
         let mut stream = io::stderr().lock();
         // The process ends anyway: nobody can handle an error.
-        _ = writeln!(stream, "{}", terminal::lines(&sentence));
+        _ = writeln!(stream, "{}", systemd::ranked(Level::ERROR, &terminal::lines(&sentence)));
         _ = done.send(());
         loop {
             thread::park();

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `exit`, `leave`, `stay_down`, `locks` | exit codes; ending after a fault, or waiting instead; locks whose poisoning ends the process |
 //! | `log`, `terminal`, `stop` | the log on standard error; escaping what could manipulate a terminal; signals |
-//! | `systemd` | reporting a successful start |
+//! | `systemd` | reporting a successful start; priorities in the journal |
 //! | `confined` | a child process with limits on memory and time |
 //! | `bounded_file`, `platform` | reading small files; the limit on open files |
 

@@ -31,8 +31,10 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     Dev(dev::DevArgs),
+    Setup(init::setup::SetupArgs),
     Init(init::InitArgs),
     Enroll(init::enroll::EnrollArgs),
+    Install(init::install::InstallArgs),
     Serve(serve::ServeArgs),
     Config(config_check::ConfigArgs),
     #[command(flatten)]
@@ -101,6 +103,8 @@ impl Command {
             Self::Dev(_)
             | Self::Init(_)
             | Self::Enroll(_)
+            | Self::Setup(_)
+            | Self::Install(_)
             | Self::Serve(_)
             | Self::Config(_)
             | Self::Readmit(_)
@@ -130,6 +134,8 @@ impl Command {
             Self::Dev(args) => Box::pin(dev::run(args)).await,
             Self::Init(args) => init::run(&args),
             Self::Enroll(args) => Box::pin(init::enroll::run(&args)).await,
+            Self::Setup(args) => Box::pin(init::setup::run(&args)).await,
+            Self::Install(args) => Box::pin(init::install::run(&args)).await,
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Serve(args) => Box::pin(serve::run(args, disk, slow_build)).await,
             Self::Config(args) => config_check::run(&args),

@@ -18,6 +18,9 @@ pub(super) const FOLDERS: [(&str, &str); 6] = [
     ("webhook", "/etc/holdfast"),
 ];
 
+/// The scripts beside those folders.
+pub(super) const SCRIPTS: &str = "On Debian, prepare.sh and install.sh beside these folders do all that.";
+
 /// What no installed file can do, because nginx allows only one block `events`.
 pub(super) const RAISE_CONNECTIONS: &str = "Set `worker_connections 16384` and `worker_rlimit_nofile 20000` in nginx.conf. With Debian's 768, a few hundred open pages stop all orders.";
 
@@ -48,6 +51,8 @@ impl Cluster<'_> {
     pub(super) fn files(&self) -> Vec<(&'static str, Vec<u8>, u32)> {
         let balancer = self.nginx(include_str!("shipped/holdfast.conf")).replace("stock.example", self.server_name);
         let texts = [
+            ("prepare.sh", include_str!("shipped/prepare.sh").into(), PUBLIC),
+            ("install.sh", include_str!("shipped/install.sh").into(), PUBLIC),
             ("nginx/holdfast.conf", balancer, PUBLIC),
             ("nginx/shop.conf", self.nginx(include_str!("shipped/shop.conf")), PUBLIC),
             ("nginx/holdfast-servers.conf", servers(&self.synced.list) + "\n", PUBLIC),

@@ -86,7 +86,8 @@ async fn write_all(args: &AllArgs) -> Result<(), Failure> {
     output::line("")?;
     output::table(["WRITTEN", "INSTALL IT IN"], &files::FOLDERS.map(row))?;
     output::line("")?;
-    output::line(files::RAISE_CONNECTIONS)
+    output::line(files::RAISE_CONNECTIONS)?;
+    output::line(files::SCRIPTS)
 }
 
 /// A holder that has a key gets the same one again. One at a time, because each changes the policy.

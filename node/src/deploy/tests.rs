@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use holdfast_api::Credential;
 
-use super::files::{Cluster, FOLDERS, Keys, RAISE_CONNECTIONS};
+use super::files::{Cluster, FOLDERS, Keys, RAISE_CONNECTIONS, SCRIPTS};
 use crate::init::folder::SECRET;
 use crate::init::tests::{seat, standby, synced, written};
 
@@ -19,7 +19,8 @@ fn every_file_uses_tls_and_only_secret_ones_have_a_key() {
     for (name, content, mode) in cluster.files() {
         let text = String::from_utf8(content).unwrap();
         assert_eq!(text.contains(".hush"), mode == SECRET, "{name}");
-        assert!(FOLDERS.iter().any(|(folder, _)| name.split('/').next() == Some(folder)), "nothing says where {name} belongs");
+        let is_in_a_folder = FOLDERS.iter().any(|(folder, _)| name.split('/').next() == Some(folder));
+        assert!(is_in_a_folder || SCRIPTS.contains(name), "nothing says where {name} belongs");
         files.insert(name, text);
     }
     for name in ["nginx/holdfast.conf", "nginx/shop.conf"] {

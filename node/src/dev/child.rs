@@ -139,6 +139,7 @@ impl<'a> Children<'a> {
         let mut command = Command::new(&self.program);
         command.arg("serve").arg("--config").arg(self.layout.config_file()).arg("--node").arg(node.to_string());
         command.arg("--data").arg(self.layout.data(node)).arg("--stop-on-stdin-close");
+        command.args(self.layout.bind_host.map(|host| format!("--bind-host={host}")));
         // All nodes of a new cluster vote, so those that are added do too.
         command.args(if self.layout.joins(node) { &["--join", "--vote"][..] } else { &["--bootstrap"] });
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);

@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -29,6 +30,8 @@ pub(super) struct Layout {
     base_port: u16,
     past: Past,
     temporary: Option<TempDir>,
+    /// Where to listen in this run. It is not written, so that a later run outside a container listens on loopback again.
+    pub(super) bind_host: Option<IpAddr>,
 }
 
 impl Layout {
@@ -59,7 +62,7 @@ impl Layout {
             return Err(Failure::Failed(format!("{}: `holdfast dev` calls its nodes by plain HTTP: {way_out}", file.display())));
         }
         let members = config.members.iter().filter(|member| !past.is_gone(member.id)).cloned().collect();
-        Ok(Self { dir, members, base_port: base_of(&config), past, temporary })
+        Ok(Self { dir, members, base_port: base_of(&config), past, temporary, bind_host: None })
     }
 
     /// The nodes to run: every configured member that was not removed.

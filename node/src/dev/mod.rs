@@ -12,6 +12,7 @@ mod past;
 mod ready;
 mod showcase;
 
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::pin::pin;
 
@@ -44,15 +45,30 @@ pub(crate) struct DevArgs {
     /// Node N uses the ports PORT + 10 N (api), + 1 (admin) and + 2 (peer). Default: 7100.
     #[arg(long, value_name = "PORT")]
     base_port: Option<u16>,
+    /// Listen at this address instead of 127.0.0.1, for a container. Anybody who reaches it can change the cluster. The image sets 0.0.0.0.
+    #[arg(long, env = "HOLDFAST_DEV_BIND_HOST", value_name = "ADDRESS", value_parser = every_address)]
+    bind_host: Option<IpAddr>,
     /// Restart nodes that end.
     #[arg(long)]
     restart: bool,
 }
 
+/// The nodes still call each other at 127.0.0.1.
+fn every_address(text: &str) -> Result<IpAddr, &'static str> {
+    text.parse()
+        .ok()
+        .filter(|host: &IpAddr| host.is_unspecified() || *host == Ipv4Addr::LOCALHOST)
+        .ok_or("must be 0.0.0.0, :: or 127.0.0.1")
+}
+
 /// Runs the cluster until a signal stops it.
 pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     let stop = stop::on_signal()?;
-    let layout = Layout::prepare(args.data.as_deref(), args.nodes, args.base_port)?;
+    let mut layout = Layout::prepare(args.data.as_deref(), args.nodes, args.base_port)?;
+    layout.bind_host = args.bind_host;
+    if args.bind_host.is_some_and(|host| host.is_unspecified()) {
+        output::warning("warning: this cluster listens at every address and asks for no key: publish its ports only on 127.0.0.1");
+    }
     let showcase = if args.demo { Some(Showcase::bind(&layout).await?) } else { None };
     print_nodes(&layout)?;
     let mut children = Children::new(&layout)?;
@@ -157,7 +173,8 @@ fn report_end(layout: &Layout, ended: &Ended, restart: bool) -> Result<(), Failu
         "it cannot be started again as it is".to_owned()
     } else {
         let (config, data) = (layout.config_file(), layout.data(node));
-        format!("start it again with: holdfast serve --config {} --node {node} --data {}", config.display(), data.display())
+        let bind = layout.bind_host.map(|host| format!(" --bind-host {host}")).unwrap_or_default();
+        format!("start it again with: holdfast serve --config {} --node {node} --data {}{bind}", config.display(), data.display())
     };
     output::line(&format!("node {node} ended ({how}); {next}"))
 }

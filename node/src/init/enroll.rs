@@ -53,17 +53,20 @@ pub(crate) async fn run(args: &EnrollArgs) -> Result<(), Failure> {
 pub(super) fn write(args: &EnrollArgs) -> Result<String, Failure> {
     let top = Top::read(&args.dir)?;
     match (&args.host, args.renew) {
-        (Some(host), _) => top.add(host, args.node, args.replace.map(NodeId), args.life),
+        (Some(host), _) => top.add(host, args.node.map(|id| NodeId(id.into())), args.replace.map(NodeId), args.life),
         (None, Some(id)) => top.renew(NodeId(id), args.life),
         (None, None) => Err(Failure::Usage("name a host, or a node with --renew".into())),
     }
 }
 
 impl Top<'_> {
-    fn add(&self, host: &Host, id: Option<u32>, replaced: Option<NodeId>, life: Life) -> Result<String, Failure> {
-        let nodes = self.nodes();
-        let next = nodes.keys().chain(&self.gone).max().map_or(1, |id| id.0.saturating_add(1));
-        let new = host.member(NodeId(id.map_or(next, u64::from)));
+    pub(super) fn next_id(&self) -> NodeId {
+        NodeId(self.nodes().keys().chain(&self.gone).max().map_or(1, |id| id.0.saturating_add(1)))
+    }
+
+    pub(super) fn add(&self, host: &Host, id: Option<NodeId>, replaced: Option<NodeId>, life: Life) -> Result<String, Failure> {
+        let (nodes, next) = (self.nodes(), self.next_id());
+        let new = host.member(id.unwrap_or(next));
         if nodes.contains_key(&new.id) || self.gone.contains(&new.id) {
             return Err(Failure::Failed(format!("the id {} is taken, and an id belongs to one disk for ever: take {next}", new.id)));
         }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `node-ID/` | all that one node needs. Its paths are relative, so it runs from `/etc/holdfast` or anywhere else |
 //! | `operator.sh` | addresses, authority and a key for the operator's shell |
+//! | `holdfast` | a script that runs one command with these |
 //! | `ca.pem`, `ca.key` | the authority. No node gets its key |
 //! | `cluster.toml` and the secrets | what `holdfast enroll` copies for later nodes, and what a restore needs |
 //! | `node-ID.gone` | nothing: it marks a node that has left |
@@ -13,6 +14,8 @@ pub(crate) mod authority;
 pub(crate) mod enroll;
 pub(crate) mod folder;
 pub(crate) mod host;
+pub(crate) mod install;
+pub(crate) mod setup;
 mod shell;
 pub(crate) mod successors;
 pub(crate) mod sync;
@@ -59,14 +62,21 @@ pub(crate) struct InitArgs {
     /// With hosts, it prepares a restore onto them. Without, it replaces a lost folder of a cluster that still runs.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["name", "also"])]
     from: Option<PathBuf>,
-    /// Name of the cluster. It cannot change later.
-    #[arg(long, value_name = "NAME", default_value = "holdfast")]
-    name: String,
+    #[command(flatten)]
+    naming: Naming,
+    #[command(flatten)]
+    life: Life,
+}
+
+/// The names of a new cluster.
+#[derive(Clone, Debug, Args)]
+struct Naming {
+    /// Name of the cluster. It cannot change later. Default: holdfast.
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
     /// A further name or IPv4 address that every certificate lists, such as that of a load balancer. May be repeated.
     #[arg(long, value_name = "NAME", value_parser = host::further_name)]
     also: Vec<String>,
-    #[command(flatten)]
-    life: Life,
 }
 
 /// Writes the whole folder, or nothing. Blocks.
@@ -119,7 +129,7 @@ fn write(args: &InitArgs, nodes: &[Member]) -> Result<(), Failure> {
     let (table, members) = match args.from.as_ref().map(|_| top::read_config(&file)).transpose()? {
         Some((table, config)) if nodes.is_empty() => (table, config.members),
         Some((table, _)) => (table, nodes.to_vec()),
-        None => (secure(args), nodes.to_vec()),
+        None => (secure(&args.naming), nodes.to_vec()),
     };
     let settings = Settings::new(&file, table, &members)?;
     let otherwise = if args.from.is_some() {
@@ -129,6 +139,8 @@ fn write(args: &InitArgs, nodes: &[Member]) -> Result<(), Failure> {
     };
     let draft = Draft::begin(&args.out, otherwise)?;
     let (top, now) = (draft.path(), SystemTime::now());
+    // The folder may lie in a clone, where `git add` would take its secrets.
+    write_public(&top.join(".gitignore"), "*\n")?;
     settings.write(top)?;
     let authority = if let Some(from) = &args.from {
         settings.copy_secrets(top, from)?;
@@ -145,6 +157,7 @@ fn write(args: &InitArgs, nodes: &[Member]) -> Result<(), Failure> {
         node.finish()?;
     }
     write_public(&top.join(shell::FILE), shell::text(&std::path::absolute(&args.out)?, settings.access_secret(), &members))?;
+    shell::write_program(top)?;
     draft.finish()
 }
 
@@ -167,8 +180,8 @@ fn inherit_authority(top: &Path, from: &Path, nodes_run: bool, now: SystemTime) 
 }
 
 /// The configuration without its members.
-fn secure(args: &InitArgs) -> Table {
-    let (name, names) = (args.name.clone(), args.also.clone());
+fn secure(naming: &Naming) -> Table {
+    let (name, names) = (naming.name.as_deref().unwrap_or("holdfast"), naming.also.clone());
     toml::toml! {
         [access]
         required = true

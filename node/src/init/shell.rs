@@ -6,10 +6,12 @@ use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output::word;
 use holdfast_node_server::config::Member;
 
-use super::folder::{read, rewrite};
+use super::folder::{read, replace, rewrite};
 use super::{authority, host};
 
 pub(super) const FILE: &str = "operator.sh";
+/// Runs one command with that file, so it also works from cron, `sudo` and any shell.
+pub(super) const PROGRAM: &str = "holdfast";
 
 const API: &str = "export HOLDFAST_API=";
 const ADMIN: &str = "export HOLDFAST_ADMIN=";
@@ -32,6 +34,16 @@ export HOLDFAST_CA HOLDFAST_KEY
 unset holdfast_file holdfast_folder
 "#
     )
+}
+
+pub(super) fn write_program(folder: &Path) -> Result<(), Failure> {
+    let text = format!(
+        r#"#!/usr/bin/env bash
+# Runs one command of holdfast as the operator of this folder's cluster.
+. "$(dirname -- "$0")/{FILE}" && exec holdfast "$@"
+"#
+    );
+    replace(&folder.join(PROGRAM), text, 0o700)
 }
 
 /// Replaces the addresses in `file`, if it exists. The operator may have edited its other lines.

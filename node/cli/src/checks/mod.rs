@@ -148,6 +148,11 @@ impl Finding {
         Self { verdict: Verdict::Fault, problem: problem.into(), fix: fix.into() }
     }
 
+    /// A risk that the operator has chosen. It fails nothing.
+    fn risk(problem: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { verdict: Verdict::Ok, ..Self::fault(problem, fix) }
+    }
+
     fn unchecked(problem: impl Into<String>, fix: impl Into<String>) -> Self {
         Self { verdict: Verdict::Unchecked, ..Self::fault(problem, fix) }
     }

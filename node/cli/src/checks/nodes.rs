@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use holdfast_api::alarms::{Alarm, Cause};
-use holdfast_client::api::{Member, Role};
+use holdfast_client::api::{Member, MonitorKind, Role};
 
-use super::{Check, Finding, Look, REPEAT_WITH_LEADER, named};
+use super::{Check, Finding, Look, REPEAT_WITH_LEADER, monitors, named};
 use crate::limits::{DOCTOR_ROUND_TRIP, DOCTOR_SYNC};
 use crate::output::counted;
 
@@ -46,6 +46,9 @@ pub(super) fn voters(look: &Look) -> Vec<Finding> {
     let down: Vec<u64> = voters.iter().map(|voter| voter.id).filter(|node| look.is_down(*node)).collect();
     let stuck: Vec<u64> = voters.iter().filter(|voter| !down.contains(&voter.id) && is_stuck(look, voter)).map(|voter| voter.id).collect();
     let (running, majority) = (voters.len() - down.len() - stuck.len(), voters.len() / 2 + 1);
+    if running == 1 && voters.len() == 1 && learners.iter().all(|learner| is_standby(learner)) {
+        return one_machine(look);
+    }
     if running > majority {
         // Without a leader an older build does not know who runs.
         let is_known = look.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
@@ -57,10 +60,28 @@ pub(super) fn voters(look: &Look) -> Vec<Finding> {
             format!("repair {}, or replace a node that stays stuck: `holdfast serve --join --replace ID`", named(&stuck))
         }
         Some(learner) => format!("`holdfast member promote {}`, until there are three voters", learner.id),
-        None => "`holdfast enroll HOST`, and start that node with `--join --vote`, until there are three voters".into(),
+        None => "`holdfast setup --join --vote HOST`, until there are three voters".into(),
     };
     let outcome = if running < majority { "nothing sells" } else { "the sale stops if one more fails" };
     vec![Finding::fault(format!("{running} of {} up, and {majority} needed: {outcome}", counted(voters.len() as u64, "voter")), fix)]
+}
+
+/// One voter is a choice, unlike a voter that is down, or a growth that was left half done.
+fn one_machine(look: &Look) -> Vec<Finding> {
+    let stop = Finding::risk(
+        "one machine: nothing sells while it is down or restarts",
+        "grow to three while it sells: `holdfast setup --join --vote HOST HOST`",
+    );
+    let is_copied = monitors::of_kind(look, MonitorKind::Offsite).any(|monitor| monitor.done_at.is_some() && !monitor.overdue);
+    let loss = if is_copied {
+        Finding::risk("one machine: losing it loses the orders since the last copy at another site", "grow to three")
+    } else {
+        Finding::risk(
+            "one machine: losing it loses every order, unless a backup is on another machine",
+            "copy the backup to another site: docs/operating/backup-offsite.md",
+        )
+    };
+    vec![stop, loss]
 }
 
 /// Whether a running voter may not keep up with the log. Without a leader none is ready, and that says nothing about it.

@@ -76,6 +76,18 @@ fn a_cluster_just_within_every_bound_has_no_finding() {
 }
 
 #[test]
+fn one_machine_is_a_risk_but_a_growth_that_has_stopped_is_a_fault() {
+    let alone = |case: &mut Case| {
+        case.look.cluster.members.truncate(1);
+        health(case).members.truncate(1);
+    };
+    assert_eq!([Verdict::Fault, Verdict::Unchecked].map(|verdict| found(verdict, alone)).concat(), Vec::<String>::new());
+    assert_eq!(checks(&found(Verdict::Ok, alone)), "voters voters");
+    let half_grown = |case: &mut Case| case.look.cluster.members[1..].iter_mut().for_each(|member| member.role = Role::Learner);
+    assert!(found(Verdict::Fault, half_grown)[0].contains("`holdfast member promote 2`"));
+}
+
+#[test]
 fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
     type Plant = fn(&mut Case);
     let faults: [(&str, Plant); 22] = [

@@ -4,8 +4,8 @@ mod list;
 mod wait;
 
 use clap::{Args, Subcommand};
-use holdfast_client::ClientError;
 use holdfast_client::api::{ChangeKind, MemberChanged, PatchMember, RemovalQuery};
+use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 
 use self::wait::Goal;
@@ -130,6 +130,23 @@ async fn change(target: &Target, ask: impl AsyncFn() -> Result<MemberChanged, Cl
         ))),
     };
     if target.endpoints.json { output::json(&record) } else { output::line(&format!("node {node} {}", goal.done)) }
+}
+
+/// Waits until a node that was admitted sells, and the member that it `replaces` is removed.
+pub async fn await_join(client: &Client, node: u64, replaces: Option<u64>) -> Result<(), Failure> {
+    for (node, goal) in [(node, &wait::JOINED)].into_iter().chain(replaces.map(|old| (old, &wait::REMOVED))) {
+        wait::until_done(client, node, goal).await?;
+        output::line(&format!("node {node} {}", goal.done))?;
+    }
+    Ok(())
+}
+
+/// Gives a member a vote, and waits until it has it.
+pub async fn promote(client: &Client, node: u64) -> Result<(), Failure> {
+    let patch = PatchMember { vote: Some(true), ..PatchMember::default() };
+    wait::until_asked(&async || client.patch_member(node, &patch).await).await?;
+    wait::until_done(client, node, &wait::PROMOTED).await?;
+    output::line(&format!("node {node} {}", wait::PROMOTED.done))
 }
 
 /// The stock follows within seconds, and there is nothing to wait for.

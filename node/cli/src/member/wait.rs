@@ -27,6 +27,13 @@ impl Goal {
     }
 }
 
+pub(super) const JOINED: Goal = Goal {
+    is_reached: |record, _| record.standing == Standing::Member && (record.sells || record.drained),
+    asked: "to join",
+    goes_on: "will sell",
+    done: "has joined",
+};
+
 pub(super) const DRAINED: Goal = Goal {
     is_reached: |record, _| record.drained && !record.sells,
     asked: "to be drained",

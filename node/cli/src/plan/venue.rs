@@ -171,8 +171,9 @@ fn plain(name: &str) -> String {
     name.trim_end_matches('.').nfkc().filter(|c| *c != ' ').flat_map(char::to_lowercase).collect()
 }
 
+/// Without `hypot`, which ties the program to the glibc that it was linked with.
 pub(super) fn distance(one: Point, other: Point) -> f64 {
-    (one[0] - other[0]).hypot(one[1] - other[1])
+    ((one[0] - other[0]).powi(2) + (one[1] - other[1]).powi(2)).sqrt()
 }
 
 /// Of two in the middle the smaller one, because the larger may be an aisle.

@@ -16,9 +16,11 @@ use std::io::{self, Write};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 
+use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
 use crate::limits::{LOG_LINES_WAITING, LOG_WRITTEN_WITHIN};
+use crate::systemd;
 
 /// The queue of log lines. Cheap to clone.
 #[derive(Clone, Default)]
@@ -108,17 +110,24 @@ impl LogLines {
 }
 
 impl<'a> MakeWriter<'a> for LogLines {
-    type Writer = &'a Self;
+    type Writer = Entry<'a>;
 
     fn make_writer(&'a self) -> Self::Writer {
-        self
+        Entry(self, Level::INFO)
+    }
+
+    fn make_writer_for(&'a self, event: &Metadata<'_>) -> Self::Writer {
+        Entry(self, *event.level())
     }
 }
 
+/// Takes the line of one event.
+pub(super) struct Entry<'a>(&'a LogLines, Level);
+
 /// Each write is one line: the subscriber writes whole lines.
-impl Write for &LogLines {
+impl Write for Entry<'_> {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        self.put(line.to_vec());
+        self.0.put(systemd::ranked(self.1, &String::from_utf8_lossy(line)).as_bytes().to_vec());
         Ok(line.len())
     }
 
@@ -161,7 +170,7 @@ mod tests {
         let (lines, read) = pipe();
         let all: Vec<u8> = (0..100).flat_map(|n| format!("line {n}\n").into_bytes()).collect();
         for n in 0..100 {
-            writeln!(&lines, "{}", format_args!("line {n}")).unwrap();
+            writeln!(lines.make_writer(), "{}", format_args!("line {n}")).unwrap();
         }
         let reader = thread::spawn(move || {
             let mut got = Vec::new();

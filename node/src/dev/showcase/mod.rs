@@ -31,7 +31,7 @@ impl Showcase {
     /// Takes the base port, so that a port in use is reported before a node starts.
     pub(super) async fn bind(layout: &Layout) -> Result<Self, Failure> {
         let port = layout.base_port();
-        let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
+        let bound = TcpListener::bind((layout.bind_host.unwrap_or(Ipv4Addr::LOCALHOST.into()), port)).await;
         bound
             .map(Self)
             .map_err(|error| Failure::Failed(format!("the demo cannot listen on port {port}: {error}. Choose another --base-port")))
@@ -42,7 +42,7 @@ impl Showcase {
         let sales = Sales::new(layout)?;
         let late_buyers = festival::play(&sales).await?;
         sales.put_on_sale().await?;
-        let address = format!("http://{}", self.0.local_addr()?);
+        let address = format!("http://{}:{}", Ipv4Addr::LOCALHOST, self.0.local_addr()?.port());
         let server = axum::serve(self.0, site::router(layout.members(), sales));
         Ok((address, async move {
             // They end with the server.
