@@ -403,7 +403,7 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "The copy {{ $labels.name }} of the backup at another site is not renewed."
+          summary: "The copy {{ $labels.name }} of the backup at another site is old."
           manual: docs/operating/alerts.md#holdfastoffsitebehind
 
       - alert: HoldfastWebhookBehind

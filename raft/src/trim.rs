@@ -126,7 +126,8 @@ impl Trimmer {
     fn purgeable(&self, now: &Progress, need: Option<Need>) -> Option<u64> {
         let (log, policy) = (self.replica.log.store(), self.replica.policy);
         let fallback = self.replica.snapshots.fallback().map_or(0, |older| older.index);
-        let unneeded = unneeded((fallback, now.newest), now.least, policy);
+        // After a restart, a continuous backup recognizes its history by the last entry that it has.
+        let unneeded = unneeded((fallback, now.newest), now.least.map(|least| least.saturating_sub(1)), policy);
         let too_large = log.purge_keeping(keep_bytes(now.newest_bytes, now.least.is_some(), policy)).map_or(0, |last| last + 1);
         let erased = match need {
             Some(Need::Purge(entries)) if now.least.is_none_or(|least| least >= entries) => entries,

@@ -84,7 +84,7 @@ class Scene:
 
 def backups(scene: Scene) -> None:
     folder = scene.cluster.dir
-    one, two = scene.follow("one", "5s"), scene.follow("two", "1h")
+    one, _ = scene.follow("one", "5s"), scene.follow("two", "1h")
     until("both bases", lambda: len({base.parent for base in folder.glob("*/base-*")}) == 2)
     copying = threading.Thread(target=scene.copy)
     copying.start()
@@ -103,7 +103,7 @@ def backups(scene: Scene) -> None:
         sorted(folder.glob("two/logs/*/*/log-*"))[-2].write_bytes(b"")
 
     scene.shows("BackupDamaged", "backup-files: an emptied log file", empty, lambda: next(folder.glob("two/*.damaged")).unlink())
-    scene.shows("BackupFollowerBehind", "backup: a dead follower of two", two.kill, lambda: scene.follow("two", "1h"))
+    scene.shows("BackupFollowerBehind", "backup: a dead follower of two", one.kill, lambda: scene.follow("one", "5s"))
     far, away = folder / "far", folder / "away"
     scene.shows("OffsiteBehind", "offsite: a restic that fails", lambda: far.rename(away), lambda: away.rename(far))
     scene.copies.set()

@@ -1,5 +1,6 @@
 //! `holdfast backup --follow`, and the clusters that are restored from its folder.
 
+mod restarts;
 mod signals;
 
 use std::fs;
@@ -198,10 +199,15 @@ async fn a_stalled_reader_and_a_damaged_file_lead_to_new_bases_of_which_two_are_
     until_it_says(&cluster, "no longer counts").await?;
     caught_up(&cluster).await?;
     ensure!(files(&cluster, "base-").len() == 3 && first[0].exists(), "the oldest base must stay for a week");
-    // Only when the second base is a week old too can it restore every time of the last week.
+    // As if this machine's clock had jumped ahead.
     for base in &files(&cluster, "base-")[..2] {
-        fs::File::open(base)?.set_modified(SystemTime::now() - Duration::from_hours(7 * 24))?;
+        fs::File::open(base)?.set_modified(SystemTime::now() - Duration::from_hours(30 * 24))?;
     }
+    caught_up(&cluster).await?;
+    caught_up(&cluster).await?;
+    ensure!(first[0].exists(), "by cluster time the second base is not a week old");
+    stop(follower).await?;
+    let follower = follow(&cluster, &["--keep", "1s"])?;
     wait::until("the first base to go", READY_WITHIN, async || (!first[0].exists()).then_some(())).await?;
     stop(follower).await?;
     ensure!(files(&cluster, "base-").len() == 2 && restore(&mut cluster, "").await? == 105);

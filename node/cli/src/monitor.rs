@@ -1,9 +1,9 @@
 //! `holdfast monitor`: lists and removes the monitors of backups and webhook senders, and reports a copy to another site.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
-use std::{env, fs};
+use std::{env, fs, io};
 
 use clap::{Args, Subcommand};
 use holdfast_client::api::{BackupReport, Monitor, MonitorKind, WorkReport};
@@ -14,6 +14,10 @@ use crate::failure::Failure;
 use crate::limits::MONITOR_WITHIN;
 use crate::output::{self, or_dash};
 use crate::values::read_duration;
+
+/// The start of the name of an empty file in the folder of a continuous backup. A copy at another site tells clusters apart by its name. Its
+/// time is when the folder last had every change, which the other files do not show while the cluster is idle.
+pub const CLUSTER_FILE: &str = "cluster-";
 
 /// Show whether backups and webhook senders keep up.
 ///
@@ -37,7 +41,7 @@ enum MonitorCommand {
         #[command(flatten)]
         endpoints: Endpoints,
     },
-    /// Run a command that copies a backup to another site, and report its success. It needs a key with the role backup.
+    /// Run a command that copies a backup to another site, and report how new the copy is. It needs a key with the role backup.
     Offsite(OffsiteArgs),
 }
 
@@ -46,7 +50,10 @@ struct OffsiteArgs {
     /// The name of this copy in the list. Default: that of this machine.
     #[arg(long, value_parser = read_name)]
     name: Option<String>,
-    /// The copy is overdue this long after its last successful run began.
+    /// What the command copies: the folder of a continuous backup, or a backup file.
+    #[arg(long, value_name = "PATH", default_value = ".")]
+    backup: PathBuf,
+    /// The copy is overdue when what it has is this old.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = read_within)]
     within: Duration,
     #[command(flatten)]
@@ -103,16 +110,30 @@ async fn offsite(args: &OffsiteArgs) -> Result<(), Failure> {
     let name = args.name.clone().unwrap_or_else(|| default_name(None));
     let report = |age| BackupReport::new(name.clone(), vec![work(MonitorKind::Offsite, age, args.within)]);
     let [program, words @ ..] = &args.command[..] else { unreachable!("the command line needs a command") };
-    let began = Instant::now();
+    let (began, age) = (Instant::now(), age_of(&args.backup));
     let mut child = Command::new(program).args(words).spawn();
     // Otherwise a copy that has never succeeded would never be overdue.
     send(&args.endpoints, &report(None)).await;
     let status = child.as_mut().map_err(|error| error.to_string()).and_then(|child| child.wait().map_err(|error| error.to_string()));
     match status.map_err(|error| Failure::Failed(format!("cannot run {program}: {error}")))? {
-        status if status.success() => send(&args.endpoints, &report(Some(began.elapsed()))).await,
+        status if status.success() => send(&args.endpoints, &report(Some(age?.saturating_add(began.elapsed())))).await,
         status => return Err(Failure::Failed(format!("{program} has failed: {status}"))),
     }
     Ok(())
+}
+
+/// The time since a backup last had every change. If the clock was set back, the distance counts.
+fn age_of(backup: &Path) -> Result<Duration, Failure> {
+    let current_at = || {
+        if !backup.is_dir() {
+            return backup.metadata()?.modified();
+        }
+        let file = fs::read_dir(backup)?.flatten().find(|entry| entry.file_name().to_string_lossy().starts_with(CLUSTER_FILE));
+        file.ok_or_else(|| io::Error::other("it is not the folder of a continuous backup"))?.metadata()?.modified()
+    };
+    current_at().map(|at| at.elapsed().unwrap_or_else(|ahead| ahead.duration())).map_err(|error| {
+        Failure::Failed(format!("the copy does not count, because --backup {} has no known age: {error}", backup.display()))
+    })
 }
 
 /// Never fails, because the copy matters more than its report.

@@ -69,6 +69,11 @@ impl Draft {
 }
 
 impl Checked {
+    /// Reads it once more.
+    pub(super) fn open(&self) -> io::Result<impl Read + use<>> {
+        self.0.file.reopen().map(BufReader::new)
+    }
+
     /// Gives it its name, which must be new.
     pub(super) fn keep(self, path: &Path) -> Result<(), Failure> {
         self.0.file.persist_noclobber(path).map_err(|error| unwritable(path, &error.error))?;

@@ -12,7 +12,7 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use holdfast_inventory::{Level, LogIndex};
+use holdfast_inventory::{Level, LogIndex, Stamp};
 use holdfast_storage::ClusterId;
 
 use super::log_file::LogReader;
@@ -43,6 +43,17 @@ pub struct Span {
     pub after: LogIndex,
     /// The index of the file's last entry.
     pub through: LogIndex,
+}
+
+/// What the head of a file says about the state after its last entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileEnd {
+    /// Its digest.
+    pub digest: u128,
+    /// Its level.
+    pub level: Level,
+    /// Its cluster time.
+    pub clock: Stamp,
 }
 
 impl Folder {
@@ -188,17 +199,17 @@ impl Folder {
         self.bases[..position].iter().map(|index| self.base(*index)).chain(logs).collect()
     }
 
-    /// The digest and the level after the entry `index`, if a file ends there. Reads only the head of that file. Blocks.
-    pub fn state_at(&self, index: LogIndex) -> Result<Option<(u128, Level)>, BackupError> {
+    /// The state after the entry `index`, if a file ends there. Reads only the head of that file. Blocks.
+    pub fn state_at(&self, index: LogIndex) -> Result<Option<FileEnd>, BackupError> {
         if let Some(path) = self.logs.iter().rfind(|span| span.through == index).map(|span| self.log(*span)) {
             let head = open(&path).map_err(Into::into).and_then(LogReader::open).map_err(|error| error.of(&path))?.head;
-            return Ok(Some((head.digest, head.level)));
+            return Ok(Some(FileEnd { digest: head.digest, level: head.level, clock: head.clock }));
         } else if !self.bases.contains(&index) {
             return Ok(None);
         }
         let path = self.base(index);
         let (_, manifest) = open(&path).map_err(Into::into).and_then(read::open).map_err(|error| error.of(&path))?;
-        Ok(Some((manifest.digest, manifest.level)))
+        Ok(Some(FileEnd { digest: manifest.digest, level: manifest.level, clock: manifest.clock }))
     }
 
     /// The cluster id in the headers of the folder's files. Skips unreadable files, and fails if two files name different clusters. Blocks.

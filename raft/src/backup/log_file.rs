@@ -4,7 +4,7 @@
 
 use std::io::{self, Read};
 
-use holdfast_inventory::{Level, LogIndex, NodeId, Stamp, codec};
+use holdfast_inventory::{Entry, Level, LogIndex, NodeId, Stamp, codec};
 use holdfast_storage::{ClusterId, LogStore};
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ use super::{BackupError, Link};
 use crate::limits::BACKUP_PAGES_BYTES;
 use crate::log::to_entry;
 use crate::mirror::EntryV1;
-use crate::types::{LogEntry, log_index};
+use crate::types::{LogEntry, log_index, to_state_entry};
 
 /// The header of a log file. The serialized layout is frozen: a new field needs a new file version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,6 +42,12 @@ impl LogHead {
         while reader.entries()?.is_some() {}
         let Self { cluster, after, through, clock, digest, .. } = reader.head;
         Ok((reader.head, Link { cluster, after: Some(after), continues: reader.continues, through, clock, digest }))
+    }
+
+    /// The cluster time in the first entry of a log file, if that is a command. Blocks.
+    pub fn first_stamp(file: impl Read) -> Result<Option<Stamp>, BackupError> {
+        let entries = LogReader::open(file)?.entries()?.unwrap_or_default();
+        Ok(if let Some(Ok(Entry::Command(stamp, _))) = entries.first().map(to_state_entry) { Some(stamp) } else { None })
     }
 }
 

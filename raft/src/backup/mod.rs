@@ -40,7 +40,7 @@ mod tests;
 mod write;
 
 pub use file::BackupError;
-pub use folder::{Folder, Span};
+pub use folder::{FileEnd, Folder, Span};
 pub use later_orders::{LaterChange, LaterOrders, LostOrder};
 pub use left_out::LeftOut;
 pub use log_file::{LogChunks, LogHead};

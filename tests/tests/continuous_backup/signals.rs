@@ -73,6 +73,39 @@ async fn an_idle_cluster_gets_no_files_and_an_emptied_one_is_found_and_mended() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_copy_at_another_site_is_only_as_new_as_its_folder() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
+    let copy = async |backup: &str| {
+        let line = ["monitor", "offsite", "--within=1h", "--backup", backup, "--", "touch", "copied"];
+        let mut command = command_line::against(&cluster.options().program, &[cluster.node(1)], &line);
+        command.current_dir(cluster.dir());
+        let said = command_line::run(command).await?;
+        fs::remove_file(cluster.dir().join("copied"))?;
+        anyhow::Ok((said.code, monitor(&cluster, "offsite").await.context("no monitor")?))
+    };
+    let (code, offsite) = copy(".").await?;
+    ensure!(code == Some(1) && offsite["done_at"].is_null(), "{offsite}");
+
+    let follower = follow(&cluster, &[])?;
+    caught_up(&cluster).await?;
+    two_rounds(&cluster).await?;
+    follower.signal(Signal::STOP)?;
+    for file in files(&cluster, "") {
+        fs::File::open(file)?.set_modified(SystemTime::now() - Duration::from_hours(2))?;
+    }
+    let (code, offsite) = copy("kept").await?;
+    ensure!(code == Some(0) && offsite["overdue"] == true, "{offsite}");
+    // The cluster is idle, so the folder is current without a new file.
+    follower.signal(Signal::CONT)?;
+    two_rounds(&cluster).await?;
+    ensure!(copy("kept").await?.1["overdue"] == false);
+    ensure!(copy(files(&cluster, "base-")[0].to_str().context("a path that is not text")?).await?.1["overdue"] == true);
+    stop(follower).await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_that_was_put_back_to_an_image_begins_a_new_backup_and_the_old_one_still_restores() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options().nodes(1)).await?;
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;

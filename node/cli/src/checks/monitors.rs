@@ -32,9 +32,10 @@ fn finding(monitor: &Monitor) -> Finding {
             (format!("the backup {name} has not read its files back since {done}"), "read `journalctl -u holdfast-backup`")
         }
         MonitorKind::BackupBase => (format!("the backup {name} has got no new base since {done}"), "read `journalctl -u holdfast-backup`"),
-        MonitorKind::Offsite => {
-            (format!("the copy {name} at another site lacks the orders since {done}"), "read `journalctl -u holdfast-restic`")
-        }
+        MonitorKind::Offsite => (
+            format!("the copy {name} at another site lacks the orders since {done}"),
+            "read `journalctl -u holdfast-restic -u holdfast-backup`",
+        ),
         MonitorKind::Webhook => (
             format!("the webhook sender {name} is dead or behind: it may not have sent the events since {done}"),
             "read `journalctl -u 'holdfast-webhook@*'`",

@@ -3,12 +3,13 @@
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use holdfast_api::{BackupQuery, Time};
 use holdfast_client::Client;
 use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::monitor::CLUSTER_FILE;
 use holdfast_node_cli::output;
 use holdfast_raft::backup::{Folder, Manifest};
 use holdfast_storage::ClusterId;
@@ -18,9 +19,6 @@ use super::nodes::{Nodes, refuse_other};
 use crate::backup::download::download;
 use crate::backup::draft::{Draft, unwritable};
 use crate::backup::losses;
-
-/// The start of the name of an empty file, by which a copy at another site tells clusters apart.
-const CLUSTER: &str = "cluster-";
 
 pub(super) async fn take_base(client: &Client, nodes: &Nodes, folder: &Folder) -> Result<(), Failure> {
     let draft = Draft::in_folder(folder.path())?;
@@ -47,6 +45,14 @@ pub(super) fn make_room(folder: &Folder, stop: &CancellationToken) -> Result<(),
     losses::note_missing(folder, base, "the disk was full, so the older base and its log files were deleted")
 }
 
+/// The files that `keep` no longer needs. A base must be old by this machine's clock and by cluster time, because either may jump ahead.
+pub(super) fn expired(folder: &Folder, keep: Duration) -> Vec<PathBuf> {
+    let clock = |index: LogIndex| Some(folder.state_at(index).ok()??.clock.0);
+    let end = folder.last_logged().max(folder.newest_base()).and_then(clock);
+    let lesser_age = |base| Some(age(folder, base)?.ok()?.min(Duration::from_millis(end?.checked_sub(clock(base)?)?)));
+    folder.expired(keep, |base| lesser_age(base).unwrap_or_default())
+}
+
 /// Deletes files of the folder, and the directories that they leave empty.
 pub(super) fn remove(folder: &Folder, files: &[PathBuf]) -> Result<(), Failure> {
     for path in files {
@@ -60,15 +66,17 @@ pub(super) fn remove(folder: &Folder, files: &[PathBuf]) -> Result<(), Failure> 
     Ok(())
 }
 
-/// Keeps exactly one file `cluster-ID`.
-pub(super) fn name_cluster(folder: &Folder, cluster: ClusterId) -> Result<(), Failure> {
-    let name = format!("{CLUSTER}{cluster}");
-    if folder.others().contains(&name) {
-        return Ok(());
-    }
-    let is_of_another = |other: &&String| other.strip_prefix(CLUSTER).is_some_and(|id| id.parse::<ClusterId>().is_ok());
+/// Keeps exactly one file `cluster-ID` in a folder that has a base. `behind` is the time since the folder last had every change, if known.
+pub(super) fn name_cluster(folder: &Folder, cluster: ClusterId, behind: Option<Duration>) -> Result<(), Failure> {
+    let name = format!("{CLUSTER_FILE}{cluster}");
+    let Some(base) = folder.newest_base().filter(|_| behind.is_some() || !folder.others().contains(&name)) else { return Ok(()) };
+    let is_of_another =
+        |other: &&String| **other != name && other.strip_prefix(CLUSTER_FILE).is_some_and(|id| id.parse::<ClusterId>().is_ok());
     remove(folder, &folder.others().iter().filter(is_of_another).map(|other| folder.path().join(other)).collect::<Vec<_>>())?;
-    File::create(folder.path().join(name)).map(drop).map_err(|error| unwritable(folder.path(), &error))
+    let current_at = behind.map_or_else(|| folder.base(base).metadata()?.modified(), |behind| Ok(SystemTime::now() - behind));
+    // Truncating the file would give it the present time for a moment.
+    let open = || File::options().append(true).create(true).open(folder.path().join(&name));
+    current_at.and_then(|at| open()?.set_modified(at)).map_err(|error| unwritable(folder.path(), &error))
 }
 
 /// The time since a base was written. `Err` has the distance if the clock was set back.

@@ -1,23 +1,26 @@
 //! Copies one log file from one node, unless that node has another history than the folder.
+//!
+//! A node shows the same history by its digest at the folder's end. If it has forgotten that, its file begins with the folder's last entry
+//! instead, which must have the same cluster time. Another history reaches that index later, because it begins after the disks were put back.
 
-use holdfast_api::{BackupLogQuery, BackupReceipt, Time};
+use holdfast_api::{BackupLogQuery, BackupReceipt, BackupSource, ProblemType, Time};
 use holdfast_client::Client;
 use holdfast_inventory::{Level, LogIndex};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
 use holdfast_node_cli::whole_file::{folder_of, sync_folder};
-use holdfast_raft::backup::{Folder, LogHead, Span};
+use holdfast_raft::backup::{FileEnd, Folder, LogHead, Span};
 use holdfast_storage::{ClusterId, create_dir_durably};
 
-use super::nodes::{Nodes, refuse_other};
+use super::nodes::{Nodes, has_forgotten, refuse_other};
 use crate::backup::draft::{Draft, unwritable};
 
 /// Where the next log file begins.
 #[derive(Clone, Copy)]
 pub(super) struct Start {
     pub(super) after: LogIndex,
-    /// The digest and the level there, if a file of the folder ends there.
-    pub(super) state: Option<(u128, Level)>,
+    /// The state there, if a file of the folder ends there.
+    pub(super) state: Option<FileEnd>,
 }
 
 pub(super) enum Copied {
@@ -25,14 +28,25 @@ pub(super) enum Copied {
     Through(LogIndex, u64),
     /// The node has not reached the start, or had another state there.
     OtherHistory,
+    /// The node has forgotten its digest at the start, and its entry there is gone or proves nothing.
+    Unproven,
 }
 
 /// Writes the entries after `start`, if there are any.
-pub(super) async fn copy(client: &Client, nodes: &Nodes, folder: &Folder, start: Start) -> Result<Copied, Failure> {
-    let after = start.after;
+pub(super) async fn copy(
+    (client, source): &(Client, BackupSource),
+    nodes: &Nodes,
+    folder: &Folder,
+    start: Start,
+) -> Result<Copied, Failure> {
+    let repeated = start.state.filter(|_| has_forgotten(source, start.after));
+    let after = LogIndex(start.after.0.saturating_sub(repeated.is_some().into()));
     let stream = match client.backup_log(BackupLogQuery::new(after.0)).await {
         Err(error) if error.problem().is_some_and(|problem| problem.pointer.as_deref() == Some("query/after")) => {
             return Ok(Copied::OtherHistory);
+        }
+        Err(error) if repeated.is_some() && error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::Stale)) => {
+            return Ok(Copied::Unproven);
         }
         stream => stream?,
     };
@@ -43,8 +57,11 @@ pub(super) async fn copy(client: &Client, nodes: &Nodes, folder: &Folder, start:
     if head.after != after {
         return Err(Failure::Unsound(format!("node {} gave other entries than those after index {after}", head.node)));
     }
+    let first_stamp = || LogHead::first_stamp(checked.open()?).map_err(|error| Failure::Unsound(error.to_string()));
     match (start.state, link.continues) {
-        (Some((own, _)), Some(continues)) if own != continues => return Ok(Copied::OtherHistory),
+        (Some(own), _) if repeated.is_some() && first_stamp()? != Some(own.clock) => return Ok(Copied::Unproven),
+        _ if repeated.is_some() => {}
+        (Some(own), Some(continues)) if own.digest != continues => return Ok(Copied::OtherHistory),
         (Some(_), None) if head.level >= Level::L13_JOURNALS => {
             return Err(Failure::Failed(format!("node {} no longer knows its state at index {after}", head.node)));
         }
@@ -57,7 +74,7 @@ pub(super) async fn copy(client: &Client, nodes: &Nodes, folder: &Folder, start:
     let (span, time) = (Span { after, through: head.through }, Time(head.clock.0).to_string());
     // A build before level 13 finds only the files at the top. The first file of that level lies there too, so that such a build refuses
     // the folder instead of restoring a part of it.
-    let is_filed = start.state.map_or(head.level, |(_, level)| level) >= Level::L13_JOURNALS;
+    let is_filed = start.state.map_or(head.level, |state| state.level) >= Level::L13_JOURNALS;
     let path = match time.split_once('T').and_then(|(day, rest)| Some((day, rest.get(..2)?))) {
         Some((day, hour)) if is_filed => folder.filed_log(span, day, hour),
         _ => folder.log(span),

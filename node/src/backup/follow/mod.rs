@@ -182,7 +182,7 @@ impl Follower {
         let removed = self.expire(folder);
         let copied = self.copy(folder).await;
         let folder = list(folder.path())?;
-        let named = self.nodes.cluster().filter(|_| folder.newest_base().is_some()).map_or(Ok(()), |id| chores::name_cluster(&folder, id));
+        let named = self.nodes.cluster().map_or(Ok(()), |id| chores::name_cluster(&folder, id, self.current_at.map(|at| at.elapsed())));
         let is_base_due = match copied {
             Ok(true) | Err(_) => {
                 let delay = if self.is_rush { self.options.base_delay() } else { Duration::ZERO };
@@ -200,7 +200,7 @@ impl Follower {
     fn expire(&mut self, folder: &Folder) -> Result<(), Failure> {
         let vanished = self.bases.iter().filter(|base| !folder.bases().contains(base)).map(|base| folder.base(*base));
         let vanished: Vec<_> = vanished.filter(|base| !losses::has_noted(folder, base)).collect();
-        let mut expired = folder.expired(self.options.keep, |base| chores::age(folder, base).and_then(Result::ok).unwrap_or_default());
+        let mut expired = chores::expired(folder, self.options.keep);
         if !vanished.is_empty() || losses::lacks_base(folder) {
             // Its log files count again if the operator puts that base back.
             expired.retain(|path| folder.bases().iter().any(|base| folder.base(*base) == *path));
@@ -213,11 +213,11 @@ impl Follower {
     /// Brings the log files up to date. Returns false below level 12, which has none.
     async fn copy(&mut self, folder: &Folder) -> Result<bool, Failure> {
         let mut positions = self.positions(folder);
-        while let Some(source) = self.nodes.source(&positions).await? {
-            let (outcome, asked) = (self.copy_from(folder, &source).await, positions.len());
+        while let Some(mut source) = self.nodes.source(&positions).await? {
+            let (outcome, asked) = (self.copy_from(folder, &mut source).await, positions.len());
             // A node that is cut off purges nothing, and so claims entries that it cannot give.
             positions.retain(|position| *position > source.after);
-            if matches!(outcome, Ok(()) | Err(Failure::Io(_))) || !source.is_purged_elsewhere || positions.len() == asked {
+            if matches!(outcome, Ok(()) | Err(Failure::Io(_))) || !source.is_lost_somewhere || positions.len() == asked {
                 return outcome.map(|()| true);
             }
         }
@@ -225,13 +225,14 @@ impl Follower {
     }
 
     /// Writes the next log file, from the first node that gives it.
-    async fn copy_from(&mut self, folder: &Folder, Source { after, answers, .. }: &Source) -> Result<(), Failure> {
+    async fn copy_from(&mut self, folder: &Folder, source: &mut Source) -> Result<(), Failure> {
+        let Source { after, answers, is_lost_somewhere } = source;
         if self.begin != Some(*after) {
             gaps::note_skipped(folder, *after)?;
         }
         self.begin = Some(*after).filter(|after| Some(*after) != folder.last_logged());
         let start = Start { after: *after, state: folder.state_at(*after).map_err(|error| Failure::Unsound(error.to_string()))? };
-        let (began, own) = (Instant::now(), start.state.map(|(digest, _)| digest));
+        let (began, own) = (Instant::now(), start.state.map(|state| state.digest));
         // A log file must reach the newest base, or the times before that base could not be restored.
         let may_wait = own.is_some() && folder.newest_base() <= Some(*after) && !self.stop.is_cancelled();
         let mut alike = answers.iter().filter(|(_, source)| digest_of(source) == own);
@@ -240,13 +241,17 @@ impl Follower {
             return self.record(client, folder, start, LogIndex(idle.applied), began).await;
         }
         let (mut others, mut failures) = (0, Vec::new());
-        for (client, _) in answers {
-            match log_file::copy(client, &self.nodes, folder, start).await {
+        for answer in &*answers {
+            match log_file::copy(answer, &self.nodes, folder, start).await {
                 Ok(Copied::Through(through, bytes)) => {
                     self.is_rush = bytes > FOLLOW_RUSH_BYTES * self.options.every.as_secs();
-                    return self.record(client, folder, start, through, began).await;
+                    return self.record(&answer.0, folder, start, through, began).await;
                 }
                 Ok(Copied::OtherHistory) => others += 1,
+                Ok(Copied::Unproven) => {
+                    *is_lost_somewhere = true;
+                    failures.push(Failure::Failed(format!("a node cannot show that it continues the folder after index {after}")));
+                }
                 // Another node does not help if this machine cannot write.
                 Err(failure @ Failure::Io(_)) => return Err(failure),
                 Err(failure) => failures.push(failure),

@@ -30,10 +30,10 @@ pub(super) struct Nodes {
 /// Where the next log file comes from.
 pub(super) struct Source {
     pub(super) after: LogIndex,
-    /// The nodes that have the entries after it. At least one.
+    /// The nodes that have the entries after it. At least one. Those that know their digest there come first.
     pub(super) answers: Vec<(Client, BackupSource)>,
-    /// Whether another node has purged them.
-    pub(super) is_purged_elsewhere: bool,
+    /// Whether a node will never continue the folder there, mostly because it has purged the entries.
+    pub(super) is_lost_somewhere: bool,
 }
 
 impl Nodes {
@@ -74,14 +74,11 @@ impl Nodes {
                 break;
             }
             let newest = answers.iter().map(|(_, source)| LogIndex(source.applied)).max().unwrap_or_default();
-            // A node that has forgotten the digest there cannot show that its entries continue the folder's history.
-            let is_forgotten = |source: &BackupSource| {
-                source.level >= Level::L13_JOURNALS.0 && source.digest.is_none() && position.is_some_and(|after| after.0 < source.applied)
-            };
-            let (answers, purged): (Vec<_>, Vec<_>) =
-                answers.into_iter().partition(|(_, source)| source.has_entries && !is_forgotten(source));
+            let after = position.unwrap_or(newest);
+            let (mut answers, purged): (Vec<_>, Vec<_>) = answers.into_iter().partition(|(_, source)| source.has_entries);
+            answers.sort_by_key(|(_, source)| has_forgotten(source, after));
             if !answers.is_empty() {
-                return Ok(Some(Source { after: position.unwrap_or(newest), answers, is_purged_elsewhere: !purged.is_empty() }));
+                return Ok(Some(Source { after, answers, is_lost_somewhere: !purged.is_empty() }));
             }
         }
         Ok(None)
@@ -151,6 +148,11 @@ impl Nodes {
 /// The digest that a node has after the reader's last entry.
 pub(super) fn digest_of(source: &BackupSource) -> Option<u128> {
     u128::from_str_radix(source.digest.as_deref()?, 16).ok()
+}
+
+/// Whether a node no longer knows its digest at `after`, as after a start from a later snapshot.
+pub(super) fn has_forgotten(source: &BackupSource, after: LogIndex) -> bool {
+    source.level >= Level::L13_JOURNALS.0 && source.digest.is_none() && after.0 < source.applied
 }
 
 /// A restored cluster is another one too. Its files would displace those of the old one, which may be the only good backup.
