@@ -1,6 +1,8 @@
 //! A cluster behind nginx, as the manual sets it up.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU16, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -16,6 +18,9 @@ use holdfast_tests::{checks, operator};
 use http_body_util::BodyExt;
 use hyper::Method;
 use serde_json::json;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
 
 const STOCK: usize = 3_000;
 
@@ -135,6 +140,62 @@ async fn nginx_passes_requests_on_as_they_are_and_answers_for_a_stopped_cluster(
     ensure!((feed.status, feed.header("content-type")) == (200, Some("text/event-stream")), "{feed:?}");
     ensure!(*feed.body == *b"retry: 5000\n\n", "{feed:?}");
     cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reads_avoid_a_frozen_leader_although_the_other_nodes_have_failed_during_the_election() -> Result<()> {
+    const READS: usize = 30;
+    let (mut nodes, mut servers, mut tasks) = (Vec::new(), String::new(), JoinSet::new());
+    for _ in 0..3 {
+        let (listener, node) = (TcpListener::bind("127.0.0.1:0").await?, Arc::new(StandIn { status: 200.into(), asked: 0.into() }));
+        servers +=
+            &"server AT max_fails=1 fail_timeout=30s;\nserver AT max_fails=0 backup;\n".replace("AT", &listener.local_addr()?.to_string());
+        nodes.push(Arc::clone(&node));
+        tasks.spawn(node.serve(listener));
+    }
+    let Some(nginx) = Nginx::start(&servers).await? else { return Ok(()) };
+    let read = async |api| http::call(api, &Call::get("/v1/skus/tee")).await.map(|answer| answer.status);
+    let respond = |statuses: [u16; 3]| nodes.iter().zip(statuses).for_each(|(node, status)| node.status.store(status, Ordering::Relaxed));
+    respond([503; 3]);
+    for _ in 0..3 {
+        ensure!(read(nginx.address).await? == 503);
+    }
+
+    respond([StandIn::FROZEN, 200, 200]);
+    let (before, began, mut reads) = (nodes[0].asked.load(Ordering::Relaxed), std::time::Instant::now(), JoinSet::new());
+    let hung = || nodes[0].asked.load(Ordering::Relaxed) - before;
+    for _ in 0..READS {
+        let earlier = hung();
+        reads.spawn(read(nginx.address));
+        let is_over = async || (reads.try_join_next().is_some() || hung() > earlier).then_some(());
+        holdfast_tests::wait::until("a read to end or hang", AGREED_WITHIN, is_over).await?;
+    }
+    // nginx gives a read up after five seconds.
+    ensure!(hung() as u64 <= 1 + began.elapsed().as_secs() / 5, "{} of {READS} reads went to the frozen node", hung());
+    Ok(())
+}
+
+/// A node that gives the same empty response to every read.
+struct StandIn {
+    status: AtomicU16,
+    asked: AtomicUsize,
+}
+
+impl StandIn {
+    const FROZEN: u16 = 0;
+
+    async fn serve(self: Arc<Self>, listener: TcpListener) -> Result<()> {
+        let mut unanswered = Vec::new();
+        loop {
+            let mut lines = BufReader::new(listener.accept().await?.0).lines();
+            while lines.next_line().await?.is_some_and(|line| !line.is_empty()) {}
+            self.asked.fetch_add(1, Ordering::Relaxed);
+            match self.status.load(Ordering::Relaxed) {
+                Self::FROZEN => unanswered.push(lines),
+                status => lines.get_mut().write_all(format!("HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n").as_bytes()).await?,
+            }
+        }
+    }
 }
 
 /// Orders one unit for `ann`, and repeats that as a page must. Returns the order's id.
