@@ -236,6 +236,7 @@ class Cluster(Site):
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         self.secret = secrets.token_hex(16)
         self.node_environment: dict[str, str] = {}
+        self.node_options: list[str] = []
         self.callback(self.kill_all)
 
     def configure(self, settings: str, peer_host: str = HOST) -> None:
@@ -251,7 +252,7 @@ class Cluster(Site):
         threads = {"TOKIO_WORKER_THREADS": str(max(1, len(os.sched_getaffinity(0)) // len(NODES)))}
         env = threads | os.environ | self.node_environment
         command = [str(self.program), "serve", how, "--stop-on-stdin-close", f"--node={node}"]
-        command += [f"--config={self.dir}/cluster.toml", f"--data={self.dir}/node-{node}"]
+        command += [f"--config={self.dir}/cluster.toml", f"--data={self.dir}/node-{node}", *self.node_options]
         with (self.dir / f"node-{node}.log").open("a") as log:
             self.processes[node] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log, env=env)
 

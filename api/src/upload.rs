@@ -59,6 +59,9 @@ pub struct ItemsPreview {
     /// The headings of columns that were not read. Of a shop's export, only those that look like settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unread_columns: Vec<String>,
+    /// Why the file may not be understood. It may name options that would help.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
     /// How each row was read.
     pub entries: Vec<ItemEntry>,
 }
@@ -113,4 +116,7 @@ pub struct NamedPlan {
     pub seats: u32,
     /// The body for `POST /v1/plans`.
     pub plan: NewPlan,
+    /// The full names of its seats that the file marks as sold or kept back. Block them before the sale opens.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub blocked: Vec<String>,
 }

@@ -56,6 +56,7 @@ mod load_balancer;
 mod lost_answer;
 mod members;
 mod operator_truth;
+mod order_import;
 mod paused_node;
 mod payments;
 mod power_off;

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use clap::Args;
-use holdfast_client::api::{Consistency, Metadata, NewLine, ProblemType, Seating, parse_metadata};
+use holdfast_client::api::{Consistency, Entered, Metadata, NewLine, ProblemType, Rule, Seating, parse_metadata};
 use holdfast_client::{Client, ClientError, IdempotencyKey, OrderDraft};
 use thiserror::Error;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::seats::{self, Journey, Names, read_names};
-use crate::values::{read_key, read_line, read_millis};
+use crate::values::{read_key, read_line, read_millis, read_word};
 use crate::{order, output};
 
 const METADATA_EXAMPLE: &str = r#"write a JSON object in single quotes, for example '{"channel":"web"}'"#;
@@ -58,9 +58,17 @@ pub(crate) struct BuyArgs {
     /// Order in this presale. It has no effect unless such a presale runs. Not with a buyer's token, which names its presale itself.
     #[arg(long, value_name = "NAME")]
     presale: Option<String>,
-    /// With --confirm and --seats: sell blocked seats. Each must be blocked, or in the order that this one replaces.
+    /// With --confirm and --seats: sell blocked seats. Each must be blocked, or in the order that this one replaces. With
+    /// --pass or --payment they may be free too.
     #[arg(long, requires = "confirm")]
     house: bool,
+    /// With --confirm, for merchants and operators: let the order pass these rules of the sale, separated by commas: hours, limit, presale
+    /// or line. It never passes the stock or a taken seat.
+    #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
+    pass: Vec<Rule>,
+    /// With --confirm, for merchants and operators: the id of its payment.
+    #[arg(long, value_name = "ID", requires = "confirm")]
+    payment: Option<String>,
     #[command(flatten)]
     replacement: Replacement,
     /// Idempotency key. Repeating the command with the same key never orders twice. Random if omitted.
@@ -155,6 +163,11 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     }
     if args.house {
         draft = draft.house();
+    }
+    if !args.pass.is_empty() || args.payment.is_some() {
+        let mut entered = Entered::passing(Rule::ALL.iter().copied().filter(|rule| args.pass.contains(rule)));
+        entered.payment = args.payment;
+        draft = draft.entered(entered);
     }
     if let Some(id) = args.replacement.replaces {
         draft = draft.replacing(id);

@@ -37,21 +37,35 @@ pub fn guarded(text: &str) -> String {
     let mut guarded = String::with_capacity(text.len());
     let mut previous = None;
     for (at, c) in text.char_indices() {
-        let rest = &text[at..];
-        let is_formula = match previous {
-            None => rest.starts_with(['\t', '\r']) || after_sign(rest).is_some(),
-            Some(previous) if SEPARATORS.contains(&previous) => after_sign(rest).is_some(),
-            // A sign between spaces, as in `Tee - M`, would be a cell by itself. That is no formula.
-            Some(' ') => c != ' ' && after_sign(rest).is_some_and(|rest| !rest.is_empty() && !rest.starts_with(' ')),
-            Some(_) => false,
-        };
-        if is_formula {
+        if is_formula(previous, &text[at..]) {
             guarded.push('\'');
         }
         guarded.push(c);
         previous = Some(c);
     }
     guarded
+}
+
+/// Undoes [`guarded`]. A text loses an apostrophe of its own that is just where one would have been added.
+pub fn unguarded(cell: &str) -> String {
+    let mut text = cell.to_owned();
+    for (at, _) in cell.rmatch_indices('\'') {
+        if is_formula(cell[..at].chars().next_back(), &text[at + 1..]) {
+            text.remove(at);
+        }
+    }
+    text
+}
+
+/// Whether some reader may see a formula begin with `rest`, which follows the character `previous`.
+fn is_formula(previous: Option<char>, rest: &str) -> bool {
+    match previous {
+        None => rest.starts_with(['\t', '\r']) || after_sign(rest).is_some(),
+        Some(previous) if SEPARATORS.contains(&previous) => after_sign(rest).is_some(),
+        // A sign between spaces, as in `Tee - M`, would be a cell by itself. That is no formula.
+        Some(' ') => !rest.starts_with(' ') && after_sign(rest).is_some_and(|rest| !rest.is_empty() && !rest.starts_with(' ')),
+        Some(_) => false,
+    }
 }
 
 /// What follows the sign, if the text begins like a formula. A reader may drop blanks and quotation marks before it.

@@ -1,15 +1,15 @@
 //! The export of orders: a row for each line of an order, and for each line of its partial returns.
 
-use holdfast_api::{LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, Time, UnknownOrder};
+use holdfast_api::{Channel, LineInfo, Metadata, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, Time, UnknownOrder};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
 
-use crate::{Cell, name_list};
+use crate::{Cell, csv, name_list};
 
 const HEADINGS: &str = "order status buyer reference sku units created_at expires_at payment seats from to retired replaces replaced_by";
 /// They follow the column of a time zone, which keeps its place.
-const FACTS: [&str; 3] = ["paid_at", "ended_at", "presale"];
+const FACTS: [&str; 6] = ["paid_at", "ended_at", "presale", "channel", "placed_at", "metadata"];
 
 /// The status of an order that may have changed in an accepted gap of history.
 pub const UNKNOWN: &str = "unknown";
@@ -114,12 +114,13 @@ impl Export {
                 rows.push(self.row([&order.id, status.word(), &order.buyer, retired], texts, line, order.created_at, later));
             }
         };
-        let later = Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale };
+        let (channel, placed, metadata) = (order.channel, order.placed_at, order.metadata.as_ref());
+        let later = Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale, channel, placed, metadata };
         add(order.status, &order.lines, [&order.reference, &order.payment, &order.replaces, &order.replaced_by], later);
         for part in returns {
             // A later replacement did not take these units over, and a later payment did not pay for them.
             let is_paid = part.status == OrderStatus::Cancelled;
-            let later = Later { expires: None, paid: paid_at.filter(|_| is_paid), ended: Some(part.at), presale };
+            let later = Later { expires: None, paid: paid_at.filter(|_| is_paid), ended: Some(part.at), ..later };
             add(part.status, &part.lines, [&order.reference, if is_paid { &order.payment } else { &None }, &order.replaces, &None], later);
         }
         (Record::Known { order, paid_at, ended_at, presale, returns }, rows)
@@ -139,11 +140,19 @@ impl Export {
         let (sku, units) = (Cell::text(&line.sku), Cell::Number(line.quantity.into()));
         let (seats, from, to) = (Cell::text(name_list(&line.seats)), text(&line.from), text(&line.to));
         let local = self.zone.as_ref().map(|zone| Cell::optional(zone.wall_time(created)));
-        let times = [Some(created), later.expires, later.paid, later.ended];
-        let [created, expires, paid, ended] = times.map(|time| time.map_or(Cell::Empty, Cell::Time));
+        let times = [Some(created), later.expires, later.paid, later.ended, later.placed];
+        let [created, expires, paid, ended, placed] = times.map(|time| time.map_or(Cell::Empty, Cell::Time));
         let cells = [id, status, buyer, reference, sku, units, created, expires, payment, seats, from, to, retired, replaces, replaced_by];
-        cells.into_iter().chain(local).chain([paid, ended, Cell::optional(later.presale)]).collect()
+        let (channel, metadata) = (later.channel.map(|channel| channel.to_string()), later.metadata.map(json));
+        let facts = [paid, ended, Cell::optional(later.presale), Cell::optional(channel), placed, Cell::optional(metadata)];
+        cells.into_iter().chain(local).chain(facts).collect()
     }
+}
+
+/// An import must not take an apostrophe of the metadata for one that guards a formula.
+fn json(metadata: &Metadata) -> String {
+    let text = serde_json::to_string(metadata).unwrap_or_default();
+    if csv::unguarded(&csv::guarded(&text)) == text { text } else { text.replace('\'', "\\u0027") }
 }
 
 /// The cells of a row that an order of unknown status lacks.
@@ -153,6 +162,9 @@ struct Later<'a> {
     paid: Option<Time>,
     ended: Option<Time>,
     presale: Option<&'a str>,
+    channel: Option<Channel>,
+    placed: Option<Time>,
+    metadata: Option<&'a Metadata>,
 }
 
 #[cfg(test)]

@@ -121,7 +121,7 @@ mod tests {
         assert!(
             written(&page.unwrap(), &Export::default(), false)
                 .trim_end()
-                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c","","","""#)
+                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c","","","","","","""#)
         );
     }
 
@@ -139,7 +139,7 @@ mod tests {
         let text = exported(&period, false);
         assert!(
             text.contains(r#""replaced_by","created in Asia/Kolkata","paid_at""#)
-                && text.trim_end().ends_with(r#","1970-01-01 05:30:00","","","""#),
+                && text.trim_end().ends_with(r#","1970-01-01 05:30:00","","","","","","""#),
             "{text}"
         );
         assert!(Zone::named("../../etc/passwd").is_err());

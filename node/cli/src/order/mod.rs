@@ -3,6 +3,7 @@
 mod cancel_all;
 mod export;
 mod give_back;
+mod import;
 pub mod list;
 mod show;
 
@@ -10,13 +11,14 @@ use clap::{Args, Subcommand};
 
 use self::export::ExportArgs;
 use self::give_back::{CancelArgs, ReleaseArgs};
+use self::import::ImportArgs;
 use self::list::ListArgs;
 pub(crate) use self::show::show;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 
-/// Show, confirm, release, cancel, extend or export orders.
+/// Show, confirm, release, cancel, extend, export or import orders.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
     #[command(subcommand)]
@@ -45,6 +47,8 @@ enum OrderCommand {
     List(ListArgs),
     /// Write all orders as CSV or as a workbook, newest first, with a row for each line of an order. With --json: one order on each line.
     Export(ExportArgs),
+    /// Enter the paid orders of a CSV or .xlsx file, each only once. Shows what it would do until you add --apply.
+    Import(Box<ImportArgs>),
 }
 
 #[derive(Debug, Args)]
@@ -68,6 +72,7 @@ impl OrderCommand {
             Self::Release(args) => &args.endpoints,
             Self::Cancel(args) => &args.endpoints,
             Self::Export(args) => &args.endpoints,
+            Self::Import(args) => &args.endpoints,
             Self::List(list) => &list.endpoints,
         }
     }
@@ -88,6 +93,7 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
         OrderCommand::Extend(one) => client.extend_info(&one.id).await?,
         OrderCommand::Export(args) => return args.run(&client).await,
+        OrderCommand::Import(args) => return args.run().await,
         OrderCommand::List(args) => return list::show(&list::collect(&client, args).await?, json),
     };
     if json { output::json(&order) } else { show(&order) }

@@ -7,6 +7,7 @@ use clap::Args;
 use encoding_rs::Encoding;
 use thiserror::Error;
 
+use super::blocked::Blocked;
 use super::header::{Columns, Reading};
 use super::pretix::Aisles;
 use super::venue::{Draft, Fault, Point, Ranking, Venue};
@@ -62,6 +63,9 @@ pub(crate) struct PlanFile {
     /// Read it as an earlier release did, which found aisles in this way.
     #[arg(skip)]
     released: Option<Aisles>,
+    /// Leave the seats that are sold or kept back out of the plan.
+    #[arg(skip)]
+    omits_blocked: bool,
     /// What the picture calls the stage, such as Screen or Pitch, or `none`. Default: Stage, and none in a train.
     #[arg(long, value_name = "TEXT", value_parser = read_stage)]
     pub(super) stage: Option<String>,
@@ -72,6 +76,9 @@ pub(crate) struct PlanFile {
     /// Leave out the seats with this category or status. May be repeated.
     #[arg(long, value_name = "NAME")]
     off_sale: Vec<String>,
+    /// Block the seats with this status, like those that are sold, held or house seats. May be repeated. `plan add` leaves them all out.
+    #[arg(long, value_name = "STATUS")]
+    blocked: Vec<String>,
     #[command(flatten)]
     columns: Columns,
     /// The sheet of a workbook to read. Required if several have rows and seats.
@@ -91,13 +98,18 @@ impl PlanFile {
         read_file(&self.file).map_err(|error| self.wrong(error))
     }
 
-    /// Reads it as 0.4.0 or 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
+    pub(super) fn without_blocked(&self) -> Self {
+        Self { omits_blocked: true, ..self.clone() }
+    }
+
+    /// Reads it as 0.5.0, 0.4.0 or 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
-        let read = |aisles| Self { file_order: true, released: Some(aisles), ..self.clone() }.parse(bytes).ok();
-        let earlier = [Aisles::Judged, Aisles::Usual].into_iter().filter(|_| !others.is_empty()).filter_map(read);
-        // Both may read one category alike.
+        let read = |aisles| Self { file_order: true, released: Some(aisles), ..self.without_blocked() };
+        let readings = [self.without_blocked(), read(Aisles::Judged), read(Aisles::Usual)];
+        let earlier = readings.into_iter().filter(|_| !others.is_empty()).filter_map(|file| file.parse(bytes).ok());
+        // Several may read one category alike.
         let known = |earlier: &Venue| others.iter().filter(|plan| has(earlier, plan)).count();
         earlier.rev().max_by_key(known).filter(|earlier| known(earlier) > 0)
     }
@@ -125,7 +137,7 @@ impl PlanFile {
         if decoded.guess.is_some() {
             return Err(FileError::JsonNotUtf8);
         }
-        if self.columns.names_any() {
+        if self.columns.names_any() || !self.blocked.is_empty() {
             return Err(FileError::ColumnsOfJson);
         }
         let is_plain = self.focus.is_none() && self.stage.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
@@ -141,7 +153,7 @@ impl PlanFile {
         if self.aisle.is_some() {
             return Err(FileError::AisleOfSheet);
         }
-        let is_plain = !self.columns.names_any() && self.off_sale.is_empty();
+        let is_plain = !self.columns.names_any() && self.off_sale.is_empty() && self.blocked.is_empty();
         let basic = is_plain.then(|| self.venue("", Ranking::Middle, |draft| read(Reading::Basic, draft)).ok()).flatten();
         basic.map_or_else(|| self.venue("", Ranking::Middle, |draft| read(Reading::Full(&self.columns), draft)), Ok)
     }
@@ -150,6 +162,7 @@ impl PlanFile {
     fn venue(&self, text: &str, ranking: Ranking, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, FileError> {
         let mut draft = Draft::new(&self.off_sale);
         draft.ranking = if self.file_order || self.focus.is_some() { Ranking::File } else { ranking };
+        draft.blocked = Blocked::new(&self.blocked, self.omits_blocked);
         draft.is_as_released = self.released.is_some();
         let venue = read(&mut draft).and_then(|()| draft.finish(self.focus, self.stage.as_deref()).map_err(|fault| vec![fault]));
         venue.map_err(|faults| FileError::Faults(faults.into_iter().map(|fault| fault.in_text(text)).collect()))

@@ -15,7 +15,7 @@ use super::conflict::ImportError;
 use super::file::PlanFile;
 use super::picture::NO_STAGE;
 use super::venue::{Category, Venue};
-use super::{names, sale_picture};
+use super::{blocked, names, sale_picture};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted, word};
@@ -64,6 +64,9 @@ struct Entry<'a> {
     plan: &'a str,
     seats: u32,
     action: Action,
+    /// Whether its seats are still to be blocked.
+    #[serde(skip)]
+    is_unfinished: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     kinds: Vec<Kind>,
 }
@@ -164,7 +167,9 @@ impl ImportArgs {
             }
         };
         let kinds = seats::all(&self.kinds).into_iter().map(|kind| Kind::of(&name, kind, existing)).collect::<Result<_, _>>()?;
-        Ok(Entry { sku: name, category: &category.name, plan: &category.id, seats: category.seats, action, kinds })
+        let is_waiting = |sku: &SkuInfo| sku.sku == name && sku.opens_at == Some(blocked::UNFINISHED);
+        let is_unfinished = !category.blocked.is_empty() && (action == Action::New || existing.iter().any(is_waiting));
+        Ok(Entry { sku: name, category: &category.name, plan: &category.id, seats: category.seats, action, is_unfinished, kinds })
     }
 
     /// Finds a category that was renamed since an earlier import.
@@ -197,10 +202,18 @@ impl ImportArgs {
             client.add_plan(&category.plan).await.map_err(|error| broken_off(&entry.sku, Failure::of_newer_call(error)))?;
         }
         let create = async |sku: NewSku| sku::add_missing(client, &sku).await.map_err(|error| broken_off(&sku.sku, error.into()));
-        for entry in &mut report.skus {
+        for (category, entry) in venue.categories.iter().zip(&mut report.skus) {
+            let mut sku = self.sku_of_category(entry);
+            let hours = [sku.opens_at, sku.closes_at];
+            if entry.is_unfinished {
+                (sku.opens_at, sku.closes_at) = (Some(blocked::UNFINISHED), None);
+            }
             if entry.action == Action::New {
-                create(self.sku_of_category(entry)).await?;
+                create(sku).await?;
                 entry.action = Action::Created;
+            }
+            if entry.is_unfinished {
+                blocked::finish(client, &entry.sku, category, hours).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
             }
             for kind in entry.kinds.iter_mut().filter(|kind| kind.action == Action::New) {
                 let title = format!("{}, {}", entry.category, kind.name);
@@ -239,7 +252,16 @@ async fn warnings(client: &Client, sale: &SkuInfo, venue: &Venue, report: &Repor
     let mut survey = Survey::read(client, sale, &[]).await?;
     survey.planned = report.new_seats(venue).collect();
     survey.planned_in = Some(sale.sku.clone());
-    survey.warnings(client).await
+    let mut warnings = survey.warnings(client).await?;
+    let marked = venue.categories.iter().zip(&report.skus).filter(|(category, entry)| !category.blocked.is_empty() && !entry.is_unfinished);
+    for (category, entry) in marked {
+        if let free @ [first, ..] = &blocked::still_free(client, &entry.sku, category).await?[..] {
+            let (sku, seats) = (word(&entry.sku), counted(free.len() as u64, "seat"));
+            let way_out = format!("Import their orders, or run `holdfast sku block {sku}`");
+            warnings.push(format!("{sku} exists, and sells {seats} that the file marks as sold or kept back, such as {first}. {way_out}."));
+        }
+    }
+    Ok(warnings)
 }
 
 fn check_stops(stops: &[String]) -> Result<(), ImportError> {

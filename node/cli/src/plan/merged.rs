@@ -22,11 +22,16 @@ pub(super) struct Merged {
 }
 
 impl Merged {
+    /// Whether an empty cell in the next line would count as merged.
+    pub(super) fn would_fill(&self) -> bool {
+        !self.has_repeat && !self.above.is_empty()
+    }
+
     /// The text that counts for this line. It is empty if it is missing.
     pub(super) fn fill(&mut self, what: &'static str, cell: &str, line: u64) -> Result<String, NotMerged> {
         let follows_written = std::mem::replace(&mut self.is_written, !cell.is_empty());
         if cell.is_empty() {
-            if self.has_repeat || self.above.is_empty() {
+            if !self.would_fill() {
                 return Ok(String::new());
             }
             self.first_filled.get_or_insert(line);

@@ -5,13 +5,15 @@
 //! | step | files |
 //! |---|---|
 //! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
-//! | runs to a plan for each category | `venue`, `names`, `best` |
+//! | runs to a plan for each category | `venue`, `names`, `best`, `choice` |
 //! | runs to the picture of all categories | `picture`, `layout` |
-//! | plans to SKUs | `import`, `conflict`, `sale_picture` |
+//! | plans to SKUs | `import`, `blocked`, `conflict`, `sale_picture` |
 //! | the same reading for the console | `preview` |
 //! | a plan back to a file | `remove` |
 
 mod best;
+mod blocked;
+mod choice;
 mod conflict;
 mod doubts;
 mod file;
@@ -113,7 +115,8 @@ pub(crate) async fn run(args: PlanArgs) -> Result<(), Failure> {
 impl AddArgs {
     /// Standard output has only the id, for `$(holdfast plan add FILE)`.
     async fn run(self) -> Result<(), Failure> {
-        let venue = self.file.read()?;
+        // A plan alone blocks nothing, so it must not have the seats that are sold.
+        let venue = self.file.without_blocked().read()?;
         let category = if self.picture {
             venue.picture.as_ref().ok_or_else(|| self.file.wrong("the hall is too large for one picture"))?
         } else {

@@ -21,8 +21,8 @@ pub(crate) fn of(bytes: &[u8], options: &PlanFile) -> PlanPreview {
     preview
 }
 
-fn named(Category { name, id, seats, plan, .. }: Category) -> NamedPlan {
+fn named(Category { name, id, seats, plan, blocked, .. }: Category) -> NamedPlan {
     let mut named = NamedPlan::default();
-    (named.name, named.id, named.seats, named.plan) = (name, id, seats, plan);
+    (named.name, named.id, named.seats, named.plan, named.blocked) = (name, id, seats, plan, blocked);
     named
 }

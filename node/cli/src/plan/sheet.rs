@@ -44,6 +44,8 @@ enum SheetRowError {
     Located(#[from] Fault),
     #[error("{} is not one seat, as on the first line: give each seat a line, or each line a list", shown(.seats))]
     NotOneSeat { seats: String },
+    #[error("the column {} says {}, but is not read, so these seats would go on sale: name it with --status-column", shown(.heading), shown(.cell))]
+    UnreadStatus { heading: String, cell: String },
     #[error("{} is too long", shown(.cell))]
     TooLong { cell: String },
     #[error("the spreadsheet has made the date {} of a cell: write a range as 1..12", shown(.cell))]
@@ -179,8 +181,10 @@ impl<'a> Reader<'a> {
         }
         let seats = header.cell(row, SEATS);
         let is_list = !seats.is_empty() && *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(seats));
-        let is_sold = self.is_sold(row)?;
-        let [name, zone, category] = self.names(row, is_list, is_sold)?;
+        let is_blocked = self.is_blocked(row)?;
+        let is_sold = !is_blocked && self.is_sold(row)?;
+        let is_blocked = is_blocked && !self.draft.blocked.is_left_out;
+        let [name, zone, category] = self.names(row, is_list, is_sold || is_blocked)?;
         let names = ranges::rows(&name)?;
         notes.extend([doubts::zone(&zone)?, doubts::row(&names[0])?]);
         let (runs, note) = header.runs(row, is_list)?;
@@ -202,6 +206,7 @@ impl<'a> Reader<'a> {
             for run in &runs {
                 let seats = run.iter().map(|seat| names::name("seat", seat).map(|name| Seat { name, at: None, location }));
                 let seats: Vec<Seat> = seats.collect::<Result<_, _>>()?;
+                self.draft.blocked.seats.extend(seats.iter().filter(|_| is_blocked).map(|seat| format!("{name}-{}", seat.name)));
                 if is_list {
                     seats.into_iter().try_for_each(|seat| self.list.add(&name, &category, seat))?;
                 } else {
@@ -212,13 +217,39 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
+    /// Whether the line's seats are sold or kept back. Such a status in a column that is not read would put them on sale.
+    fn is_blocked(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
+        let (header, cell) = (self.header, self.header.cell(row, STATUS));
+        if self.draft.blocked.is_named(cell) {
+            return Ok(true);
+        }
+        if self.draft.blocked.is_left_out || self.draft.is_named_off_sale(cell) {
+            return Ok(false);
+        }
+        let mut cells = header.headings.iter().zip(&row.cells).filter(|_| header.columns[STATUS].is_none());
+        if let Some((heading, cell)) = cells.find(|(heading, cell)| status::is_heading(heading) && status::is_kept(heading, cell)) {
+            return Err(SheetRowError::UnreadStatus { heading: heading.clone(), cell: cell.clone() });
+        }
+        // Without its category it has no plan to be in.
+        let has_category = header.columns[CATEGORY].is_none() || !header.cell(row, CATEGORY).is_empty() || self.merged[2].would_fill();
+        Ok(has_category && status::is_kept(header.heading(STATUS), cell))
+    }
+
     fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
         let cell = self.header.cell(row, STATUS);
         if self.draft.is_named_off_sale(cell) {
             return Ok(false);
         }
-        Ok(status::is_sold(self.header.heading(STATUS), cell)?.unwrap_or_else(|| {
-            let note = format!("Seats with the status {} are sold. To leave them out, add --off-sale {}.", shown(cell), word(cell));
+        let is_kept = !self.draft.blocked.is_left_out && status::is_kept(self.header.heading(STATUS), cell);
+        let is_sold = if is_kept { Some(false) } else { status::is_sold(self.header.heading(STATUS), cell)? };
+        if is_sold == Some(false) && !is_kept && !unread::is_gone(cell) {
+            self.draft.blocked.other_status.get_or_insert_with(|| cell.to_owned());
+        }
+        Ok(is_sold.unwrap_or_else(|| {
+            let (status, word) = (shown(cell), word(cell));
+            let note = format!(
+                "Seats with the status {status} go on sale. To leave them out, add --off-sale {word}. To block them, add --blocked {word}."
+            );
             if !self.draft.notes.contains(&note) {
                 self.draft.note(note);
             }

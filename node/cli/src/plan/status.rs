@@ -12,6 +12,9 @@ const YES: &str = "yes y true 1 x ja 是";
 const NO: &str = "no n false 0 nein 否";
 const OPEN: &str = "open available free onsale forsale active ok frei offen verfügbar 可售 空闲";
 const NOT_OPEN: &str = "soldout taken booked reserved house comp verkauft reserviert belegt 不可售 已售 锁定 预留";
+/// Such a seat exists, and may be sold later.
+const KEPT: &str =
+    "sold soldout taken booked reserved house houseseat comp hold held onhold blocked verkauft reserviert belegt 已售 锁定 预留";
 
 // Headings.
 const STATES: &str = "status seatstatus state 状态 座位状态";
@@ -22,6 +25,16 @@ const QUESTIONS: &str = "availability sellable";
 #[error("an empty cell under {} may mean yes or no: write one of them", shown(.heading))]
 pub(super) struct EmptyStatus {
     heading: String,
+}
+
+/// Whether the seats are sold or kept back, as opposed to not existing.
+pub(super) fn is_kept(heading: &str, cell: &str) -> bool {
+    is_among(KEPT, &folded(if is_among(YES, &folded(cell)) { heading } else { cell }))
+}
+
+/// Whether a column with this heading has statuses.
+pub(super) fn is_heading(heading: &str) -> bool {
+    is_among(STATES, &folded(heading)) || is_among(QUESTIONS, &folded(heading))
 }
 
 /// None if the word is unknown, or a yes or no under an unknown heading. Under one such as `Blocked`, a yes means that it is not sold.

@@ -31,6 +31,11 @@ pub(super) fn is_off_sale(text: &str) -> bool {
     [OFF_SALE, NOT_OPEN].iter().any(|words| is_among(words, &folded(text)))
 }
 
+/// Whether a status says that its seats will never be sold.
+pub(super) fn is_gone(text: &str) -> bool {
+    is_among(OFF_SALE, &folded(text))
+}
+
 /// Checks one cell against the `runs` of seats that each of the line's `rows` has.
 pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize) -> Result<(), Contradiction> {
     let (column, word, number) =

@@ -10,11 +10,12 @@ use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::best;
+use super::blocked::Blocked;
 use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES, MAX_SAVED_BYTES};
 use super::picture::Signs;
 use super::unread::is_off_sale;
 use crate::output::{counted, word};
-use crate::sku::import::cells::{shown, shown_list};
+use crate::sku::import::cells::shown;
 
 /// The category of a file that has none.
 pub(super) const NO_CATEGORY: &str = "seats";
@@ -88,6 +89,7 @@ pub(super) struct Draft {
     pub(super) is_as_released: bool,
     /// The categories and statuses of `--off-sale`, and whether the file has each.
     off_sale: Vec<(String, bool)>,
+    pub(super) blocked: Blocked,
     pub(super) signs: Signs,
     pub(super) notes: Vec<String>,
 }
@@ -114,6 +116,9 @@ pub(super) struct Category {
     pub(super) id: String,
     pub(super) seats: u32,
     pub(super) plan: NewPlan,
+    /// The full names of its seats that the file marks as sold or kept back.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) blocked: Vec<String>,
     #[serde(skip)]
     pub(super) checked: Plan,
 }
@@ -167,7 +172,7 @@ impl Display for Fault {
 }
 
 /// Equal for names that differ only in case, width, blanks or a last full stop.
-fn plain(name: &str) -> String {
+pub(super) fn plain(name: &str) -> String {
     name.trim_end_matches('.').nfkc().filter(|c| *c != ' ').flat_map(char::to_lowercase).collect()
 }
 
@@ -259,7 +264,8 @@ impl Draft {
         let unsold: Vec<Run> = self.runs.extract_if(.., |run| run.category == OFF_SALE).collect();
         if let Some(first) = unsold.first() {
             let seats = counted(unsold.iter().map(|run| run.seats.len() as u64).sum(), "seat");
-            self.notes.push(format!("Not for sale, and in no plan: {seats}, such as {}-{}.", first.row, first.seats[0].name));
+            let advice = self.blocked.advice();
+            self.notes.push(format!("Not for sale, and in no plan: {seats}, such as {}-{}.{advice}", first.row, first.seats[0].name));
         }
         if self.runs.is_empty() && !unsold.is_empty() { Err("none of its seats is for sale".to_owned().into()) } else { Ok(()) }
     }
@@ -293,7 +299,8 @@ impl Draft {
                 None => groups.push(vec![run]),
             }
         }
-        let categories: Vec<Category> = groups.iter().map(|runs| Category::of(runs)).collect::<Result<_, _>>()?;
+        let mut categories: Vec<Category> = groups.iter().map(|runs| Category::of(runs)).collect::<Result<_, _>>()?;
+        self.notes.extend(self.blocked.mark(&mut categories)?);
         self.notes.extend(categories.iter().enumerate().filter_map(|(at, category)| category.doubt(&categories[..at])));
         if categories.is_empty() {
             Err(Fault::from("the file has no seats".to_owned()))
@@ -350,7 +357,7 @@ impl Category {
             at: row.at.clone(),
         };
         let checked = Plan::labelled(plan.rows.iter().map(written).collect(), plan.labels.iter().filter_map(written_label).collect())?;
-        Ok(Self { name: name.to_owned(), id: checked.id().to_string(), seats: checked.seat_count(), plan, checked })
+        Ok(Self { name: name.to_owned(), id: checked.id().to_string(), seats: checked.seat_count(), plan, blocked: Vec::new(), checked })
     }
 }
 
@@ -375,26 +382,4 @@ impl Venue {
         let picture = Category::new("picture", category.plan.clone()).ok();
         Some(Self { categories: vec![category], picture, notes: Vec::new(), guesses_stage: false })
     }
-
-    /// The `wanted` category, or the only one.
-    pub(super) fn one(&self, wanted: Option<&str>) -> Result<&Category, NoCategory> {
-        let all = shown_list(&self.categories.iter().map(|category| category.name.clone()).collect::<Vec<_>>(), "; ");
-        match (wanted, self.categories.as_slice()) {
-            (None, [only]) => Ok(only),
-            (None, _) => Err(NoCategory::Several { all }),
-            (Some(wanted), categories) => {
-                let found = categories.iter().find(|category| category.name.chars().eq(wanted.nfc()));
-                found.ok_or_else(|| NoCategory::Unknown { wanted: shown(wanted), all })
-            }
-        }
-    }
-}
-
-/// Why a venue has no single category to return. `all` lists its categories.
-#[derive(Debug, Error)]
-pub(super) enum NoCategory {
-    #[error("it has the categories {all}: choose one with --category, or use `holdfast plan import`")]
-    Several { all: String },
-    #[error("no seat has the category {wanted}. The categories are {all}")]
-    Unknown { wanted: String, all: String },
 }

@@ -59,9 +59,14 @@ enum Format {
 }
 
 impl Target {
+    /// This file, or standard output.
+    pub(crate) fn of(out: Option<PathBuf>) -> Self {
+        Self { out, separator: None }
+    }
+
     #[cfg(test)]
     pub(crate) fn file(path: &Path) -> Self {
-        Self { out: Some(path.to_owned()), separator: None }
+        Self::of(Some(path.to_owned()))
     }
 
     /// Whether an option asks for a sheet.
@@ -102,6 +107,11 @@ impl Target {
 }
 
 impl Export<'_> {
+    /// For a command that shows a progress of its own.
+    pub(crate) fn without_progress(self) -> Self {
+        Self { progress: Progress::hidden(), ..self }
+    }
+
     /// Writes `value` as a line of JSON, or `rows` into the sheet.
     pub(crate) fn record<'c>(&mut self, value: &impl Serialize, rows: impl IntoIterator<Item = Vec<Cell<'c>>>) -> Result<(), Failure> {
         self.records += 1;

@@ -70,14 +70,38 @@ fn seats_that_are_not_for_sale_are_in_no_plan() {
     assert!(has_note(&venue, "in no plan: 2 seats, such as B-1") && has_note(&venue, "add --off-sale press"), "{:?}", venue.notes);
     assert_eq!(runs(&with("--off-sale press --off-sale crew", file).unwrap()), ["gold/A:1 2"]);
     assert!(with("--off-sale pres", file).unwrap_err().to_string().contains("no seat has the category or status \"pres\""));
-    assert_eq!(runs(&with("--status-column blocked", "row,seats,Blocked\nA,1..2,yes\nB,1..2,no").unwrap()), ["seats/B:1 2"]);
+    let kept = with("--status-column blocked", "row,seats,Blocked\nA,1..2,yes\nB,1..2,no").unwrap();
+    assert_eq!(kept.categories[0].blocked, ["A-1", "A-2"]);
     for heading in ["Reserved", "SoldOut"] {
         let file = format!("row,seat,{heading}\nA,1,no\nA,2,yes\nA,3,no");
-        assert_eq!(runs(&with(&format!("--status-column {heading}"), &file).unwrap()), ["seats/A:1", "seats/A:3"]);
+        let venue = with(&format!("--status-column {heading}"), &file).unwrap();
+        assert_eq!((runs(&venue), &venue.categories[0].blocked), (vec!["seats/A:1 2 3".to_owned()], &vec!["A-2".to_owned()]));
     }
     assert!(has_note(&with("--status-column Flag", "row,seat,Flag\nA,1,no\nA,2,yes").unwrap(), "add --off-sale yes"));
     assert!(refused("row,seat,available\nA,1,x\nA,2,\nA,3,x").contains("line 3: an empty cell"));
     assert_eq!(refused("row,seats,available\nA,1..2,0"), "none of its seats is for sale");
+}
+
+#[test]
+fn seats_that_are_sold_or_kept_back_are_blocked_in_their_plan() {
+    let blocked = |options, file| with(options, file).unwrap().categories.into_iter().flat_map(|it| it.blocked).collect::<Vec<_>>();
+    let manifest = "row,seat,status\nA,1,available\nA,2,Sold\nA,3,killed\nA,4,House\nA,5,press\nA,6,unavailable";
+    assert_eq!(runs(&with("", manifest).unwrap()), ["seats/A:1 2", "seats/A:4 5"]);
+    assert!(has_note(&with("", manifest).unwrap(), "add --blocked unavailable"));
+    assert_eq!(blocked("", manifest), ["A-2", "A-4"]);
+    assert_eq!(blocked("--blocked press --blocked unavailable --off-sale house", manifest), ["A-2", "A-5", "A-6"]);
+    assert!(with("--blocked pres", manifest).unwrap_err().to_string().contains("no seat has the status \"pres\""));
+    assert_eq!(blocked("", "row,seats,status\nA,1..2,open\nB,1..2,house"), ["B-1", "B-2"]);
+    assert_eq!(blocked("", "row,seat,class,status\nA,1,gold,open\nA,2,,sold"), ["A-2"]);
+}
+
+#[test]
+fn an_import_that_left_sold_seats_out_can_be_repeated() {
+    let (file, manifest) = (PlanFile::default(), b"row,seat,status\nA,1,open\nA,2,sold\nA,3,open");
+    let (now, before) = (file.parse(manifest).unwrap(), file.parse(b"row,seat,status\nA,1,open\nA,2,killed\nA,3,open").unwrap());
+    let repeated = file.as_imported(manifest, &now, &[&before.categories[0].id]).unwrap();
+    assert_eq!((&repeated.categories[0].id, repeated.categories[0].blocked.len()), (&before.categories[0].id, 0));
+    assert!(file.as_imported(manifest, &now, &[&now.categories[0].id]).is_none());
 }
 
 #[test]

@@ -34,7 +34,7 @@ pub(crate) enum SkuError {
 
 /// Why a cell is no number of units.
 #[derive(Debug, PartialEq, Eq, Error)]
-pub(super) enum QuantityError {
+pub(crate) enum QuantityError {
     #[error("{} looks like a change: write the total, with the units that are sold already", shown(.cell))]
     Change { cell: String },
     #[error("{} may be rounded: write all its digits", shown(.cell))]
@@ -49,7 +49,7 @@ pub(super) enum QuantityError {
 
 /// What separates the whole part of a number from its fraction. The other sign then separates thousands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum DecimalMark {
+pub(crate) enum DecimalMark {
     Point,
     Comma,
 }
@@ -114,7 +114,7 @@ pub(super) fn title(cell: &str) -> Option<String> {
 }
 
 /// A whole number in any country's notation, unless two countries would read it differently and no `decimal_mark` decides.
-pub(super) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64, QuantityError> {
+pub(crate) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64, QuantityError> {
     let text = unguarded(cell);
     if text.starts_with('+') {
         return Err(QuantityError::Change { cell: cell.to_owned() });
@@ -151,7 +151,7 @@ pub(super) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64
 }
 
 /// A status or a switch in one spelling: in lower case, and `1` or `0` for yes and no. Programs write `1.0`, spreadsheets `WAHR`.
-pub(super) fn flag(cell: &str) -> String {
+pub(crate) fn flag(cell: &str) -> String {
     let word: String = unguarded(cell).nfkc().flat_map(char::to_lowercase).collect();
     let word =
         word.split_once(['.', ',']).filter(|(_, rest)| rest.bytes().all(|digit| digit == b'0')).map_or(word.as_str(), |parts| parts.0);
@@ -189,13 +189,13 @@ pub(crate) fn is_digits(text: &str) -> bool {
 }
 
 /// Exports write `'-5`, `'00123` or `="00123"`, so that a spreadsheet sees neither a formula nor a number.
-fn unguarded(cell: &str) -> &str {
+pub(crate) fn unguarded(cell: &str) -> &str {
     let after_apostrophe = cell.strip_prefix('\'').filter(|rest| rest.starts_with(['=', '+', '-', '@']) || is_digits(rest));
     after_apostrophe.or_else(|| cell.strip_prefix("=\"")?.strip_suffix('"')).unwrap_or(cell)
 }
 
 /// Whether it is like `4.01E+12`, which is all that a spreadsheet leaves of a barcode.
-fn is_rounded(name: &str) -> bool {
+pub(crate) fn is_rounded(name: &str) -> bool {
     let parts = name.split_once("E+").or_else(|| name.split_once("e+"));
     parts.is_some_and(|(digits, exponent)| digits.splitn(2, ['.', ',']).all(is_digits) && is_digits(exponent))
 }

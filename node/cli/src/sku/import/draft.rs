@@ -6,7 +6,7 @@ use super::cells::{self, SkuError, UNCALCULATED};
 use super::file::{Doubt, Row};
 use super::header::{Header, PlacedRule};
 use super::hints::Hints;
-use super::plan::{Action, Entry, NO_SKU_IN_SHOPIFY};
+use super::plan::{Action, Entry, NO_SKU, NO_SKU_IN_SHOPIFY};
 use super::source::{BACKORDERS_ALLOWED, Effect, UNCOUNTED, UNLIMITED};
 use super::sums;
 
@@ -91,7 +91,7 @@ impl<'a> Drafts<'a> {
                 _ if row.cell(self.header.stock).is_empty() => return None,
                 _ if row.cells.iter().any(|cell| sums::is_label(cell)) => (Action::Skipped, sums::NOTE),
                 _ if source.is_shopify() => (Action::Skipped, NO_SKU_IN_SHOPIFY),
-                _ => (if source.is_shop() { Action::Skipped } else { Action::Wrong }, "the row has no SKU"),
+                _ => (if source.is_shop() { Action::Skipped } else { Action::Wrong }, NO_SKU),
             };
             return Some(entry.with(action, reason));
         };

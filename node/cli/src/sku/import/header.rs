@@ -8,7 +8,8 @@ use super::cells::shown_list;
 use super::file::Row;
 use super::hints::Hints;
 use super::limits::MAX_COLUMNS;
-use super::source::{Headings, Rule, Source};
+use super::plan::WITHOUT_SKUS;
+use super::source::{Effect, Headings, Rule, Source};
 
 /// The header, and the positions of the columns that [`Layout`](super::source::Layout) explains.
 #[derive(Clone, Debug)]
@@ -46,16 +47,38 @@ pub(super) struct PlacedRule {
 /// Why a row is not the header.
 #[derive(Debug, Error)]
 #[error("{reason}")]
-pub(super) struct Mismatch {
+pub(crate) struct Mismatch {
     /// Columns found, then cells. The user hears about the row that came closest.
-    pub(super) closeness: (usize, usize),
-    pub(super) reason: String,
+    pub(crate) closeness: (usize, usize),
+    pub(crate) reason: String,
 }
 
 /// Headings of settings contain one of these, [`folded`].
 const SETTINGS: [&str; 8] = ["opensat", "closesat", "opening", "closing", "limit", "holdtime", "holdttl", "presale"];
+/// A sheet with two of these headings, [`folded`], looks like a shop's export.
+const OF_SHOPS: &str = "published visible visibility active enabled parent parentid parentsku variant variantid variation1type handle slug \
+                        productid itemtype producttype taxclass image1 imageurl";
+/// So does one with this many columns.
+const SHOP_COLUMNS: usize = 20;
+const TRANSLATED: &str = "It looks like an export of WooCommerce in another language: add --source woocommerce, or else --source own";
 
 impl Header {
+    /// What may be misread in an export that is not known, or not known in its language.
+    pub(super) fn warning(&self, hints: &Hints) -> Option<String> {
+        let is_off_sale = |rule: &Rule| rule.effect == Effect::OffSale;
+        if !self.source.is_shop() {
+            let signs = self.headings.iter().filter(|heading| OF_SHOPS.split_whitespace().any(|word| word == folded(heading))).count();
+            let warning = "This looks like the export of a shop that is not known here. Delete the rows of drafts and of parent products. Its \
+                           numbers are what is left, so never use it with --update. If it is your own sheet, add --source own.";
+            return (hints.source.is_none() && (signs > 1 || self.width >= SHOP_COLUMNS)).then(|| warning.to_owned());
+        }
+        let rule = self.source.layout().rules.iter().find(|rule| is_off_sale(rule))?;
+        let is_blind = hints.source.is_some() && !hints.include_off_sale && !self.rules.iter().any(|placed| is_off_sale(placed.rule));
+        is_blind.then(|| {
+            format!("No column is called {:?}, so drafts go on sale too. Give theirs that heading, or delete them.", rule.column[0])
+        })
+    }
+
     /// The headings of the columns that mean nothing here. A shop's export has dozens, so of those only the ones that look like settings.
     pub(super) fn unread(&self) -> Vec<String> {
         let single = [Some(self.sku), Some(self.stock), self.title, self.date, self.event, self.location, self.product, self.backorders];
@@ -125,6 +148,16 @@ impl Columns {
             .find(|source| self.first(source.layout().marks).is_some() || has_all(source.layout().joint_marks))
     }
 
+    /// That shop translates its headings, but begins with the id, and asks its questions in every language.
+    fn is_like_woocommerce(&self, row: &Row<'_>) -> bool {
+        self.0.first().is_some_and(|first| first == "id") && row.cells.iter().filter(|cell| cell.contains(['?', '？', '؟'])).count() > 1
+    }
+
+    /// Where its export says what is published: behind the SKU, the barcode of newer versions, and the name.
+    fn published_in_woocommerce(&self) -> usize {
+        4 + usize::from(self.0.get(3).is_some_and(|heading| heading.contains("gtin")))
+    }
+
     /// The columns that may have the units. Without a column of locations each location is a column, as in Shopify's short export.
     fn stocks(&self, source: Source, hints: &Hints) -> Vec<usize> {
         let layout = source.layout();
@@ -136,12 +169,13 @@ impl Columns {
         }
     }
 
-    fn rules(&self, source: Source, stock: usize) -> Vec<PlacedRule> {
+    fn rules(&self, source: Source, stock: usize, published: Option<usize>) -> Vec<PlacedRule> {
         let layout = source.layout();
         let location = layout.stock_at.and_then(|prefix| self.0[stock].strip_prefix(&folded(prefix))).unwrap_or_default();
         let placed = |rule: &'static Rule| {
             let at_location = format!("{} {location}", rule.column[0]);
-            let column = if rule.is_by_location { self.first(&[&at_location]) } else { self.first(rule.column) }?;
+            let column = if rule.is_by_location { self.first(&[&at_location]) } else { self.first(rule.column) };
+            let column = column.or(published.filter(|_| rule.effect == Effect::OffSale))?;
             Some(PlacedRule { rule, column, unless: self.first(rule.unless) })
         };
         layout.rules.iter().filter_map(placed).collect()
@@ -156,14 +190,21 @@ fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
     let (skus, stocks) = (columns.named_or(hints.sku_column.as_deref(), layout.sku), columns.stocks(source, hints));
     let title = columns.named_or(hints.title_column.as_deref(), layout.title).first().copied();
 
-    let mismatch = |what: &str| Mismatch {
-        closeness: (skus.len() + stocks.len(), row.cells.len()),
-        reason: format!("line {} has {what}. Its headings are {}", row.line, shown_list(&row.cells, ", ")),
+    let is_translated = columns.source().is_none() && columns.is_like_woocommerce(&row);
+    let is_unknown = is_translated && hints.source.is_none();
+    let published = (is_translated && source == Source::Woocommerce && skus == [2]).then(|| columns.published_in_woocommerce());
+
+    let mismatch = |what: &str| {
+        let advice = if is_unknown { format!(". {TRANSLATED}") } else { String::new() };
+        Mismatch {
+            closeness: (skus.len() + stocks.len(), row.cells.len()),
+            reason: format!("line {} has {what}{advice}. Its headings are {}", row.line, shown_list(&row.cells, ", ")),
+        }
     };
     let (sku, stock) = match (skus.as_slice(), stocks.as_slice()) {
         _ if row.is_too_wide => return Err(mismatch(&format!("more than {MAX_COLUMNS} columns"))),
         ([], []) => return Err(mismatch("no columns of SKUs and units: name them with --sku-column and --stock-column")),
-        ([], _) => return Err(mismatch("no column of SKUs: name it with --sku-column")),
+        ([], _) => return Err(mismatch(&format!("no column of SKUs: name it with --sku-column. {WITHOUT_SKUS}"))),
         (_, []) if hints.location.is_some() && location.is_none() => return Err(mismatch("no column for --location")),
         (_, []) if source == Source::ShopifyProducts => {
             return Err(mismatch("no column of units: in Shopify, export the inventory instead"));
@@ -173,6 +214,7 @@ fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
         _ if hints.name_by_handle && !(source.is_shopify() && product.is_some()) => {
             return Err(mismatch("no column of Shopify's handles for --name-by-handle"));
         }
+        _ if is_unknown => return Err(mismatch("headings that are not understood")),
         ([sku], [stock]) => (*sku, *stock),
         ([_], several) if layout.stock_at.is_some() => {
             let headings: Vec<String> = several.iter().map(|column| row.cells[*column].clone()).collect();
@@ -198,7 +240,7 @@ fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
         product,
         variants: columns.all(layout.variants),
         backorders: columns.first(layout.backorders),
-        rules: columns.rules(source, stock),
+        rules: columns.rules(source, stock, published),
     })
 }
 

@@ -1,7 +1,11 @@
 //! Bounds of `holdfast sku import`.
 
 /// Largest sheet. It is read into memory whole, so that a wrong last line is found before the first change.
-pub(super) const MAX_SHEET_BYTES: usize = 64 << 20;
+pub(crate) const MAX_SHEET_BYTES: usize = 64 << 20;
+/// A text file that is not read whole is read in blocks of this size. Its header must be in the first.
+pub(crate) const BLOCK_BYTES: usize = 256 << 10;
+/// Longest row of such a file.
+pub(super) const MAX_STREAMED_ROW_BYTES: usize = 4 << 20;
 /// Most rows below the header.
 pub(crate) const MAX_SHEET_ROWS: usize = 1_000_000;
 /// Most cells of a row up to the last one that is not empty. Spreadsheets have no more columns.

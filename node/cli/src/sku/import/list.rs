@@ -91,7 +91,8 @@ fn with_columns(row: Row<'_>, [sku, title, units]: [Option<String>; 3], hints: &
     if [&sku, &title].into_iter().flatten().any(|other| folded(other) == folded(&units)) {
         return Err(ColumnsError::SharedColumn);
     }
-    let resolved = Hints { sku_column: Some(names), stock_column: Some(units), title_column: title, ..Hints::default() };
+    let resolved =
+        Hints { sku_column: Some(names), stock_column: Some(units), title_column: title, source: hints.source, ..Hints::default() };
     let header = header::find([row].into_iter(), &resolved)?;
     Ok(Header { is_named_by_title: sku.is_none(), ..header })
 }

@@ -14,6 +14,8 @@ use crate::sku::create::Terms;
 use crate::sku::stock::way_to_reopen;
 
 pub(super) const NO_SKU_IN_SHOPIFY: &str = "the row has no SKU: --name-by-handle names it";
+pub(super) const NO_SKU: &str = "the row has no SKU";
+pub(super) const WITHOUT_SKUS: &str = "If the shop has no SKUs, name a column that tells its items apart, such as their titles";
 
 #[derive(Debug, Serialize)]
 pub(super) struct ImportPlan {
@@ -27,6 +29,9 @@ pub(super) struct ImportPlan {
     pub(super) stock_column: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) unread_columns: Vec<String>,
+    /// Why the file may not be understood.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) warning: Option<String>,
     pub(super) entries: Vec<Entry>,
 }
 
@@ -55,6 +60,9 @@ pub(super) struct Entry {
     /// The row is wrong in a way that hides or shifts other rows, so skipping it does not help.
     #[serde(skip)]
     pub(super) spoils_other_rows: bool,
+    /// The row is wrong for the reason in its note, unless an earlier import has created its SKU.
+    #[serde(skip)]
+    pub(super) is_doubtful: bool,
     /// What the SKU would be called if no other row had that name.
     #[serde(skip)]
     pub(super) shorter_name: Option<String>,
@@ -134,6 +142,9 @@ impl ImportPlan {
         let existing: HashMap<&str, &SkuInfo> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
         for entry in &mut self.entries {
             let sku = existing.get(entry.sku.as_str());
+            if entry.is_doubtful && sku.is_none() {
+                entry.leave_out(Action::Wrong, format!("{}. If the row is right, add --source own", entry.note));
+            }
             if entry.is_off_sale && sku.is_some_and(|sku| sku.state != SaleState::Closed) {
                 entry.add_note("but its sale here goes on until `holdfast sku close`");
             }
@@ -209,6 +220,9 @@ impl ImportPlan {
             0 if self.entries.iter().any(|entry| entry.note == NO_SKU_IN_SHOPIFY) => {
                 Some("has no row to import: --name-by-handle names the variants that have no SKU".into())
             }
+            _ if self.entries.iter().all(|entry| entry.note == NO_SKU) => {
+                Some(format!("has no row to import, because its column of SKUs is empty. {WITHOUT_SKUS}, with --sku-column"))
+            }
             0 => Some(format!("has no row to import{}", self.off_sale_advice().map_or_else(String::new, |advice| format!(": {advice}")))),
             _ => {
                 let may_skip = has_usable_row && !self.entries.iter().any(|entry| entry.spoils_other_rows);
@@ -258,6 +272,7 @@ impl ImportPlan {
             .into_iter()
             .filter_map(|(applies, text)| applies.then_some(text))
             .chain(self.off_sale_advice().map(|advice| advice + "."))
+            .chain(self.warning.iter().map(|warning| format!("Warning: {warning}")))
             .collect()
     }
 

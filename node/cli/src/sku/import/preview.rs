@@ -41,6 +41,7 @@ pub(crate) fn of(bytes: &[u8], Options { hints, form }: Options) -> ItemsPreview
             preview.problem = spoiling.map(|entry| format!("line {}: {}", entry.line, entry.note));
             preview.guessed_encoding = plan.is_encoding_guessed.then(|| plan.encoding.to_owned());
             preview.unread_columns = sample::bounded(plan.unread_columns.iter());
+            preview.warning = plan.warning;
             preview.entries = plan.entries.into_iter().map(shown).collect();
         }
         Err(problem) => preview.problem = Some(problem.to_string()),

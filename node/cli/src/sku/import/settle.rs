@@ -9,7 +9,7 @@ use super::header::Header;
 use super::hints::Hints;
 use super::plan::{Action, Entry};
 use super::source::Source;
-use super::sums;
+use super::{sums, variants};
 
 pub(super) fn entries(mut drafts: Vec<Draft>, header: &Header, hints: &Hints) -> Vec<Entry> {
     let source = header.source;
@@ -24,6 +24,7 @@ pub(super) fn entries(mut drafts: Vec<Draft>, header: &Header, hints: &Hints) ->
     for rows in repeats(candidates.into_iter().map(|at| (at, entries[at].sku.as_str()))) {
         settle_repeats(&mut entries, &rows, source);
     }
+    variants::find(&mut entries, !source.is_shop() && hints.source.is_none());
     entries
 }
 

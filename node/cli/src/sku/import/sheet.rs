@@ -181,6 +181,7 @@ fn plan<'a>(
         sku_column,
         stock_column,
         unread_columns: header.unread(),
+        warning: header.warning(hints),
         entries,
     })
 }

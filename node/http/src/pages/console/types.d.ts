@@ -228,6 +228,7 @@ export interface ItemsPreview extends Reading {
   title_column?: string;
   stock_column?: string;
   unread_columns?: string[];
+  warning?: string;
   entries: Entry[];
 }
 
@@ -241,6 +242,7 @@ export interface NamedPlan {
   name: string;
   id: string;
   seats: number;
+  blocked?: string[];
   plan: { rows: Plan["rows"]; labels?: import("./ui/seat-plan.js").Plan["labels"] };
 }
 

@@ -50,6 +50,16 @@ pub(crate) struct Guess {
     has_much_text: bool,
 }
 
+/// What the lines of a file say about its encoding.
+#[derive(Default)]
+pub(super) struct Evidence {
+    /// The first line that is not ASCII, but UTF-8.
+    utf8: Option<u64>,
+    /// The first line that is not UTF-8.
+    other: Option<u64>,
+    sample: Vec<u8>,
+}
+
 /// Reads the value of `--encoding`.
 pub(crate) fn named(label: &str) -> Result<&'static Encoding, UnknownEncoding> {
     // Windows calls Shift_JIS, GBK and the others by their code pages.
@@ -67,35 +77,52 @@ pub(crate) fn named(label: &str) -> Result<&'static Encoding, UnknownEncoding> {
 /// With a `named` encoding, bytes that it does not have become U+FFFD, which no name may contain.
 pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Decoded, EncodingError> {
     let known = Encoding::for_bom(bytes).map(|(encoding, _)| encoding).or(named).or_else(|| str::from_utf8(bytes).ok().map(|_| UTF_8));
-    let guess = known.is_none().then(|| Guess::of(bytes)).transpose()?;
-    let (text, encoding, is_damaged) = known.or(guess.map(|guess| guess.encoding)).unwrap_or(UTF_8).decode(bytes);
+    let mut evidence = Evidence::default();
+    (1..).zip(lines(bytes)).take_while(|_| known.is_none()).for_each(|(number, line)| evidence.add(number, line));
+    let guess = evidence.guess()?;
+    let (text, encoding, is_damaged) = known.or(guess.map(Guess::encoding)).unwrap_or(UTF_8).decode(bytes);
     let text = with_line_feeds(text.into_owned());
-    let line_with = |c: char| text.lines().position(|line| line.contains(c)).unwrap_or(0) + 1;
-    if text.contains('\0') {
-        return Err(EncodingError::Nul { line: line_with('\0') });
-    }
-    if is_damaged && named.is_none() {
-        let line = line_with(char::REPLACEMENT_CHARACTER);
-        return Err(EncodingError::Damaged { line, encoding: encoding.name() });
-    }
+    check_text(&text, 0, (is_damaged && named.is_none()).then_some(encoding))?;
     Ok(Decoded { text, encoding, guess })
 }
 
-impl Guess {
+/// Refuses decoded text with a NUL, or whose bytes were `damaged` in that encoding. It follows `lines_before` lines.
+pub(super) fn check_text(text: &str, lines_before: usize, damaged: Option<&'static Encoding>) -> Result<(), EncodingError> {
+    let line_with = |c: char| lines_before + text.lines().position(|line| line.contains(c)).unwrap_or(0) + 1;
+    if text.contains('\0') {
+        return Err(EncodingError::Nul { line: line_with('\0') });
+    }
+    damaged
+        .map_or(Ok(()), |encoding| Err(EncodingError::Damaged { line: line_with(char::REPLACEMENT_CHARACTER), encoding: encoding.name() }))
+}
+
+impl Evidence {
     /// Reads only lines that are not ASCII: the others say nothing.
-    fn of(bytes: &[u8]) -> Result<Self, EncodingError> {
-        let lines = || (1_u64..).zip(lines(bytes)).filter(|(_, line)| !line.is_ascii());
-        let first = |is_utf8: bool| lines().find(|(_, line)| str::from_utf8(line).is_ok() == is_utf8).map(|(number, _)| number);
-        if let Some((utf8, other)) = first(true).zip(first(false)) {
+    pub(super) fn add(&mut self, number: u64, line: &[u8]) {
+        if !line.is_ascii() {
+            if str::from_utf8(line).is_ok() { &mut self.utf8 } else { &mut self.other }.get_or_insert(number);
+            self.sample.extend(line.iter().chain(b"\n").take(MAX_GUESSED_BYTES - self.sample.len()));
+        }
+    }
+
+    /// `None` if all lines are UTF-8.
+    pub(super) fn guess(self) -> Result<Option<Guess>, EncodingError> {
+        let Self { utf8, other: Some(other), sample } = self else { return Ok(None) };
+        if let Some(utf8) = utf8 {
             return Err(EncodingError::Mixed { utf8, other });
         }
-        let sample: Vec<u8> = lines().flat_map(|(_, line)| line.iter().copied().chain(*b"\n")).take(MAX_GUESSED_BYTES).collect();
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
         detector.feed(&sample, sample.len() < MAX_GUESSED_BYTES);
         // A word that each row repeats counts once.
         let words: HashSet<&[u8]> = sample.split(|byte| byte.is_ascii() && !byte.is_ascii_alphabetic()).collect();
         let evidence = words.into_iter().flatten().filter(|byte| !byte.is_ascii()).count();
-        Ok(Self { encoding: detector.guess(None, Utf8Detection::Deny), has_much_text: evidence >= SURE_GUESS_BYTES })
+        Ok(Some(Guess { encoding: detector.guess(None, Utf8Detection::Deny), has_much_text: evidence >= SURE_GUESS_BYTES }))
+    }
+}
+
+impl Guess {
+    pub(super) fn encoding(self) -> &'static Encoding {
+        self.encoding
     }
 
     /// Refuses a name that may be garbled. With little text only Western names pass, which are read as in Windows-1252. If their bytes
@@ -150,7 +177,7 @@ pub(crate) fn is_decoded_twice(text: &str) -> bool {
 }
 
 /// Replaces `\r\n` and `\r` by `\n`, without a copy.
-fn with_line_feeds(text: String) -> String {
+pub(super) fn with_line_feeds(text: String) -> String {
     if !text.contains('\r') {
         return text;
     }

@@ -3,6 +3,7 @@
 //! | file | purpose |
 //! |---|---|
 //! | `encoding`, `text` | decodes a text file, and splits it |
+//! | `stream` | the same for a text file of any size, a block at a time |
 //! | `sample` | the first rows of any file |
 //! | `quotes` | tells a cell of several lines from rows that quotation marks have joined |
 //! | `archive`, `workbook`, `hidden` | bounds an `.xlsx` file, reads its cells, and finds its hidden rows |
@@ -12,6 +13,7 @@ pub(crate) mod encoding;
 mod hidden;
 pub(crate) mod quotes;
 pub(crate) mod sample;
+pub(crate) mod stream;
 pub(crate) mod text;
 pub(crate) mod workbook;
 

@@ -11,9 +11,14 @@ pub(crate) const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// The rows of a decoded text.
 pub(crate) fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row<'_>> {
+    all_rows(text, separator).filter(|row| !row.is_empty())
+}
+
+/// With the rows that have only empty cells.
+pub(super) fn all_rows(text: &str, separator: u8) -> impl Iterator<Item = Row<'_>> {
     let parser = csv_core::ReaderBuilder::new().delimiter(separator).build();
     let mut reader = Reader { parser, text, separator, at: 0, buffer: vec![0; 2 * MAX_CELL_BYTES] };
-    std::iter::from_fn(move || reader.row()).filter(|row| !row.is_empty())
+    std::iter::from_fn(move || reader.row())
 }
 
 /// Reads cell by cell. A reader of whole rows takes memory for each separator.

@@ -14,6 +14,9 @@ use super::{Doubt, Row, hidden, kept, trimmed};
 /// A spreadsheet keeps 15 digits of a number.
 const FIRST_ROUNDED: f64 = 1e15;
 
+const OLD_START: &[u8] = b"\xd0\xcf\x11\xe0";
+const ZIP_START: &[u8] = b"PK\x03\x04";
+
 /// Row and column, from 0.
 type Position = (u32, u32);
 
@@ -47,12 +50,17 @@ pub(crate) struct Workbook<'a> {
 }
 
 impl<'a> Workbook<'a> {
+    /// Whether a file that begins with these four bytes is for [`open`](Self::open).
+    pub(crate) fn may_begin_with(start: &[u8]) -> bool {
+        [OLD_START, ZIP_START].contains(&start)
+    }
+
     /// `None` for a file that is no workbook.
     pub(crate) fn open(bytes: &'a [u8]) -> Result<Option<Self>, WorkbookError> {
-        if bytes.starts_with(b"\xd0\xcf\x11\xe0") {
+        if bytes.starts_with(OLD_START) {
             return Err(WorkbookError::OldFormat);
         }
-        if !bytes.starts_with(b"PK\x03\x04") {
+        if !bytes.starts_with(ZIP_START) {
             return Ok(None);
         }
         let is_uncalculated = archive::survey(bytes)?.is_uncalculated;
@@ -174,8 +182,9 @@ fn value(value: &DataRef<'_>, format: &str) -> (String, Option<Doubt>) {
         DataRef::Int(int) => number(*int as f64, format),
         DataRef::Float(float) => number(*float, format),
         DataRef::DateTime(time) => {
-            let (year, month, day, hour, minute, second, _) = time.to_ymd_hms_milli();
-            (format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}"), Some(Doubt::Date))
+            let (year, month, day, hour, minute, second, milli) = time.to_ymd_hms_milli();
+            let fraction = if milli == 0 { String::new() } else { format!(".{milli:03}") };
+            (format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}{fraction}"), Some(Doubt::Date))
         }
         DataRef::DateTimeIso(time) | DataRef::DurationIso(time) => (text(time), Some(Doubt::Date)),
         DataRef::Error(error) => (text(&error.to_string()), Some(Doubt::Error)),

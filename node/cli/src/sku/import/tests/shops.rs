@@ -98,3 +98,40 @@ fn dates_of_pretix_that_begin_together_get_their_names() {
 fn an_export_that_ends_inside_a_row_is_wrong_there() {
     assert_eq!(outline(format!("{SHOPIFY}a,A,,mug,120,active,true\nb,B,,pin,12"), &Hints::default()), ["2 New mug 120", "3 Wrong  -"]);
 }
+
+#[test]
+fn a_translated_export_is_refused_until_its_source_is_named_and_its_drafts_stay_off_sale() {
+    let named = |source| Hints { stock_column: Some("Scorte".into()), source, ..Hints::default() };
+    for (barcode, cell) in [("", ""), ("\"GTIN, UPC, EAN o ISBN\",", ",")] {
+        let text = format!(
+            "ID,Tipo,SKU,{barcode}Nome,Pubblicato,In primo piano?,In stock?,Scorte\n1,simple,cap,{cell}Cap,1,0,1,4\n2,simple,pin,{cell}Pin,-1,0,1,9\n"
+        );
+        assert!(refusal(&text).contains("--stock-column") && refusal(&text).contains("--source woocommerce"));
+        assert!(sheet::read(text.as_bytes(), &named(None)).unwrap_err().to_string().contains("--source woocommerce"));
+        assert_eq!(outline(&text, &named(Some(Source::Woocommerce))), ["2 New cap 4", "3 Skipped pin -"]);
+        assert_eq!(outline(&text, &named(Some(Source::Own))), ["2 New cap 4", "3 New pin 9"]);
+    }
+}
+
+#[test]
+fn an_export_that_is_not_understood_gets_a_warning_or_advice() {
+    let warning = |text: &str, source| sheet::read(text.as_bytes(), &Hints { source, ..Hints::default() }).unwrap().warning;
+    let unknown = "Product ID,SKU,Stock,Visible\n1,cap,4,no\n";
+    assert!(warning(unknown, None).unwrap().contains("--source own"));
+    assert!(warning(unknown, Some(Source::Woocommerce)).unwrap().contains("drafts go on sale"));
+    assert_eq!((warning(unknown, Some(Source::Own)), warning(OWN, None)), (None, None));
+    assert!(refusal("Item,Stock\nCap,4\n").contains("such as their titles"));
+    assert!(sheet::read(b"SKU,Title,Stock\n,Cap,4\n", &Hints::default()).unwrap().fault().unwrap().contains("with --sku-column"));
+}
+
+#[test]
+fn a_row_that_stands_for_several_variants_is_not_imported() {
+    let text =
+        "SKU,Title,Stock\n\"cap-s,cap-m\",Cap,9\ntee,Tee,5\ntee-s,S,2\ntee-m,M,3\n\"Jena, Ost\",,1\nmug,,7\nmug-red,,3\nmug-tan,,3\n";
+    for (source, wrong) in [(None, &[2, 3][..]), (Some(Source::Own), &[])] {
+        let mut plan = sheet::read(text.as_bytes(), &Hints { source, ..Hints::default() }).unwrap();
+        plan.compare(&[], false, false);
+        assert_eq!(plan.entries.iter().filter(|entry| entry.action == Action::Wrong).map(|entry| entry.line).collect::<Vec<_>>(), wrong);
+    }
+    assert!(notes("SKU,Title,Stock\n10,Tee,5\n11,Tee S,2\n12,Tee M,3\n")[0].contains("total of its variants"));
+}

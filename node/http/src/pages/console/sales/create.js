@@ -109,14 +109,14 @@ export function createView() {
 
   async function createFromPlanFile() {
     const sale = await readName();
-    const { items, picture, store } = await seating.readFile(hold.read() ?? undefined);
+    const { items, blocks, picture, store } = await seating.readFile(hold.read() ?? undefined);
     const [creates, hours] = [{ title: title.text(), per_buyer_limit: limit.read(), picture }, schedule.read()];
     const present = await existing(items.map(([sku]) => sku));
     const taken = items.find(([sku]) => present.has(sku));
     if (taken) throw name.wrong(`A ticket would be called ${quoted(taken[0])}, like an item that exists.`);
     await store();
     if (sale !== skuOfSale()) throw new Wrong(CHANGED);
-    start({ label: quoted(title.text()), sale, creates, schedule: hours, shared: {}, items });
+    start({ label: quoted(title.text()), sale, creates, schedule: hours, shared: {}, items, blocks });
   }
 
   async function createSale() {
@@ -212,14 +212,14 @@ function finishSeatsTab(sale, present) {
   const hold = holdField(present.find(({ kind }) => !kind)?.hold_ttl_ms, true);
   const about = notice("info", h("p", {}, "Give the same file, categories, ticket kinds and stops again. Afterwards the sale is a draft."));
   const finishing = form("Finish the sale", [about, seating.element, card("Limits", pair(hold))], async () => {
-    const { items, picture, store } = await seating.readFile(hold.read() ?? undefined);
+    const { items, blocks, picture, store } = await seating.readFile(hold.read() ?? undefined);
     const other = (await listSkus(sale.sku)).find((sku) => !items.some((item) => item[0] === sku.sku && isSame(sku, item)));
     if (other || (sale.picture && sale.picture !== picture)) {
       const why = other ? `It has ${quoted(other.sku)}, which these choices do not give` : "It was begun with other seats";
       throw new Wrong(`${why}. Choose as before, or delete the sale in its settings and begin again.`);
     }
     await store();
-    start({ label: quoted(nameOf(sale)), sale: sale.sku, schedule: { opens_at: DRAFT }, shared: {}, items });
+    start({ label: quoted(nameOf(sale)), sale: sale.sku, schedule: { opens_at: DRAFT }, shared: {}, items, blocks });
   });
   return { element: h("div", "narrow", guarded(finishing.element)), end: seating.end };
 }

@@ -23,7 +23,7 @@ import { INCOMPLETE, isIncomplete } from "./state.js";
  * @property {Settings} shared settings of every item
  * @property {string} [sale] that the items belong to
  * @property {Record<string, unknown>} [creates] the settings of that sale, if it is new
- * @property {[sku: string, seats: string[]][]} [blocks] the seats that a copy does not sell
+ * @property {[sku: string, seats: string[]][]} [blocks] the seats that are blocked from the start
  * @property {Settings} [schedule] what an incomplete sale gets in the last step
  */
 /** @typedef {{plan: Plan, done: number, isRunning: boolean, isFinished: boolean, problem: string, lacksPicture?: boolean}} Job */
@@ -140,7 +140,7 @@ async function block(sku, seats) {
   const done = new Set(await insist(() => blockedSeats(sku)));
   const rest = seats.filter((seat) => !done.has(seat));
   while (rest.length > 0) {
-    const [body, key] = [{ block: rest.splice(0, MAX_BLOCK_SEATS), reason: "Blocked in the sale that was copied" }, newKey()];
+    const [body, key] = [{ block: rest.splice(0, MAX_BLOCK_SEATS), reason: "Blocked when the sale was created" }, newKey()];
     await insist(() => call(skuPath(sku, "/adjustments"), { method: "POST", body, headers: { "Idempotency-Key": key } }));
   }
 }

@@ -87,7 +87,9 @@ export function seatingFields(sale, mayReuse) {
       if (picture) await addPlan(picture).catch(unless("older-member", "capacity"));
       if (!isUnchanged()) throw new Wrong(CHANGED);
     }
-    return { items, picture: picture?.id, store };
+    /** @type {[string, string[]][]} */
+    const blocks = categories.flatMap(({ name, blocked }) => (blocked ? [[`${sale()}-${name}`, blocked]] : []));
+    return { items, blocks, picture: picture?.id, store };
   }
 
   const seats = card("Seats", train.element, pair(stops), source.element, plan.element, file.element);

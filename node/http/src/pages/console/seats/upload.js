@@ -43,6 +43,7 @@ const OPTIONS = {
   "step-column": column("steps"),
   "status-column": column("statuses"),
   "off-sale": { label: "Statuses not for sale", hint: "With commas between them.", isList: true, fits: isSheet },
+  blocked: { label: "Statuses to block", hint: "Besides sold, held and house seats.", isList: true, fits: isSheet },
   aisle: { label: "Width of an aisle", hint: "In the units of the file.", fits: (read) => !isSheet(read) },
   stage: { label: "Name of the stage", hint: "Empty: Stage. “none” hides it.", isNeeded: stageOf },
   focus: {

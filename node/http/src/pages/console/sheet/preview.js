@@ -28,6 +28,7 @@ export function preview(worded) {
     patch(
       body,
       read?.shop && notice("info", h("p", {}, `This is an export of ${read.shop}. ${ofShop}`)),
+      read?.warning && notice("warn", h("p", {}, worded(read.warning))),
       read && h("p", "soft", method(read)),
       table("Preview", ["Title", "SKU", "Units#", "Line#"], rows),
       pager(offset, PREVIEW_ROWS, entries.length, (to) => draw(read, to)),

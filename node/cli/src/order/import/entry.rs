@@ -1,0 +1,117 @@
+//! An order of the file, and what the import does with it. With `--json` this is a line of the output.
+
+use std::fs::File;
+use std::io::{self, BufRead as _, BufReader, BufWriter, Seek as _, Write as _};
+
+use holdfast_api::{LineInfo, Metadata, Time};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Entry {
+    /// Of its first row.
+    pub(super) line: u64,
+    /// Its id in the file. Empty for a row that is no order.
+    pub(super) id: String,
+    pub(super) action: Action,
+    /// Its id in this cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) order: Option<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) buyer: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) lines: Vec<LineInfo>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reference: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) payment: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) placed_at: Option<Time>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) metadata: Option<Metadata>,
+    /// The order of this cluster that it replaces.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) replaces: Option<String>,
+    /// The orders that it has replaced according to the file, the latest first. Empty once the cluster was asked for them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) earlier: Vec<Earlier>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) note: String,
+}
+
+/// An order that was replaced. The payment stays with such an order.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Earlier {
+    pub(super) id: String,
+    pub(super) payment: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Action {
+    #[default]
+    New,
+    Entered,
+    /// The cluster has or had it.
+    Exists,
+    Unpaid,
+    Skipped,
+    Wrong,
+    /// By the cluster, because something has changed since the check.
+    Refused,
+}
+
+/// Entries that wait in a temporary file without a name, so that a file of any size is checked whole before the first change.
+pub(super) struct Spool {
+    file: BufWriter<File>,
+    pub(super) count: u64,
+}
+
+impl Action {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::New => "new",
+            Self::Entered => "entered",
+            Self::Exists => "exists",
+            Self::Unpaid => "unpaid",
+            Self::Skipped => "skipped",
+            Self::Wrong => "wrong",
+            Self::Refused => "refused",
+        }
+    }
+}
+
+impl Entry {
+    pub(super) fn settle(&mut self, action: Action, note: impl Into<String>) {
+        (self.action, self.note) = (action, note.into());
+    }
+
+    pub(super) fn add_note(&mut self, note: &str) {
+        if !self.note.contains(note) {
+            self.note = if self.note.is_empty() { note.to_owned() } else { format!("{}; {note}", self.note) };
+        }
+    }
+}
+
+impl Spool {
+    pub(super) fn new() -> io::Result<Self> {
+        Ok(Self { file: BufWriter::new(tempfile::tempfile().map_err(in_temporary_file)?), count: 0 })
+    }
+
+    pub(super) fn push(&mut self, entry: &Entry) -> io::Result<()> {
+        self.count += 1;
+        let written = serde_json::to_writer(&mut self.file, entry).map_err(io::Error::from);
+        written.and_then(|()| self.file.write_all(b"\n")).map_err(in_temporary_file)
+    }
+
+    pub(super) fn entries(self) -> io::Result<impl Iterator<Item = io::Result<Entry>>> {
+        let mut file = self.file.into_inner().map_err(|error| in_temporary_file(error.into_error()))?;
+        file.rewind()?;
+        Ok(BufReader::new(file).lines().map(|line| Ok(serde_json::from_str(&line?)?)))
+    }
+}
+
+#[allow(clippy::needless_pass_by_value, reason = "it is for `map_err`")]
+pub(super) fn in_temporary_file(error: io::Error) -> io::Error {
+    io::Error::other(format!("cannot write a temporary file: {error}. The environment variable TMPDIR names another folder"))
+}

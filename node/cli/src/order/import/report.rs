@@ -1,0 +1,119 @@
+//! The result of an import: every order in a file or as JSON, and a table of the first ones and of those that need a look.
+
+use std::collections::BTreeMap;
+
+use holdfast_node_export::Cell;
+use serde_json::json;
+
+use super::entry::{Action, Entry};
+use super::ledger::Balance;
+use super::limits::{SHOWN_NOTED, SHOWN_PLAIN};
+use crate::failure::Failure;
+use crate::order::show;
+use crate::output::{self, counted, or_dash};
+use crate::progress::Progress;
+use crate::spreadsheet::{Export, Target};
+
+const HEADINGS: [&str; 8] = ["line", "id", "action", "order", "buyer", "items", "placed_at", "note"];
+
+pub(super) struct Report<'a> {
+    export: Option<Export<'a>>,
+    is_json: bool,
+    progress: Progress,
+    counts: BTreeMap<Action, u64>,
+    /// Those without a note, those with one, and the wrong or refused ones. These come last, so that they stay on the screen.
+    shown: [Vec<Entry>; 3],
+}
+
+impl<'a> Report<'a> {
+    /// Fails before the first change if the file cannot be written.
+    pub(super) fn begin(target: &'a Target, is_json: bool, entries: u64) -> Result<Self, Failure> {
+        let export = (is_json || target.is_given()).then(|| target.begin(&HEADINGS, is_json).map(Export::without_progress)).transpose()?;
+        let progress = Progress::of_items("importing", Some(entries));
+        Ok(Self { export, is_json, progress, counts: BTreeMap::new(), shown: Default::default() })
+    }
+
+    pub(super) fn add(&mut self, entry: Entry) -> Result<(), Failure> {
+        self.progress.add(1);
+        *self.counts.entry(entry.action).or_default() += 1;
+        if let Some(export) = &mut self.export {
+            export.record(&entry, std::iter::once_with(|| cells(&entry)))?;
+        }
+        let (list, most) = match entry.action {
+            Action::Wrong | Action::Refused => (2, SHOWN_NOTED),
+            _ if entry.note.is_empty() || (entry.replaces.is_some() && entry.action != Action::Skipped) => (0, SHOWN_PLAIN),
+            _ => (1, SHOWN_NOTED),
+        };
+        if self.shown[list].len() < most {
+            self.shown[list].push(entry);
+        }
+        Ok(())
+    }
+
+    pub(super) fn count(&self, action: Action) -> u64 {
+        self.counts.get(&action).copied().unwrap_or(0)
+    }
+
+    /// With JSON, the last line has the counts, the stock and the remarks.
+    pub(super) fn finish(mut self, method: &str, stock: &[Balance], remarks: &[String], is_preview: bool) -> Result<(), Failure> {
+        self.progress.clear();
+        let export = self.export.take();
+        if self.is_json {
+            export.map_or(Ok(()), |export| export.finish("order"))?;
+            return output::line(&json!({ "counts": self.counts, "stock": stock, "remarks": remarks }).to_string());
+        }
+        let rows: Vec<_> = self.shown.iter().flatten().map(row).collect();
+        let unshown = self.counts.values().sum::<u64>() - rows.len() as u64;
+        let mut lines = vec![method.to_owned()];
+        lines.extend(output::trimmed_table_lines(["LINE", "ID", "ACTION", "ORDER", "BUYER", "ITEMS", "PLACED", "NOTE"], &rows));
+        lines.extend((unshown > 0).then(|| format!("and {unshown} more{}", if export.is_none() { ": --out FILE lists all" } else { "" })));
+        if !stock.is_empty() {
+            let pair = |pair: Option<[u64; 2]>| or_dash(pair.map(|[before, after]| format!("{before} -> {after}")));
+            let rows: Vec<_> = stock.iter().map(|it| [it.sku.clone(), it.units.to_string(), pair(it.stock), pair(it.available)]).collect();
+            lines.extend(output::table_lines(["SKU", "UNITS", "STOCK", "AVAILABLE"], &rows));
+        }
+        output::lines(&[&lines, remarks].concat())?;
+        export.map_or(Ok(()), |export| export.finish("row"))?;
+        output::line(&self.summary(is_preview))
+    }
+
+    fn summary(&self, is_preview: bool) -> String {
+        let (new, entered) = (self.count(Action::New), self.count(Action::Entered));
+        let others = [
+            (if is_preview { 0 } else { new }, "still to enter"),
+            (self.count(Action::Exists), "here already"),
+            (self.count(Action::Unpaid), "not paid"),
+            (self.count(Action::Skipped), "skipped"),
+            (self.count(Action::Wrong), "wrong"),
+            (self.count(Action::Refused), "refused"),
+        ];
+        let others: String =
+            others.iter().filter(|(count, _)| *count > 0).flat_map(|(count, what)| [format!(", {count} "), (*what).into()]).collect();
+        if !is_preview {
+            return format!("{} entered{others}.", counted(entered, "order"));
+        }
+        let is_ready = new > 0 && self.count(Action::Wrong) == 0;
+        format!("{} to enter{others}.{}", counted(new, "order"), if is_ready { " Nothing was changed: repeat with --apply." } else { "" })
+    }
+}
+
+fn items(entry: &Entry) -> String {
+    [show::lines(&entry.lines)]
+        .into_iter()
+        .chain(show::seated(&entry.lines).map(|seats| format!("({seats})")))
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+fn cells(entry: &Entry) -> Vec<Cell<'_>> {
+    let texts = [&entry.id, entry.action.word(), entry.order.as_deref().unwrap_or_default(), &entry.buyer].map(Cell::text);
+    let rest = [Cell::text(items(entry)), entry.placed_at.map_or(Cell::Empty, Cell::Time), Cell::text(&entry.note)];
+    [Cell::Number(entry.line)].into_iter().chain(texts).chain(rest).collect()
+}
+
+fn row(entry: &Entry) -> [String; 8] {
+    let [id, buyer, items] =
+        [entry.id.clone(), entry.buyer.clone(), items(entry)].map(|text| or_dash(Some(text).filter(|it| !it.is_empty())));
+    let (order, placed) = (or_dash(entry.order.as_ref()), or_dash(entry.placed_at));
+    [entry.line.to_string(), id, entry.action.word().to_owned(), order, buyer, items, placed, entry.note.clone()]
+}

@@ -1,0 +1,207 @@
+//! What each row says by itself.
+
+use std::hash::{BuildHasher as _, RandomState};
+
+use holdfast_api::limits::{MAX_METADATA_BYTES, MAX_QUANTITY, MAX_TEXT_CHARS};
+use holdfast_api::{LineInfo, Metadata, Time, parse_metadata};
+use holdfast_inventory::check_visible;
+use holdfast_node_export::csv;
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::columns::{Header, Hints, Part};
+use super::dates::{DateError, Dates};
+use crate::output::word;
+use crate::seats::{self, read_names};
+use crate::sku::import::cells::{self, FORMULA_ERRORS, flag, is_digits, shown};
+use crate::sku::import::file::encoding::{Guess, is_decoded_twice};
+use crate::sku::import::file::{Doubt, Row};
+use crate::sku::import::header::folded;
+
+// Statuses, folded. One such as `processing` is paid in one shop and not in another.
+const PAID: &str = "paid confirmed completed complete bezahlt";
+const UNPAID: &str = "held released expired cancelled canceled refunded pending pendingpayment unpaid notpaid failed voided draft \
+                      storniert erstattet unbezahlt";
+/// What databases and programs write for an empty cell.
+const NOTHING: [&str; 5] = ["null", "nan", "n/a", "\\N", "-"];
+const RETIRED: &str = "its SKU was retired, and another may have the name now: if it is the same, empty the cell under \"retired\"";
+
+/// A row of an order.
+pub(super) struct OrderRow {
+    pub(super) line: u64,
+    /// `None` if the cell is empty.
+    pub(super) is_paid: Result<Option<bool>, String>,
+    /// A fault counts only if the row is paid.
+    pub(super) content: Result<Content, String>,
+    /// Equal for rows with equal cells.
+    pub(super) digest: u64,
+}
+
+pub(super) struct Content {
+    pub(super) buyer: Option<String>,
+    pub(super) reference: Option<String>,
+    pub(super) payment: Option<String>,
+    pub(super) replaces: Option<String>,
+    pub(super) placed_at: Option<Time>,
+    pub(super) metadata: Option<Metadata>,
+    /// `None` in a row that only describes the order.
+    pub(super) item: Option<LineInfo>,
+    pub(super) note: Option<String>,
+}
+
+pub(super) struct Reader<'a> {
+    pub(super) header: &'a Header,
+    pub(super) hints: &'a Hints,
+    pub(super) guess: Option<Guess>,
+    pub(super) dates: Dates,
+    pub(super) now: Time,
+    pub(super) hasher: RandomState,
+}
+
+impl Reader<'_> {
+    /// The order's id as the cluster hashes it. A spreadsheet turns `00123` into `123` and a program into `123.0`, and a file that was saved
+    /// again must enter nothing twice.
+    pub(super) fn id(&self, row: &Row<'_>) -> Result<Option<String>, String> {
+        Ok(self.text(row, Part::Id)?.map(|id| plain_number(&id).filter(|_| !self.header.is_own).unwrap_or(id)))
+    }
+
+    /// Fails if an option is missing, because that concerns the whole file.
+    pub(super) fn read(&self, row: &Row<'_>) -> Result<OrderRow, DateError> {
+        let cell = [Part::Date, Part::Created].into_iter().map(|part| self.cell(row, part)).find(|cell| !cell.is_empty());
+        let content = match cell.map(|cell| self.dates.read(cell)).transpose() {
+            Ok(Some(time)) if time > self.now => Err(format!("its time {time} is in the future: check --date-column and --time-zone")),
+            Ok(time) => self.content(row, time),
+            Err(error @ DateError::Malformed(_)) => Err(error.to_string()),
+            Err(error) => return Err(error),
+        };
+        Ok(OrderRow { line: row.line, is_paid: self.is_paid(row), content, digest: self.hasher.hash_one(&row.cells) })
+    }
+
+    pub(super) fn cell<'r>(&self, row: &'r Row<'_>, part: Part) -> &'r str {
+        row.cell(self.header.column(part))
+    }
+
+    fn is_paid(&self, row: &Row<'_>) -> Result<Option<bool>, String> {
+        let cell = self.cell(row, Part::Status);
+        if cell.is_empty() {
+            return Ok(self.header.column(Part::Status).is_none().then_some(true));
+        }
+        let status = folded(cell);
+        let is_named = |statuses: &[String]| statuses.iter().any(|named| folded(named) == status);
+        let is_among = |words: &str| words.split_whitespace().any(|word| word == status);
+        let is_answer = |answer: &str| flag(cell) == answer && folded(self.header.heading(Part::Status)) == "paid";
+        if is_named(&self.hints.unpaid) {
+            Ok(Some(false))
+        } else if is_named(&self.hints.paid) || is_among(PAID) || is_answer("1") {
+            Ok(Some(true))
+        } else if is_among(UNPAID) || is_answer("0") {
+            Ok(Some(false))
+        } else {
+            Err(format!("is the status {} paid? Add --paid {1} or --unpaid {1}", shown(cell), word(cell)))
+        }
+    }
+
+    fn content(&self, row: &Row<'_>, placed_at: Option<Time>) -> Result<Content, String> {
+        if !matches!(self.cell(row, Part::Retired), "" | "unknown") {
+            return Err(RETIRED.to_owned());
+        }
+        let has_id_as_reference = self.header.column(Part::Reference).is_none() && !self.header.is_own;
+        let is_void = |cell: &str| flag(cell) != "0" && cell.contains(|c: char| c.is_alphanumeric() && c != '0');
+        let refund = self.header.refunds.iter().find(|column| is_void(row.cell(**column)));
+        Ok(Content {
+            buyer: self.visible(row, Part::Buyer, "buyer")?,
+            reference: self.text(row, if has_id_as_reference { Part::Id } else { Part::Reference })?,
+            payment: self.visible(row, Part::Payment, "payment")?,
+            replaces: self.text(row, Part::Replaces)?,
+            placed_at,
+            metadata: self.metadata(row)?,
+            item: self.item(row)?,
+            note: refund
+                .map(|at| format!("it counts as paid, but has {} under {}", shown(row.cell(*at)), shown(&self.header.headings[*at]))),
+        })
+    }
+
+    fn item(&self, row: &Row<'_>) -> Result<Option<LineInfo>, String> {
+        let seats = self.whole(row, Part::Seats)?.map(|cell| read_names(&cell)).transpose().map_err(|error| error.to_string())?;
+        let (seats, units) = (seats::all(seats.as_slice()), self.cell(row, Part::Units));
+        let Some(sku) = self.text(row, Part::Sku)? else {
+            return if seats.is_empty() && units.is_empty() { Ok(None) } else { Err("the row has no SKU".to_owned()) };
+        };
+        let quantity = match units {
+            "" if self.hints.one_unit_per_row => 1,
+            "" if seats.is_empty() => return Err("the row has no units".to_owned()),
+            "" => i64::try_from(seats.len()).unwrap_or(i64::MAX),
+            units => cells::units(units.strip_prefix('+').unwrap_or(units), self.hints.decimal_mark).map_err(|error| error.to_string())?,
+        };
+        let fitting = u32::try_from(quantity).ok().filter(|quantity| (1..=MAX_QUANTITY).contains(quantity));
+        let quantity = fitting.ok_or_else(|| format!("a row must have 1 to {MAX_QUANTITY} units, not {quantity}"))?;
+        if !seats.is_empty() && seats.len() != quantity as usize {
+            return Err(format!("its units are {quantity}, but its seats {}: write one comma between two seats", seats.len()));
+        }
+        let mut item = LineInfo::new(sku.replace('\u{a0}', " "), quantity);
+        (item.seats, item.from, item.to) = (seats, self.text(row, Part::From)?, self.text(row, Part::To)?);
+        Ok(Some(item))
+    }
+
+    fn metadata(&self, row: &Row<'_>) -> Result<Option<Metadata>, String> {
+        let Some(text) = self.whole(row, Part::Metadata)? else { return Ok(None) };
+        let fits = |metadata: &Metadata| serde_json::to_string(metadata).is_ok_and(|text| text.len() <= MAX_METADATA_BYTES);
+        let wrong = || format!("{} is no JSON object of up to {MAX_METADATA_BYTES} bytes: see --metadata-column", shown(&text));
+        parse_metadata(&text).ok().filter(fits).map(Some).ok_or_else(wrong)
+    }
+
+    /// The id of a buyer or a payment.
+    pub(super) fn visible(&self, row: &Row<'_>, part: Part, what: &str) -> Result<Option<String>, String> {
+        let Some(text) = self.whole(row, part)? else { return Ok(None) };
+        check_visible(&text).map_err(|error| format!("the {what} {} {error}: see --{what}-column", shown(&text)))?;
+        Ok(Some(text))
+    }
+
+    pub(super) fn text(&self, row: &Row<'_>, part: Part) -> Result<Option<String>, String> {
+        match self.whole(row, part)? {
+            Some(text) if text.chars().count() > MAX_TEXT_CHARS || text.contains(char::is_control) => {
+                Err(format!("{} must be one line of up to {MAX_TEXT_CHARS} characters", shown(&text)))
+            }
+            text => Ok(text),
+        }
+    }
+
+    /// The text of a cell, unless a spreadsheet has damaged it. `None` if it is empty.
+    fn whole(&self, row: &Row<'_>, part: Part) -> Result<Option<String>, String> {
+        let (Some(column), cell @ [_, ..]) = (self.header.column(part), self.cell(row, part).as_bytes()) else { return Ok(None) };
+        let (is_ascii, cell) = (cell.is_ascii(), row.cell(column));
+        let damaged = |how: &str| Err(format!("{} under {} {how}", shown(cell), shown(self.header.heading(part))));
+        // An export quotes every cell, and a spreadsheet that saves it again does not.
+        let is_verbatim = self.header.is_own && row.written.is_none_or(|written| written.text.starts_with('"'));
+        match row.doubt(column) {
+            _ if row.is_cut(column) => return damaged("is too long"),
+            Some(Doubt::Error | Doubt::Uncalculated) => return damaged("is a formula without a result"),
+            Some(Doubt::Date | Doubt::NumberAsName) => return damaged("may not be what was entered: format the column as text"),
+            None if is_verbatim => {}
+            None if part != Part::Sku && NOTHING.iter().any(|word| word.eq_ignore_ascii_case(cell)) => return Ok(None),
+            None if cells::is_rounded(cell) => return damaged("is a number that a spreadsheet has rounded: export the file again"),
+            None if FORMULA_ERRORS.contains(&cell) => return damaged("is the error of a formula"),
+            None if ["\"", "''", "〃", "”", "ditto"].contains(&cell) => return damaged("is a ditto mark: write the value"),
+            None if !is_ascii && (cell.contains(char::REPLACEMENT_CHARACTER) || is_decoded_twice(cell)) => {
+                return damaged("is garbled by a wrong encoding: try another --encoding");
+            }
+            None => {}
+        }
+        self.guess.map(|guess| guess.check(row.line, cell)).transpose().map_err(|error| error.to_string())?;
+        let text = match row.written {
+            Some(_) if self.header.is_own => csv::unguarded(cell),
+            None if self.header.is_own => cell.to_owned(),
+            _ => {
+                cells::unguarded(cell.strip_suffix(".0").filter(|digits| is_digits(digits) && part != Part::Sku).unwrap_or(cell)).to_owned()
+            }
+        };
+        Ok(Some(if is_ascii || part == Part::Metadata { text } else { text.nfc().collect() }).filter(|text| !text.is_empty()))
+    }
+}
+
+/// The digits of a whole number that may have a `#`, leading zeros, wide digits or separators of thousands.
+fn plain_number(text: &str) -> Option<String> {
+    let text: String = if text.is_ascii() { text.to_owned() } else { text.nfkc().collect() };
+    let groups: Vec<&str> = text.strip_prefix('#').unwrap_or(&text).split([' ', ',', '.', '\'']).collect();
+    let is_grouped = groups.len() == 1 || (groups[0].len() <= 3 && groups[1..].iter().all(|group| group.len() == 3));
+    (is_grouped && groups.iter().all(|group| is_digits(group))).then(|| format!("{:0>1}", groups.concat().trim_start_matches('0')))
+}

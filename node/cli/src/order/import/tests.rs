@@ -1,0 +1,204 @@
+//! A file of orders is read as it was meant, or the line is named. `tests/tests/order_import.rs` has what needs a cluster.
+
+use std::fmt::Write as _;
+
+use clap::Parser;
+use holdfast_api::{OrderPage, Time};
+use holdfast_node_export::csv;
+use holdfast_node_export::orders::Export;
+use proptest::prelude::*;
+use serde_json::json;
+
+use super::columns::Hints;
+use super::dates::{DateOrder, Dates, read_zone};
+use super::entry::{Action, Entry};
+use super::read;
+use super::sheet::Sheet;
+use crate::order::show;
+use crate::sku::import::limits::BLOCK_BYTES;
+use crate::spreadsheet::Target;
+
+const HEAD: &str = "Order,Status,Email,SKU,Quantity\n";
+/// In the year 2033.
+const NOW: Time = Time(2_000_000_000_000);
+
+#[derive(Parser)]
+struct Options {
+    #[command(flatten)]
+    hints: Hints,
+}
+
+fn entries(options: &str, bytes: impl AsRef<[u8]>) -> Result<Vec<Entry>, String> {
+    let (file, hints) = (tempfile::NamedTempFile::new().unwrap(), Options::parse_from(format!("x {options}").split_whitespace()).hints);
+    std::fs::write(&file, bytes).unwrap();
+    let orders = Sheet::open(file.path(), &hints).and_then(|sheet| read::orders(&sheet, &hints, NOW)).map_err(|error| error.to_string())?;
+    Ok(orders.changes.entries().unwrap().chain(orders.others.entries().unwrap()).map(Result::unwrap).collect())
+}
+
+fn outline(options: &str, bytes: impl AsRef<[u8]>) -> Vec<String> {
+    let line =
+        |it: Entry| format!("{} {} {} {} {}", it.line, it.id, it.action.word(), it.buyer, show::lines(&it.lines)).trim_end().to_owned();
+    entries(options, bytes).unwrap().into_iter().map(line).collect()
+}
+
+#[test]
+fn the_rows_of_an_order_are_joined_wherever_they_are() {
+    let text =
+        format!("{HEAD}7,paid,ann,tee,2\n8,Refunded,bob,tee,1\n9,PAID,cy,cap,1\n9,,,pin,3\n#007,,ann,cap,1\n7.0,paid,,tee,1\nTotal,,,,9\n");
+    assert_eq!(outline("", &text), ["3 8 unpaid", "4 9 new cy cap:1 pin:3", "2 7 new ann tee:3 cap:1", "8  skipped"]);
+    for id in ["1001", "１００１", "1\u{a0}001", "\"1,001\""] {
+        assert_eq!(outline("", format!("{HEAD}{id},paid,ann,tee,1\n")), ["2 1001 new ann tee:1"]);
+    }
+    let tickets = "Order,Buyer,SKU\n1,ann,day\n1,ann,day\n";
+    assert_eq!(outline("--all-paid --one-unit-per-row", tickets), ["2 1 new ann day:2"]);
+    assert_eq!(outline("--all-paid", "Order,Buyer,SKU,Seat\n1,ann,hall,A-1\n1,ann,hall,\"A-2, A-3\"\n"), ["2 1 new ann hall:3"]);
+}
+
+#[test]
+fn one_wrong_row_makes_its_whole_order_wrong() {
+    for (row, note) in [
+        ("1,paid,bob,cap,1", "another buyer"),
+        ("1,paid,ann,tee,2", "repeats an earlier one"),
+        ("1,paid,ann,cap,1.5", "not a whole number"),
+        ("1,paid,ann,cap,-1", "1 to 1000 units"),
+        ("1,paid,ann,cap,", "no units"),
+        ("1,paid,ann,,1", "no SKU"),
+        ("1,paid,ann,4.01E+12,1", "rounded"),
+        ("1,paid,Ann Lee,cap,1", "--buyer-column"),
+        ("1,processing,ann,cap,1", "--paid processing or --unpaid processing"),
+    ] {
+        let read = entries("", format!("{HEAD}1,paid,ann,tee,2\n{row}\n2,paid,bob,tee,1\n")).unwrap();
+        assert!(read[0].action == Action::Wrong && read[0].note.starts_with("line 3: ") && read[0].note.contains(note), "{read:?}");
+        assert_eq!((read.len(), read[1].action), (2, Action::New));
+    }
+    assert_eq!(
+        outline("--paid Processing --unpaid paid", format!("{HEAD}1,processing,a,tee,1\n2,paid,b,tee,1")),
+        ["2 1 new a tee:1", "3 2 unpaid"]
+    );
+    let refunded = entries("", "Order,Status,Buyer,SKU,Qty,Refunded\n1,paid,a,tee,1,0.00\n2,paid,b,tee,1,9.50\n").unwrap();
+    assert!(refunded[0].note.is_empty() && refunded[1].note.contains("\"9.50\" under \"Refunded\""));
+}
+
+#[test]
+fn what_could_be_misread_refuses_the_file_and_names_the_way_out() {
+    for (text, advice) in [
+        ("Order,Buyer,SKU,Qty\n1,a,tee,1".to_owned(), "--all-paid"),
+        ("Order,Status,Buyer,SKU,Stück\n1,paid,a,tee,4".into(), "--units-column"),
+        ("Name,Status,Buyer,SKU,Qty\n1,paid,a,tee,4".into(), "--id-column"),
+        ("Order,Status,Customer,Email,SKU,Qty\n1,paid,a,b,tee,4".into(), "choose with --buyer-column"),
+        ("Order,Status,Buyer,SKU,Qty,Payment\n1,paid,a,tee,4,PayPal".into(), "--payment-column"),
+        ("Order,Status,Buyer,SKU,Qty,Payment\n1,paid,a,tee,4,19.90".into(), "--payment-column"),
+        ("Order,Status,Buyer,SKU,Qty,Date\n1,paid,a,tee,4,2026-03-04".into(), "--time-zone"),
+        ("Order,Status,Buyer,SKU,Qty,Date\n1,paid,a,tee,4,03/04/2026 10:00 UTC".into(), "--date-order"),
+        (format!("{HEAD}1,paid,a,tee,4\n,,,cap,1\n"), "line 3: the row has nothing under \"Order\""),
+        (format!("{HEAD}NULL,paid,a,tee,4\n"), "the row has nothing under"),
+        (format!("{HEAD}1,paid,a,tee,1,200\n"), "more cells than headings"),
+        (format!("{HEAD}1.23E+15,paid,a,tee,1\n"), "rounded"),
+        (format!("{HEAD}1,paid,a,tee,4\n1,paid,a,ca"), "ends in the middle"),
+        (format!("{HEAD}1,paid,a,\"tee,4\n2,paid,b,cap,1\n"), "not closed"),
+        (format!("{HEAD}1,paid,a,tee,4\nOrder,Status,SKU,Email,Quantity\n"), "second header"),
+    ] {
+        let said = entries("", &text).unwrap_err();
+        assert!(said.contains(advice), "{text}: {said}");
+    }
+}
+
+#[test]
+fn a_date_has_one_meaning_or_none() {
+    let read = |order, column: &[&str]| {
+        let mut dates = Dates::new(read_zone("Europe/Berlin").ok(), order);
+        for cell in column {
+            dates.survey(cell);
+        }
+        dates.read(column[0]).map(|time| time.to_string()).ok()
+    };
+    for column in [
+        &["2026-03-04T13:05:00Z"][..],
+        &["2026-03-04 14:05"],
+        &["2026-03-04 08:05:00 -0500"],
+        &["2026/3/4 14:05:00"],
+        &["04.03.26 14:05"],
+        &["3/4/26 2:05 PM", "12/31/25"],
+        &["04/03/2026 14:05", "25/03/2026", "2026-01-02"],
+        &["Wednesday, March 4th, 2026 at 2:05 pm"],
+        &["4-Mar-26 13:05 GMT"],
+        &["２０２６年3月4日 14:05"],
+        &["1772629500"],
+    ] {
+        assert_eq!(read(None, column).as_deref(), Some("2026-03-04T13:05:00.000Z"), "{column:?}");
+    }
+    assert_eq!(read(Some(DateOrder::Ymd), &["26/03/04"]).as_deref(), Some("2026-03-03T23:00:00.000Z"));
+    assert_eq!(read(Some(DateOrder::Mdy), &["25/03/2026"]), None);
+    for column in [&["03/04/2026", "13/01/2026", "01/13/2026"][..], &["26/03/04"], &["46085"], &["2026-02-30"], &["2026-03-04 14:05 CST"]] {
+        assert_eq!(read(None, column), None, "{column:?}");
+    }
+    let future = entries("", "Order,Status,Buyer,SKU,Qty,Date\n1,paid,a,tee,4,2040-01-01T00:00Z").unwrap();
+    assert!(future[0].note.contains("in the future"));
+}
+
+#[test]
+fn a_block_may_end_anywhere_in_a_row() {
+    let rows = "1;paid;a;\"tée\";1;\"x\r\ny\"\r\n\r\n;;;\r\n2;paid;b;cap;2;\r\n";
+    for cut in 0..rows.len() {
+        let start = "Order;Status;Buyer;SKU;Qty;Note\r\n0;paid;z;pin;1;";
+        let text = format!("{start}{}\r\n{rows}", "x".repeat(BLOCK_BYTES - start.len() - 2 - cut));
+        assert_eq!(outline("", text), ["2 0 new z pin:1", "3 1 new a tée:1", "7 2 new b cap:2"], "{cut}");
+    }
+}
+
+#[test]
+fn the_encoding_of_a_long_file_is_judged_by_all_of_it() {
+    let mut text = HEAD.to_owned();
+    (0..BLOCK_BYTES / 16).for_each(|number| writeln!(text, "{number},paid,ann,tee,1").unwrap());
+    text += "x,paid,bob,mütze,1\n";
+    let (western, wide) = (encoding_rs::WINDOWS_1252.encode(&text).0.into_owned(), format!("\u{feff}{text}"));
+    let last = format!("{} x new bob mütze:1", BLOCK_BYTES / 16 + 2);
+    for bytes in [western.clone(), wide.encode_utf16().flat_map(u16::to_be_bytes).collect()] {
+        assert_eq!(outline("", bytes).last(), Some(&last));
+    }
+    assert!(entries("", [&western[..], "y,paid,cy,mütze,1\n".as_bytes()].concat()).unwrap_err().contains("two files were joined"));
+}
+
+#[test]
+fn an_own_export_is_read_as_it_is() {
+    let (created, placed) = ("2026-03-04T13:05:00.123Z", "2025-01-02T03:04:05.678Z");
+    let order = |id: &str, more: serde_json::Value| {
+        let mut order = json!({ "id": id, "status": "confirmed", "buyer": "=ann", "created_at": created, "node": 1, "index": 2,
+                                "lines": [{ "sku": "00417", "quantity": 2, "seats": ["A,1", "-2"], "from": "Jinan", "to": "Köln" }] });
+        order.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        order
+    };
+    let metadata = json!({ "a": [1, -2], "b": "O'Neil, '=1; +x" });
+    let page: OrderPage = serde_json::from_value(json!({ "orders": [
+        order("c", json!({ "replaces": "b", "reference": "1E+5; @x", "metadata": metadata, "placed_at": placed, "channel": "import" })),
+        order("b", json!({ "status": "cancelled", "replaces": "a", "replaced_by": "c", "payment": "-pay" })),
+        order("d", json!({ "buyer": "", "erased": true })),
+        order("e", json!({ "retired": ["00417"] })),
+    ] }))
+    .unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    for path in ["orders.csv", "orders.xlsx"].map(|name| folder.path().join(name)) {
+        let (target, all) = (Target::file(&path), Export::default());
+        let mut export = target.begin(&all.headings(), false).unwrap();
+        all.records(&page).try_for_each(|(order, rows)| export.record(&order, rows)).unwrap();
+        export.finish("order").unwrap();
+        let [c, b, d, e] = &entries("", std::fs::read(&path).unwrap()).unwrap()[..] else { panic!("{path:?}") };
+        let first = &page.orders[0];
+        assert_eq!((&c.buyer, &c.lines, &c.reference), (&first.buyer, &first.lines, &first.reference));
+        assert_eq!((&c.metadata, c.placed_at, d.placed_at), (&first.metadata, first.placed_at, Some(first.created_at)));
+        assert_eq!(c.earlier.iter().map(|it| (&*it.id, it.payment.as_deref())).collect::<Vec<_>>(), [("b", Some("-pay")), ("a", None)]);
+        assert_eq!((b.action, &*d.buyer, &d.reference, e.action), (Action::Unpaid, "erased-d", &None, Action::Wrong));
+    }
+}
+
+proptest! {
+    #[test]
+    fn the_guards_against_formulas_are_undone(text in "[a ,;=+\"\t-]{0,12}") {
+        prop_assert_eq!(csv::unguarded(&csv::guarded(&text)), text);
+    }
+
+    #[test]
+    fn no_text_makes_the_reader_panic(rows in "[-0-9a,\"\n:/ .ü年]{0,80}") {
+        drop(entries("--all-paid --time-zone UTC", format!("Order,Buyer,SKU,Seats,Date\n{rows}")));
+    }
+}

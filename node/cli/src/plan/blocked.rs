@@ -1,0 +1,86 @@
+//! Seats that a manifest marks as sold or kept back. They enter the plan as blocked, so that an imported order can take them, or a refund
+//! can put them on sale.
+//!
+//! A SKU cannot be created with blocked seats. So it gets an opening time that never comes, until its seats are blocked. That time also tells
+//! a repeated import that this step is unfinished. It never blocks seats of a finished SKU: they may have been freed on purpose.
+
+use std::collections::HashSet;
+
+use holdfast_api::limits::MAX_BLOCK_SEATS;
+use holdfast_api::{Consistency, MapQuery, NewAdjustment, SkuPatch, Time};
+use holdfast_client::{Client, ClientError, IdempotencyKey};
+
+use super::venue::{Category, Fault, plain};
+use crate::output::{counted, word};
+use crate::sku::import::cells::shown;
+
+/// The start of the year 9999, as in the console.
+pub(super) const UNFINISHED: Time = Time(253_370_764_800_000);
+const REASON: &str = "sold or kept back in the imported file";
+
+/// What has been read of such seats.
+#[derive(Debug, Default)]
+pub(super) struct Blocked {
+    /// Whether to leave them out of the plan, as releases up to 0.5.0 did.
+    pub(super) is_left_out: bool,
+    /// The statuses of `--blocked`, and whether the file has each.
+    named: Vec<(String, bool)>,
+    /// Their full names.
+    pub(super) seats: HashSet<String>,
+    /// A status whose seats are in no plan, and which `--blocked` could name.
+    pub(super) other_status: Option<String>,
+}
+
+impl Blocked {
+    pub(super) fn new(named: &[String], is_left_out: bool) -> Self {
+        Self { is_left_out, named: named.iter().map(|name| (name.clone(), false)).collect(), ..Self::default() }
+    }
+
+    /// Whether `--blocked` names this status. Remembers that the file has it.
+    pub(super) fn is_named(&mut self, status: &str) -> bool {
+        let named = self.named.iter_mut().filter(|(name, _)| !status.is_empty() && plain(name) == plain(status));
+        named.map(|(_, is_found)| *is_found = true).count() > 0
+    }
+
+    /// Ends the note on seats that are in no plan.
+    pub(super) fn advice(&self) -> String {
+        let advice = |status: &String| format!(" If those with {} are sold or kept back, add --blocked {}.", shown(status), word(status));
+        self.other_status.as_ref().filter(|_| !self.is_left_out).map(advice).unwrap_or_default()
+    }
+
+    /// Gives each category its blocked seats, and returns a note on them. A mistyped `--blocked` would sell the seats that it means.
+    pub(super) fn mark(&self, categories: &mut [Category]) -> Result<Option<String>, Fault> {
+        if let Some((name, _)) = self.named.iter().find(|(_, is_found)| !is_found) {
+            return Err(format!("no seat has the status {} of --blocked", shown(name)).into());
+        }
+        for category in categories.iter_mut().filter(|_| !self.seats.is_empty()) {
+            category.blocked = names(category).filter(|seat| self.seats.contains(seat)).collect();
+        }
+        let all: Vec<&String> = categories.iter().flat_map(|category| &category.blocked).collect();
+        Ok(all
+            .first()
+            .map(|first| format!("Sold or kept back, so an import blocks them: {}, such as {first}.", counted(all.len() as u64, "seat"))))
+    }
+}
+
+fn names(category: &Category) -> impl Iterator<Item = String> {
+    category.plan.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.full_name(seat)))
+}
+
+/// The seats that the file blocks, and that `sku` has on sale.
+pub(super) async fn still_free(client: &Client, sku: &str, category: &Category) -> Result<Vec<String>, ClientError> {
+    let mut query = MapQuery::default();
+    query.consistency = Consistency::Linearizable;
+    let (map, wanted) = (client.seat_map(sku, &query).await?, category.blocked.iter().collect::<HashSet<_>>());
+    Ok(names(category).enumerate().filter(|(at, seat)| map.free.contains(*at) && wanted.contains(seat)).map(|(_, seat)| seat).collect())
+}
+
+/// Blocks the seats of an [unfinished](UNFINISHED) SKU, and then gives it its hours.
+pub(super) async fn finish(client: &Client, sku: &str, category: &Category, hours: [Option<Time>; 2]) -> Result<(), ClientError> {
+    for seats in still_free(client, sku, category).await?.chunks(MAX_BLOCK_SEATS) {
+        client.adjust(sku, &IdempotencyKey::random(), &NewAdjustment::block(seats.to_vec(), REASON)).await?;
+    }
+    let mut patch = SkuPatch::default();
+    [patch.opens_at, patch.closes_at] = hours.map(Some);
+    client.change_sku(sku, client.sku_info(sku).await?.version, &patch).await.map(drop)
+}
