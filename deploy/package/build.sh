@@ -4,7 +4,8 @@
 #   deploy/package/build.sh [--binary FILE] [--out DIR]
 #
 # Without --binary it runs compile.sh. The default of --out is target/dist. Needs binutils and dpkg-dev.
-# MAINTAINER, as "Name <address>", goes into the Debian package. The same binary and commit give the same bytes.
+# MAINTAINER, as "Name <address>", goes into the Debian package; the default is the last commit's author.
+# The same binary and commit give the same bytes.
 set -euo pipefail
 umask 022
 
@@ -31,6 +32,7 @@ if [ -z "$binary" ]; then
 fi
 version=$("$binary" --version | cut -d ' ' -f 2)
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
+maintainer=${MAINTAINER:-$(git log -1 --format='%an <%ae>')}
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir -p "$out"
@@ -58,18 +60,25 @@ mkdir -p "$root"/{DEBIAN,etc/holdfast}
 mv "$tree" "$root/usr"
 mv "$root"/usr/share/zsh/{site-functions,vendor-completions}
 sed -i 's|/usr/local/bin/|/usr/bin/|' "$root"/usr/lib/systemd/system/*
-cat LICENSE-MIT LICENSE-APACHE >"$root/usr/share/doc/holdfast/copyright"
+doc=$root/usr/share/doc/holdfast
+printf '%s\n\n%s\n' "$(cat LICENSE-MIT)" "Or, at your option, the licence in /usr/share/common-licenses/Apache-2.0." >"$doc/copyright"
+printf 'holdfast (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' "${version/-/\~}" "$maintainer" \
+    "$(date -uRd "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
+install -D -m 644 deploy/package/lintian-overrides "$root/usr/share/lintian/overrides/holdfast"
 install -m 755 deploy/package/debian/* "$root/DEBIAN"
 install -D -m 644 deploy/package/needrestart.conf "$root/etc/needrestart/conf.d/holdfast.conf"
 echo /etc/needrestart/conf.d/holdfast.conf >"$root/DEBIAN/conffiles"
 touch "$stage/debian/control"
-libraries=$(cd "$stage" && dpkg-shlibdeps -O "$root/usr/bin/holdfast")
+libraries=$(cd "$stage" && dpkg-shlibdeps --warnings=0 -O "$root/usr/bin/holdfast")
+# dpkg-shlibdeps asks for the glibc in which this system got each function, which may be newer than the program needs.
+glibc=$(objdump -p "$binary" | sed -n 's/.* GLIBC_\([0-9.]*\)$/\1/p' | sort -V | tail -n 1)
+libraries=$(sed -E "s/libc6 \([^)]*\)/libc6 (>= $glibc)/" <<<"$libraries")
 architecture=$(dpkg --print-architecture)
 cat >"$root/DEBIAN/control" <<END
 Package: holdfast
 Version: ${version/-/\~}
 Architecture: $architecture
-Maintainer: ${MAINTAINER:-Holdfast}
+Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$root/usr" | cut -f 1)
 Depends: ${libraries#shlibs:Depends=}, passwd, procps
 Recommends: ca-certificates

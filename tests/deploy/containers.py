@@ -68,12 +68,26 @@ def sell(site: Site) -> Any:
 
 def compose_sells(site: Site, base: str) -> None:
     services = yaml.safe_load((TOP / "deploy/docker/compose.yaml").read_text())["services"]
-    image = build(site, base, "untrained", services["node-1"]["build"]["args"])
+    secret = services.pop("secret")
+    image = build(site, base, "untrained", secret["build"]["args"])
+    # buildah makes no volumes, so this folder is owned like one.
+    run("install", "-d", "-o", 10001, site.dir / "secret")
+    once = ["buildah", "run", "--isolation=chroot", f"--volume={site.dir}/secret:{secret['working_dir']}", f"--workingdir={secret['working_dir']}"]
+    for _ in range(2):
+        run(*once, site.container(image), *secret["entrypoint"])
     configure(site, {"cluster.toml": (TOP / "deploy/docker/cluster.toml").read_text()}, list(services))
     for name, service in services.items():
-        start(site, name, site.container(image), service["working_dir"], service["environment"], ["holdfast", *service["command"].split()])
+        container = site.container(image)
+        run("buildah", "copy", "--chown=10001", container, site.dir / "secret", "/run/holdfast")
+        start(site, name, container, service["working_dir"], service["environment"], ["holdfast", *service["command"].split()])
     assert sell(site)["status"] == "confirmed"
-    print("ok: the services of the compose file sell")
+    site.operator_key = site.run("key", "root", "--secret-file", site.dir / "secret/access.secret")
+    assert site.run("key", "create", "shop", "--role", "shop").startswith("shop.1.")
+    _, *probe = services["node-1"]["healthcheck"]["test"]
+    for port, is_healthy in ((site.port(1, "admin"), True), (site.base_port, False)):
+        moved = [word.replace("7111", str(port)) for word in probe]
+        assert (subprocess.run(["buildah", "run", "--isolation=chroot", site.container(image), *moved], check=False).returncode == 0) == is_healthy
+    print("ok: the services of the compose file sell, make keys, and pass their health check")
 
 
 def main() -> None:

@@ -46,6 +46,7 @@ def compose_builds_one_untrained_image() -> None:
     assert len({service["image"] for service in services}) == 1
     for service in services:
         assert service["pull_policy"] == ("build" if "build" in service else "never"), "a stranger's image may have that name"
+    for service in (service for service in services if "ports" in service):
         assert service["restart"] == "unless-stopped" and "--stay-down" in service["command"]
 
 
