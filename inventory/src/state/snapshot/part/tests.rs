@@ -2,6 +2,8 @@
 
 use super::*;
 use crate::codec::MAX_DECODED_BYTES;
+use crate::plain::Onto;
+use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::tables::records::Bought;
 
 #[test]
