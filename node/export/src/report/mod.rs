@@ -135,7 +135,11 @@ impl Tally {
             self.items[item].sold += u64::from(quantity);
             self.items[item].changed += if channel.is_none() { i64::from(quantity) } else { 0 };
             self.timeline.add(at, item, quantity.into());
-            self.rush.add(at, quantity.into());
+            if channel == Some(Channel::Import) {
+                self.rush.add_old(quantity.into());
+            } else {
+                self.rush.add(at, quantity.into());
+            }
         }
         let Some(channel) = channel else { return };
         if channel == Channel::Line {

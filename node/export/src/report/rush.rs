@@ -45,6 +45,11 @@ impl RushFinder {
         }
     }
 
+    /// Counts units that no buyer has rushed for as sold before the latest hour.
+    pub(super) fn add_old(&mut self, units: i64) {
+        self.latest.sold_before += units;
+    }
+
     pub(super) fn rush(&self) -> Option<Rush> {
         let window = if self.latest.units > self.busiest.units { &self.latest } else { &self.busiest };
         let (first, last) = window.densest()?;

@@ -49,6 +49,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_search_ignores_case_and_accents_but_keeps_other_marks() {
+        for (text, typed) in [("Müller", "muller"), ("Straße", "STRASSE"), ("İŁØẞ", "iloss"), ("ΟΔΌΣ", "οδος"), ("ＡＢ１", "ab1")]
+        {
+            assert_eq!(folded(text), folded(typed));
+        }
+        assert!(!folded("ガ").contains(&folded("カ")) && !folded("각").contains(&folded("가")));
+    }
+
+    #[test]
     fn equal_texts_are_one_name() {
         assert_eq!(normal("Tee gro\u{308}\u{df}er").as_deref(), Ok("Tee gr\u{f6}\u{df}er"));
         for same in ["tee-m", "BLK/42 EU", "gr\u{f6}\u{df}er", "100 % #5"] {

@@ -102,3 +102,14 @@ async fn a_merchant_sells_nothing_that_the_audit_log_could_not_record() {
     assert_eq!(door.admin(&anna, order("k", &sale("tee", 1, &value!({})))).await.problem(), "older-member");
     assert_eq!(door.admin(&anna, get("/v1/skus/tee")).await.body["confirmed"], 0);
 }
+
+#[tokio::test]
+async fn an_erasure_keeps_the_name_of_the_merchant() {
+    let mut door = Guarded::new(Mode::Keys);
+    let anna = door.merchant();
+    let sold = door.admin(&anna, order("k", &sale("tee", 1, &value!({ "reference": "Ann Doe" })))).await;
+    super::any_age::age(&door.shop);
+    assert_eq!(door.admin(&door.operator, json("POST", "/v1/erasures", &[], r#"{"buyer":"ann"}"#)).await.body["orders"], 1);
+    let history = door.admin(&anna, get(&format!("/v1/orders/{}/history", sold.body["id"].as_str().unwrap()))).await;
+    assert_eq!(history.body["events"][0]["by"], "anna.4");
+}

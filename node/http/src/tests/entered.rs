@@ -87,7 +87,7 @@ async fn a_report_has_a_channel_for_the_box_office_and_one_for_imports() {
     shop.buy("c", &sale("tee", 1, &value!({ "buyer": "bob" }))).await;
     let report = super::report::report(&shop, "tee").await;
     assert_eq!(rows(&report["channels"], "channel units"), value!([["public", 1], ["box_office", 2], ["import", 2]]));
-    assert_eq!(report["adjustments"], value!([]));
+    assert_eq!((&report["adjustments"], &report["rush"]["sold_before"]), (&value!([]), &value!(2)));
 }
 
 #[tokio::test]

@@ -229,3 +229,19 @@ async fn an_erased_order_counts_towards_the_limit_until_it_is_cancelled_at_any_a
         bought(&shop, NAME, "tee", 2).await;
     }
 }
+
+#[tokio::test]
+async fn it_names_the_later_orders_that_may_have_her_notes() {
+    let shop = Shop::selling(9);
+    let mut ids = vec![paid(&shop).await];
+    let (copy, none) = (value!({ "street": "private-street" }), value!(null));
+    for (buyer, metadata) in [("bob", &copy), ("cy", &none), (NAME, &copy), ("di", &none), ("eve", &copy)] {
+        let mut order = basket(buyer, &[("tee", 2)]);
+        (order["confirm"], order["replaces"], order["metadata"]) = (value!(true), value!(ids.last()), metadata.clone());
+        ids.push(shop.buy("next", &order.to_string()).await.body["id"].as_str().unwrap().to_owned());
+    }
+    age(&shop);
+    for dry_run in [true, false] {
+        assert_eq!(fields(&erase(&shop, dry_run).await.body, "orders later_orders"), value!([2, [ids[1], ids[5]]]));
+    }
+}

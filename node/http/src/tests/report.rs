@@ -99,6 +99,7 @@ async fn it_adds_up_what_became_of_every_unit() {
         value!({ "channel": "public", "orders": 1, "units": 2 }),
     );
     assert_eq!(seen["channels"], value!([fans, public]));
+    assert_eq!([&seen["items"][0], &seen["items"][1], &seen["total"]].map(|item| &item["changed"]), [-1, 1, 0]);
     assert_eq!((&seen["adjustments"][0]["reason"], &seen["adjustments"][0]["delta"]), (&value!("returned and not restocked"), &value!(-1)));
     let refused =
         [("small", "not-open"), ("large", "sold-out")].map(|(sku, reason)| value!({ "sku": sku, "reason": reason, "requests": 1 }));
@@ -226,6 +227,9 @@ async fn its_sheet_has_the_same_figures_and_no_formula() {
     assert!(csv.starts_with("\u{feff}section;sku;title;at;what;number;note\n") && page.get("next").is_none(), "{page}");
     for row in [
         "item;large;'=<b>;;units returned;1;",
+        "item;large;'=<b>;;units gained by changes;1;",
+        "item;small;'=<b>;;units lost by changes;1;",
+        "rush;shoe;;2001-09-09T01:48:01.000Z;units sold by then;3;",
         "channel;shoe;;;presale units;1;fans",
         "turned away;large;'=<b>;;sold-out;1;",
         "total over time;shoe;;2001-09-09T01:48:00.100Z;units sold by then;3;",
@@ -265,4 +269,48 @@ async fn it_leaves_out_the_later_events_of_dropped_orders() {
     assert_eq!(shop.admin(json("POST", "/v1/cluster/history/drop", &[], &drop.to_string())).await.body["changed"], true);
     let seen = report(&shop, "tee").await;
     assert_eq!([&seen["total"]["sold"], &seen["total"]["returned"], &seen["holds"]["placed"], &seen["holds"]["released"]], [2, 0, 0, 0]);
+}
+
+#[tokio::test]
+async fn a_public_order_stays_public_when_the_opening_moves() {
+    let shop = shoes().await;
+    shop.node.raise(Level::L12_CHAINS, None);
+    shop.node.pass(OPENING);
+    place(&shop, "bob", &[("large", 1)], value!({ "confirm": true })).await;
+    let later = value!({ "opens_at": Time(START + 9 * OPENING) }).to_string();
+    assert_eq!(shop.admin(json("PATCH", "/v1/skus/shoe", &[("if-match", "*")], &later)).await.status, 200);
+    assert_eq!(report(&shop, "shoe").await["channels"], value!([{ "channel": "public", "orders": 1, "units": 1 }]));
+    let sheet = shop.get("/v1/exports/orders").await.body["csv"].as_str().unwrap().to_owned();
+    assert!(sheet.contains("bob") && !sheet.contains("fans"), "{sheet}");
+}
+
+#[tokio::test]
+async fn channels_returns_and_changes_add_up_to_the_sold_units() {
+    let shop = Shop::selling(99);
+    shop.admin(create(&value!({ "sku": "cap", "stock": 9 }))).await;
+    for (buyer, had, has) in [("ann", ("tee", 4), ("tee", 1)), ("bob", ("tee", 2), ("cap", 2)), ("cy", ("cap", 1), ("tee", 3))] {
+        let old = place(&shop, buyer, &[had], value!({ "confirm": true })).await;
+        let new = place(&shop, buyer, &[has], value!({ "confirm": true, "replaces": old })).await;
+        if buyer == "cy" {
+            assert_eq!(cancel(&shop, &new, "back", ONE_UNIT).await.status, 200);
+        }
+    }
+    let seen = report(&shop, "tee").await;
+    let paid: i64 = seen["channels"].as_array().unwrap().iter().map(|channel| channel["units"].as_i64().unwrap()).sum();
+    assert_eq!((paid, ["returned", "changed", "sold"].map(|figure| seen["total"][figure].as_i64().unwrap())), (9, [1, -5, 3]));
+}
+
+#[tokio::test]
+async fn the_rush_of_a_long_sale_keeps_its_seconds() {
+    let shop = Shop::selling(999);
+    for number in 0..260 {
+        place(&shop, &format!("b{number}"), &[("tee", 1)], value!({ "confirm": true })).await;
+        shop.node.pass(if (10..39).contains(&number) { 1_000 } else { 7_200_000 });
+    }
+    let seen = report(&shop, "tee").await;
+    let steps: Vec<_> = (0..30).map(|step| value!({ "at": Time(START + 72_000_000 + 1_000 * step), "sold": 11 + step })).collect();
+    assert_eq!(
+        (&seen["step_ms"], &seen["rush"]),
+        (&value!(21_600_000), &value!({ "step_ms": 1_000, "sold_before": 10, "timeline": steps }))
+    );
 }

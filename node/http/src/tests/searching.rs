@@ -1,6 +1,7 @@
 //! The search of orders, and the facts that exports add to them.
 
 use holdfast_api::Time;
+use holdfast_api::paths::encode;
 use serde_json::{Value, json as value};
 
 use super::fake::START;
@@ -39,13 +40,16 @@ async fn a_part_of_a_text_or_the_end_of_a_seat_finds_an_order() {
     step(&shop, &id, "cancel", &seat("Stalls-A-1")).await;
     shop.buy("k", &one("bob")).await;
     let found = ["web-1040", "1040", "ANNA", "%20schmidt", "K%C3%96LN", "ko%CC%88ln", "PI_3nxq", "a-12", "A%2012", "a12", "stalls-a-120"];
-    for (q, count) in found.map(|q| (q, 1)).into_iter().chain(["a-1", "a-20", "ls-a-12", "%2B", "tee"].map(|q| (q, 0))) {
+    let worded = ["Stalls, row A, seat 12", "Row A, seats 120, 12", "Stalls, Reihe A, Plätze 12, 120", "Stalls A排 12, 120座"].map(encode);
+    let found = found.into_iter().chain(["koln", &id[20..]]).chain(worded.iter().map(String::as_str));
+    let missed = ["a-1", "a-20", "ls-a-12", "%2B", "tee", "row%20B,%20seat%2012", "seat", &id[..20]];
+    for (q, count) in found.map(|q| (q, 1)).chain(missed.map(|q| (q, 0))) {
         let page = shop.get(&format!("/v1/orders?q={q}")).await.body;
         assert_eq!((page["orders"].as_array().unwrap().len(), &page["searched"], page.get("next")), (count, &value!(2), None), "{q}");
     }
     assert_eq!(shop.get("/v1/orders?q=anna&status=held").await.body["orders"], value!([]));
     assert_eq!(shop.api(super::get("/v1/orders?q=anna&buyer=bob")).await.body["orders"], value!([]));
-    for bad in ["q=", "q=%20", "q=a%0Ab", &format!("q={}", "x".repeat(256)), "q=a&buyer=bob&key=k"] {
+    for bad in ["q=", "q=%20", "q=%CC%88", "q=a%0Ab", &format!("q={}", "x".repeat(256)), "q=a&buyer=bob&key=k"] {
         assert_eq!(shop.get(&format!("/v1/orders?{bad}")).await.body["pointer"], "query/q", "{bad}");
     }
 }
@@ -100,4 +104,25 @@ async fn an_export_has_every_returned_ticket_with_its_times_and_its_presale() {
     assert_eq!(rows("status=cancelled").await, ["cancelled|p|Stalls-A-120|42.000Z|50.000Z|fans", refunded]);
     shop.buy("k", r#"{"buyer":"bob","confirm":true,"lines":[{"sku":"hall","quantity":1}]}"#).await;
     assert_eq!(rows("status=confirmed").await[0].rsplitn(4, '|').take(3).collect::<Vec<_>>(), ["", "", "50.000Z"]);
+}
+
+#[tokio::test]
+async fn a_payment_finds_the_later_orders_of_its_chain_but_not_for_another_buyer() {
+    let (shop, mut id) = hall().await;
+    step(&shop, &id, "confirm", &value!({ "payment": "pi_first" })).await;
+    for (key, buyer) in [("a", "anna.schmidt"), ("b", "bob")] {
+        let order = value!({ "buyer": buyer, "confirm": true, "replaces": id, "lines": [{ "sku": "tee", "quantity": 1 }] });
+        id = shop.buy(key, &order.to_string()).await.body["id"].as_str().unwrap().to_owned();
+    }
+    for (filter, count) in [("", 3), ("&status=confirmed", 1), ("&buyer=anna.schmidt", 2), ("&buyer=bob", 0)] {
+        let page = shop.get(&format!("/v1/orders?q=pi_first{filter}")).await.body;
+        assert_eq!(page["orders"].as_array().unwrap().len(), count, "{filter}");
+    }
+}
+
+#[tokio::test]
+async fn a_sale_is_found_without_its_accents() {
+    let shop = Shop::selling(1);
+    shop.admin(create(&value!({ "sku": "tour", "title": "Müller in der Straße", "stock": 1 }))).await;
+    assert_eq!(shop.get("/v1/overview/skus?q=muller%20in%20der%20STRASSE").await.body["skus"][0]["sku"], "tour");
 }

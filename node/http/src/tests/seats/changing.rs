@@ -4,7 +4,7 @@ use serde_json::{Value, json as value};
 
 use super::{add_plan, adjust, best, chosen, plan, taken, venue, with};
 use crate::tests::any_age::cancel;
-use crate::tests::sales::fields;
+use crate::tests::sales::{create, fields, rows};
 use crate::tests::{Reply, Shop, json};
 
 async fn sell(shop: &Shop, key: &str, line: Value, mut more: Value) -> Reply {
@@ -72,4 +72,42 @@ async fn a_removed_plan_takes_only_the_names_and_gives_them_back() {
     assert_eq!(cancel(&shop, &id, "k", &back(best("train", 1))).await.status, 200);
     add_plan(&shop, &plan()).await;
     assert_eq!(lines().await[0]["seats"], value!(["A-1"]));
+}
+
+#[tokio::test]
+async fn an_orders_history_shows_its_house_seats_and_write_offs() {
+    let shop = venue().await;
+    adjust(&shop, "floor", "k", "block", value!(["A-1", "A-2", "A-3"])).await;
+    let first = sell(&shop, "a", chosen("adult", &["A-1", "A-2"]), value!({ "house": true })).await.body["id"].clone();
+    let change = value!({ "house": true, "replaces": first, "restock": false });
+    let second = sell(&shop, "b", chosen("adult", &["A-2", "A-3"]), change).await.body["id"].clone();
+    let part = value!({ "lines": [chosen("adult", &["A-2"])], "restock": false }).to_string();
+    assert_eq!(cancel(&shop, second.as_str().unwrap(), "p", &part).await.status, 200);
+    assert_eq!(cancel(&shop, second.as_str().unwrap(), "", "").await.status, 200);
+    for (id, expected) in
+        [(first, value!([[["A-1", "A-2"], null], [null, 1]])), (second, value!([[["A-3"], null], [null, 1], [null, null]]))]
+    {
+        let history = shop.get(&format!("/v1/orders/{}/history", id.as_str().unwrap())).await.body;
+        assert_eq!(rows(&history["events"], "house_seats written_off"), expected);
+    }
+}
+
+#[tokio::test]
+async fn a_place_shows_the_whole_order_that_its_winner_has_changed() {
+    let shop = venue().await;
+    shop.node.raise(holdfast_inventory::Level::L12_CHAINS, None);
+    shop.admin(create(&value!({ "sku": "fair", "kind": "sale" }))).await;
+    shop.admin(create(&value!({ "sku": "entry", "sale": "fair", "stock": 9 }))).await;
+    shop.admin(create(&value!({ "sku": "talk", "sale": "fair", "plan": add_plan(&shop, &plan()).await.body["id"] }))).await;
+    shop.admin(json("PUT", "/v1/skus/fair/line", &[], r#"{"order":"arrival"}"#)).await;
+    let won = shop.api(json("POST", "/v1/skus/fair/line", &[], r#"{"buyer":"ann","confirm":true,"choices":["entry"]}"#)).await.body;
+    let lines = [best("entry", 1), chosen("talk", &["A-1"]), with(with(chosen("train", &["A-2"]), "from", "Köln"), "to", "Essen")];
+    let changed =
+        shop.buy("k", &value!({ "buyer": "ann", "lines": lines, "confirm": true, "replaces": won["order"]["id"] }).to_string()).await;
+    let place = shop.api(crate::tests::get(&format!("/v1/places/{}", won["id"].as_str().unwrap()))).await.body;
+    for place in [place, shop.get("/v1/skus/fair/line/places").await.body["places"][0].clone()] {
+        assert_eq!(fields(&place["order"], "id lines replaces"), value!([changed.body["id"], lines, won["order"]["id"]]));
+        let read = serde_json::from_value::<holdfast_api::LinePlace>(place.clone()).unwrap();
+        assert!(read.seats == ["A-1", "A-2"] && value!(read) == place, "{read:?}");
+    }
 }
