@@ -76,6 +76,26 @@ pub struct PlaceExportQuery {
     pub cursor: Option<String>,
 }
 
+/// Query of `GET /v1/exports/refunds`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct RefundExportQuery {
+    /// The sale, or single goods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(required = true, value_type = String, max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
+    pub sku: Option<String>,
+    /// Between the cells. Default: `comma`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub separator: Option<Separator>,
+    /// Start of the page: `next` of the previous page. Opaque.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[0-7][0-9a-hjkmnp-tv-z]{25}$")]
+    pub cursor: Option<String>,
+}
+
 /// Query of `GET /v1/exports/report`. Its pages are empty until the report is ready.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

@@ -22,6 +22,7 @@
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
+//! | `refund` | the refunds of a sale |
 //! | `upload`, `export` | the files that it reads and writes |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
@@ -86,6 +87,7 @@ mod problem;
 mod problem_kind;
 mod problem_reference;
 mod problem_type;
+mod refund;
 mod removal;
 mod report;
 mod retention;
@@ -140,6 +142,7 @@ pub use problem::*;
 pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
+pub use refund::*;
 pub use removal::*;
 pub use report::*;
 pub use retention::*;

@@ -86,6 +86,10 @@ pub const ORDERS_EXPORT: &str = "/v1/exports/orders";
 pub const STOCK_EXPORT: &str = "/v1/exports/stock";
 /// The places of a line as CSV.
 pub const PLACES_EXPORT: &str = "/v1/exports/places";
+/// Export the refunds of a sale.
+pub const REFUNDS_EXPORT: &str = "/v1/exports/refunds";
+/// List the refunds of a sale.
+pub const REFUNDS: &str = "/v1/skus/{sku}/refunds";
 /// How a sale went.
 pub const REPORT: &str = "/v1/skus/{sku}/report";
 /// The report of a sale as CSV.

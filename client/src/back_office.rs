@@ -1,7 +1,8 @@
 //! The reads behind the console and the shop page.
 
 use holdfast_api::{
-    CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, ReportProgress, SkuSort, SkuTable, SkuTableQuery, paths,
+    CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, RefundPage, RefundQuery, ReportProgress, SkuSort, SkuTable,
+    SkuTableQuery, paths,
 };
 
 use crate::call::Call;
@@ -35,6 +36,12 @@ impl Client {
     /// Lets a node work on the report of a sale for a moment. Repeat the call until its answer has the report.
     pub async fn sale_report(&self, sku: &str) -> Result<ReportProgress, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::REPORT, sku))).await
+    }
+
+    /// One page of the refunds of a SKU or a sale. Pass the answer's `next` as the cursor of the next page.
+    pub async fn refund_page(&self, sku: &str, query: &RefundQuery) -> Result<RefundPage, ClientError> {
+        let target = with_query(&paths::fill(paths::REFUNDS, sku), &[("cursor", query.cursor.clone())]);
+        self.answer(&Call::read(Listener::Admin, target)).await
     }
 
     /// A sorted page of SKUs and sales, with the totals of all that match.

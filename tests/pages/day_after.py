@@ -69,6 +69,7 @@ def set_up(stage: Stage) -> None:
     stage.run("order", "release", sell(stage, "flo", {"hamlet-Back-Adult": 1}))
     unpaid = {"buyer": "gus", "lines": [seats("Front-Adult", "C-1", "C-2")]}
     ORDERS["gus"] = call(f"{stage.url(1)}/v1/orders", unpaid, credential=key_of(stage, "shop"))["id"]
+    stage.run("level", "raise")
     stage.kill(3)
     until("a leader", lambda: stage.call("GET", "/v1/cluster")["leader"] in (1, 2) and stage.call("GET", "/v1/skus/shoe/audit"))
 
@@ -318,19 +319,20 @@ def the_show_is_called_off_and_that_goes_on_after_an_interruption(stage: Stage) 
 
     page.get_by_role("button", name="Download the refunds").focus()
     rows = list(csv.DictReader(io.StringIO(downloaded(page, "Download the refunds")[1:], newline="")))
-    assert sorted((row["buyer"], row["payments"], row["units"], row["in_call_off"]) for row in rows) == [
-        ("anna.schmidt", "pi_anna.schmidt", "1 × hamlet-Front-Adult (Stalls-A-5), 1 × hamlet-Front-Child (Stalls-A-7)", "yes"),
-        ("critic", "", "1 × hamlet-Front-Adult (Stalls-B-8)", "yes"),
-        ("cy", "pi_cy", "2 × hamlet-Back-Adult (Stalls-D-1, Stalls-D-2)", "yes"),
-        ("eve", "pi_eve", "1 × hamlet-Back-Adult (Stalls-F-3)", ""),
-        ("eve", "pi_eve", "2 × hamlet-Back-Adult (Stalls-F-5, Stalls-F-2)", "yes"),
+    assert sorted(tuple(row[name] for name in ("buyer", "payments", "units", "sku", "seats", "in_call_off")) for row in rows) == [
+        ("anna.schmidt", "pi_anna.schmidt", "1", "hamlet-Front-Adult", "Stalls-A-5", "yes"),
+        ("anna.schmidt", "pi_anna.schmidt", "1", "hamlet-Front-Child", "Stalls-A-7", "yes"),
+        ("critic", "", "1", "hamlet-Front-Adult", "Stalls-B-8", "yes"),
+        ("cy", "pi_cy", "2", "hamlet-Back-Adult", "Stalls-D-1, Stalls-D-2", "yes"),
+        ("eve", "pi_eve", "1", "hamlet-Back-Adult", "Stalls-F-3", "no"),
+        ("eve", "pi_eve", "2", "hamlet-Back-Adult", "Stalls-F-5, Stalls-F-2", "yes"),
     ], rows
-    # The page guards against formulas as the node does.
+    # Both files guard against formulas.
     theirs = csv.DictReader(io.StringIO(stage.run("order", "export", "--sku", "hamlet").removeprefix("\ufeff"), newline=""))
     assert {row["reference"] for row in [*rows, *theirs] if row["buyer"] == "cy"} == {"'=HYPERLINK(1);'@a '-b"}
     assert newest(stage, ORDERS["cy"])["lines"] == [units("shoe-43")]
     assert [newest(stage, ORDERS[buyer])["status"] for buyer in ("gus", "di")] == ["released", "confirmed"]
-    assert stage.call("GET", "/v1/skus/hamlet-Back-Adult")["late_confirm"] == "refuse"
+    assert stage.call("GET", "/v1/skus/hamlet-Back-Adult")["halt"]["kind"] == "called_off"
 
 
 if __name__ == "__main__":

@@ -1,11 +1,13 @@
 //! Everyday commands: changing a SKU, and calling an event off.
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
 use holdfast_tests::operator::{self, Audit};
 use holdfast_tests::sale::{Sale, SalePlan};
 use serde_json::{Value, json};
+
+use crate::sales::Operator;
 
 async fn run(cluster: &Cluster, line: &str) -> Result<Value> {
     ask(cluster, 1, &line.split(' ').chain(["--json"]).collect::<Vec<_>>()).await?.json()
@@ -60,12 +62,51 @@ async fn all_orders_of_a_sku_are_cancelled_once_even_by_two_people() -> Result<(
     tokio::try_join!(run(&cluster, apply), run(&cluster, apply))?;
     assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 3));
     let sku = run(&cluster, "sku show gig").await?;
-    assert_eq!((&sku["state"], &sku["late_confirm"]), (&json!("closed"), &json!("refuse")));
+    assert_eq!((&sku["state"], &sku["halt"]["kind"]), (&json!("closed"), &json!("called_off")));
     assert_eq!(run(&cluster, apply).await?["orders"], json!([]));
 
     run(&cluster, "sku open gig").await?;
     run(&cluster, "buy gig tee:2 --buyer di --confirm").await?;
     assert_eq!(run(&cluster, &format!("{apply} --whole-orders")).await?["orders"][0]["action"], "cancelled");
     assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 3));
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_call_off_lists_all_refunds_spares_retired_goods_and_its_end_warns() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    let shop = Operator(&cluster, "");
+    shop.run_all(&["sale create tour", "sku create past --sale tour --stock 9", "sku create gig --sale tour --stock 9"]).await?;
+    shop.run_all(&["sku create mug --stock 9", "buy past --buyer old --confirm", "sku close past", "sku retire past --apply"]).await?;
+    let early = shop.run("buy gig --buyer ann --confirm").await?["id"].take();
+    shop.run_all(&[&format!("order cancel {}", early.as_str().unwrap_or_default()), "buy gig:2 --buyer bob --confirm"]).await?;
+    shop.run("buy gig mug --buyer cy --confirm").await?;
+    shop.is_refused("sku call-off tour --apply --out nowhere/refunds.csv", "cannot write").await?;
+    let preview = shop.run("sku call-off tour").await?;
+    ensure!(preview["call_off"].is_null() && preview["to_cancel"] == 2 && preview["others"] == 1, "{preview}");
+
+    shop.run("sku call-off tour --apply").await?;
+    let done = shop.run("sku call-off tour --apply").await?;
+    let listed: Vec<_> = (0..4).map(|row| json!([done["refunds"][row]["buyer"], done["refunds"][row]["in_call_off"]])).collect();
+    assert_eq!(json!(listed), json!([["cy", true], ["bob", true], ["ann", false], [null, null]]));
+    ensure!(done["units_left"] == 0 && shop.run("sale show tour").await?["confirmed"] == 1, "{done}");
+
+    let said = shop.enter("sku open gig").await?;
+    ensure!(said.stderr.contains("the sale tour is called off") && !said.stderr.contains("ends the call-off"), "{said:?}");
+    let said = shop.enter("sku open tour").await?;
+    ensure!(said.code == Some(0) && said.stderr.contains("ends the call-off of tour. Its returned units go on public sale"), "{said:?}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn without_the_level_only_the_older_command_calls_an_event_off() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options().founded_at(12)).await?;
+    Operator(&cluster, "").run_all(&["sku create gig --stock 9 --late-confirm", "buy gig --buyer ann --confirm"]).await?;
+    cluster.stop(3).await?;
+    let shop = Operator(&cluster, "");
+    shop.is_refused("sku call-off gig --apply", "start node 3, then repeat it. `holdfast order cancel --sku gig` works").await?;
+    assert_eq!(shop.run("order cancel --sku gig --apply").await?["orders"][0]["action"], "cancelled");
+    let sku = shop.run("sku show gig").await?;
+    ensure!(sku["state"] == "closed" && sku["late_confirm"] == "refuse" && sku["halt"].is_null(), "{sku}");
     cluster.end().await
 }

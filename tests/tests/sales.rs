@@ -244,7 +244,7 @@ async fn wrong_requests_change_nothing_and_the_orders_of_a_sale_are_exported_and
     shop.run("order cancel --sale tour --apply").await?;
     let (tour, child, mug) = (shop.run("sale show tour").await?, shop.run("sku show child").await?, shop.run("sku show mug").await?);
     ensure!(tour["state"] == "closed" && tour["held"] == 0 && tour["confirmed"] == 0, "{tour}");
-    ensure!(child["late_confirm"] == "refuse" && mug["confirmed"] == 2, "{child} {mug}");
+    ensure!(child["halt"]["kind"] == "called_off" && mug["confirmed"] == 2, "{child} {mug}");
     shop.run_all(&["sku set adult --stock 3", "sale take-out tour adult", "buy adult --buyer ann", "sku audit"]).await?;
     cluster.end().await
 }

@@ -172,6 +172,8 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     prints(&shop, "order cancel --sku gig", "3 orders to cancel, 0 to release, 1 refused.").await?;
     let said = shop.enter("order cancel --sku gig --apply").await?;
     ensure!(said.code == Some(1) && said.stdout.contains("add --whole-orders") && said.stdout.contains("3 orders cancelled"), "{said:?}");
+    let said = shop.enter("sku call-off gig --apply").await?;
+    ensure!(said.code == Some(1) && said.stdout.contains("still have 2 units. Your shop has 3 refunds to make so far"), "{said:?}");
     ensure!((sold(&shop, "gig").await?, sold(&shop, "mug").await?) == (json!(2), json!(3)));
     prints(&shop, "order cancel --sku gig --apply --whole-orders --any-age", "1 order cancelled").await?;
     ensure!((sold(&shop, "gig").await?, sold(&shop, "mug").await?) == (json!(0), json!(2)));

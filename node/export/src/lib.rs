@@ -6,7 +6,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `orders`, `places`, `stock` | the headings and rows of each export |
+//! | `orders`, `places`, `refunds`, `stock` | the headings and rows of each export |
 //! | `report` | the sums of a sale, and their rows |
 //! | `csv` | cells as text |
 
@@ -14,6 +14,7 @@ pub mod csv;
 mod limits;
 pub mod orders;
 pub mod places;
+pub mod refunds;
 pub mod report;
 pub mod stock;
 

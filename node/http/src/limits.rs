@@ -63,6 +63,8 @@ pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
 pub const MAX_PATCH_TRIES: u32 = 5;
 /// Attempts to read an order log that is behind a return.
 pub const MAX_LOG_READS: u32 = 4;
+/// A page of refunds ends when it has read this many replaced orders.
+pub const MAX_REFUND_LINKS: usize = 1_000;
 /// Attempts to take a step on an order of which units are returned meanwhile.
 pub const MAX_STEP_TRIES: u32 = 5;
 /// Attempts of a cancel at any age, within its deadline. A cancel of any order in the same slot makes one fail.

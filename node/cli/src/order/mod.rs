@@ -9,6 +9,7 @@ mod show;
 
 use clap::{Args, Subcommand};
 
+pub(crate) use self::cancel_all::call_off::CallOffArgs;
 use self::export::ExportArgs;
 use self::give_back::{CancelArgs, ReleaseArgs};
 use self::import::ImportArgs;

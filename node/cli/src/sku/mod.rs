@@ -41,6 +41,7 @@ pub(crate) use self::set::{Change, Rules, patch, patch_by};
 use self::switch::SwitchArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::order::CallOffArgs;
 use crate::output::{self, or_dash, units};
 use crate::seats;
 
@@ -83,6 +84,9 @@ enum SkuCommand {
     Resume(OneSku),
     /// Put a sale off: its opening, closing and presales move together. Its line keeps every place, and a draw its time.
     Postpone(PostponeArgs),
+    /// Call a sale off: nobody can order, join or pay any more. Cancels its orders, and lists all refunds. Shows what it would do until you
+    /// add --apply. Repeat it to continue, or to get the list again.
+    CallOff(CallOffArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
@@ -122,6 +126,7 @@ impl SkuCommand {
             Self::Show(args) | Self::Pause(args) | Self::Resume(args) => &args.endpoints,
             Self::Postpone(args) => &args.endpoints,
             Self::Close(args) | Self::Open(args) => &args.endpoints,
+            Self::CallOff(args) => &args.endpoints,
             Self::Remove(args) => &args.endpoints,
             Self::Retire(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
@@ -155,6 +160,7 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Map(args) => return args.run().await,
         SkuCommand::Block(args) => args.send(true).await?,
         SkuCommand::Unblock(args) => args.send(false).await?,
+        SkuCommand::CallOff(args) => return args.run(&client).await,
         SkuCommand::Remove(args) => return args.run(&client).await,
         SkuCommand::Retire(args) => return args.run(&client).await,
         SkuCommand::Import(args) => return args.run(&client).await,

@@ -1,9 +1,28 @@
-//! `holdfast sku open`: says what still keeps a SKU from being on sale.
+//! `holdfast sku open`: says what the end of a call-off does, and what still keeps a SKU from being on sale.
 
-use holdfast_client::Client;
-use holdfast_client::api::{SaleState, SkuInfo};
+use holdfast_client::api::{HaltKind, SaleState, SkuInfo};
+use holdfast_client::{Client, ClientError};
 
 use crate::output::{self, word};
+
+/// Warns if opening this SKU ends its call-off. It cannot ask first, because scripts reopen a SKU after `order cancel --sku`.
+pub(super) async fn warn_of_call_off(client: &Client, name: &str) -> Result<(), ClientError> {
+    let sku = match client.sku_info(name).await {
+        // The opening gets the same refusal.
+        Err(ClientError::Refused(_)) => return Ok(()),
+        read => read?,
+    };
+    if let Some(halt) = sku.halt.filter(|halt| halt.kind == HaltKind::CalledOff && halt.sku == sku.sku) {
+        output::warning(&format!(
+            "warning: this ends the call-off of {name}. Its returned units go on public sale, also former house seats. Waiting buyers get \
+             offers, and late confirms work again where they are allowed. Cancelled orders stay cancelled, but the list of refunds no longer \
+             marks them: they have an index above {}. To stop selling: holdfast sku close {}",
+            halt.index,
+            word(name)
+        ));
+    }
+    Ok(())
+}
 
 /// Warns if a SKU that was just opened is not on sale.
 pub(super) async fn warn(client: &Client, sku: SkuInfo) {
@@ -18,6 +37,9 @@ pub(super) async fn warn(client: &Client, sku: SkuInfo) {
 
 /// The stop or the time that decides on a path, and the way out.
 fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
+    if let Some(halt) = path.first()?.halt.as_ref().filter(|halt| halt.kind == HaltKind::CalledOff) {
+        return Some(format!("the sale {} is called off", halt.sku));
+    }
     let (sku, what, flag) = match (state, path.iter().find(|sku| sku.stopped)) {
         (_, Some(sale)) => {
             return Some(format!("the sale {} is {}. To sell now: holdfast sku open {}", sale.sku, stop_of(sale), word(&sale.sku)));

@@ -77,5 +77,9 @@ impl SwitchArgs {
 }
 
 async fn switch(client: &Client, name: &str, opens: bool) -> Result<SkuInfo, ClientError> {
-    if opens { client.resume_sku(name).await } else { client.stop_sku(name).await }
+    if !opens {
+        return client.stop_sku(name).await;
+    }
+    open::warn_of_call_off(client, name).await?;
+    client.resume_sku(name).await
 }

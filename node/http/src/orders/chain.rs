@@ -37,11 +37,16 @@ pub(super) enum Has {
 impl Side {
     /// The orders that `order` has replaced.
     pub(super) async fn before<P: Port>(caller: &Caller<P>, order: &Found) -> Result<Self, Reply> {
-        Self::walk(caller, order, Found::replaces).await
+        Self::back_from(caller, order.replaces()).await
     }
 
-    async fn walk<P: Port>(caller: &Caller<P>, from: &Found, link: fn(&Found) -> Option<OrderRef>) -> Result<Self, Reply> {
-        let (mut orders, mut next) = (Vec::new(), link(from));
+    /// `first` and the orders that it has replaced.
+    pub(super) async fn back_from<P: Port>(caller: &Caller<P>, first: Option<OrderRef>) -> Result<Self, Reply> {
+        Self::walk(caller, first, Found::replaces).await
+    }
+
+    async fn walk<P: Port>(caller: &Caller<P>, first: Option<OrderRef>, link: fn(&Found) -> Option<OrderRef>) -> Result<Self, Reply> {
+        let (mut orders, mut next) = (Vec::new(), first);
         while let Some(order) = next.filter(|_| orders.len() < MAX_CHAIN_ORDERS) {
             match find::find_whole(caller, order).await {
                 Ok(found) => {
@@ -61,7 +66,7 @@ impl Chain {
     pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Self, Reply> {
         for _ in 0..MAX_LOG_READS {
             let own = find::find_whole(caller, order).await?;
-            let mut later = Side::walk(caller, &own, |found| found.options().replaced_by()).await?;
+            let mut later = Side::walk(caller, own.options().replaced_by(), |found| found.options().replaced_by()).await?;
             let last = later.orders.last().unwrap_or(&own).order.at;
             let lacks_link = later.is_whole && caller.port.inventory().is_replaced(last);
             // Unless the link is in a gap of history, the order was replaced just after it was read.

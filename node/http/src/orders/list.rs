@@ -5,6 +5,7 @@
 //! the page names it, and lists the orders whose status it may have changed apart from the others.
 
 mod answer;
+pub(crate) mod refunds;
 
 use std::sync::Arc;
 

@@ -44,7 +44,7 @@ pub(crate) use reply::to_api;
 
 use holdfast_api::{
     BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, ImportLookup, KnownImports, NewOrder, NewOrders, OrderHistory,
-    OrderInfo, OrderPage, OrderSearch, ProblemKind as K, ProblemType as P, ReleaseOrder,
+    OrderInfo, OrderPage, OrderSearch, ProblemKind as K, ProblemType as P, RefundPage, RefundQuery, ReleaseOrder,
 };
 
 use crate::gate::endpoints;
@@ -122,6 +122,11 @@ endpoints! {
     /// Finds which of up to 1,000 ids were imported already, or are ids of this cluster's orders (linearizable).
     LOOK_UP_IMPORTS = "lookUpImports" POST IMPORT_LOOKUP => imports::look_up {
         may: Permission::Manage, body: takes::<ImportLookup>(), answer: json::<KnownImports>(), problems: &[P::Stale],
+    }
+    /// Lists the cancels of paid units of a SKU or a sale, with their payments, and marks those of its call-off (linearizable).
+    LIST_REFUNDS = "listRefunds" GET REFUNDS => list::refunds::list {
+        may: Permission::ReadSales, query: query::<RefundQuery>(), answer: json::<RefundPage>(),
+        problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining],
     }
     /// Erases a buyer from all orders and lines, for good. The units stay sold.
     ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {

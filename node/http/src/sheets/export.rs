@@ -3,11 +3,11 @@
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{
-    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PlaceExportQuery, PlacesQuery, ReportExportQuery, Separator, SkuQuery,
-    StockExportQuery,
+    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PlaceExportQuery, PlacesQuery, RefundExportQuery, ReportExportQuery, Separator,
+    SkuQuery, StockExportQuery,
 };
 use holdfast_node_export::orders::{Export, Zone};
-use holdfast_node_export::{Cell, csv, places, report, stock};
+use holdfast_node_export::{Cell, csv, places, refunds, report, stock};
 use http::StatusCode;
 
 use crate::gate::Caller;
@@ -30,6 +30,11 @@ pub(crate) async fn stock<P: Port>(caller: Caller<P>, query: QueryOf<StockExport
 /// Exports the places of a line.
 pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<PlaceExportQuery>) -> Response {
     caller.respond(async { of_places(&caller, query.get()?).await }.await)
+}
+
+/// Exports the refunds of a sale.
+pub(crate) async fn refunds<P: Port>(caller: Caller<P>, query: QueryOf<RefundExportQuery>) -> Response {
+    caller.respond(async { of_refunds(&caller, query.get()?).await }.await)
 }
 
 /// Exports the report of a sale.
@@ -72,6 +77,18 @@ async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Resu
         let mut page = page(is_first.then_some(&export.headings()), export.records(&listed).flat_map(|(_, rows)| rows), separator);
         page.next = listed.next.clone().filter(|_| !export.ends_with(&listed));
         (page.gaps, page.history_begin) = (listed.gaps, listed.history_begin.filter(|begin| since.is_none_or(|since| since < begin.at)));
+        Ok(page)
+    })
+    .await
+}
+
+async fn of_refunds<P: Port>(caller: &Caller<P>, query: RefundExportQuery) -> Result<Response, Reply> {
+    let RefundExportQuery { sku, separator, cursor, .. } = query;
+    let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The sale is missing. Add ?sku=… to the URL."))?;
+    let (is_first, listed) = (cursor.is_none(), orders::list::refunds::page(caller, (&sku, "query/sku"), cursor).await?);
+    written(move || {
+        let mut page = page(is_first.then_some(&refunds::HEADINGS), listed.refunds.iter().flat_map(refunds::rows), separator);
+        (page.next, page.gaps, page.history_begin) = (listed.next, listed.gaps, listed.history_begin);
         Ok(page)
     })
     .await

@@ -46,6 +46,7 @@ mod payments;
 mod planted_bugs;
 mod policy_change;
 mod presales;
+mod refunds;
 mod replacing;
 mod report;
 mod request_ids;

@@ -55,6 +55,8 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("exportStock", "vmo"),
     ("exportReport", "vmo"),
     ("exportPlaces", "vmo"),
+    ("exportRefunds", "vmo"),
+    ("listRefunds", "vmo"),
     ("readOverview", "vmo"),
     ("readSkuTable", "vmo"),
     ("readLimits", "vo"),

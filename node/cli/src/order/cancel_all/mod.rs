@@ -1,10 +1,12 @@
 //! `holdfast order cancel --sku`: returns the units of a SKU or a sale from all its orders, as when an event is called off.
+//! `call_off` is the command that also lists all refunds.
 //!
 //! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
 //! two people at once.
 //!
 //! It cancels orders of any age. It sends `any_age` only after an order has needed it, because the first use raises the level.
 
+pub(crate) mod call_off;
 mod links;
 mod report;
 #[cfg(test)]
@@ -35,7 +37,7 @@ const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
 // All orders of a SKU, in place of one order.
 #[derive(Debug, Args)]
 pub(super) struct AllOrders {
-    /// In place of an id: close the sale of this SKU, and return its units from all confirmed and held orders, however old. Shows what it
+    /// In place of an id: call the sale of this SKU off, and return its units from all confirmed and held orders, however old. Shows what it
     /// would do until you add --apply. Also --sale: the same for all SKUs of this sale.
     #[arg(long, alias = "sale", conflicts_with = "key")]
     sku: Option<String>,
@@ -50,8 +52,7 @@ pub(super) struct AllOrders {
 impl AllOrders {
     pub(super) async fn run(&self, client: &Client, json: bool) -> Result<(), Failure> {
         let sku = client.sku_info(self.sku.as_deref().unwrap_or_default()).await?;
-        let mut goods = if sku.kind == SkuKind::Sale { sku::under(client, &sku.sku).await? } else { vec![sku.clone()] };
-        goods.retain(|sku| sku.kind == SkuKind::Goods);
+        let goods = goods_of(client, &sku).await?;
         let mut retired = if sku.kind == SkuKind::Sale { client.audit_info(&sku.sku).await?.skus } else { Vec::new() };
         retired.retain(|sku| sku.retired && sku.kind == SkuKind::Goods && sku.confirmed > 0);
         if self.apply {
@@ -73,9 +74,19 @@ impl AllOrders {
     }
 }
 
-/// A late confirm takes units even from a closed SKU, so that is turned off too.
+/// The SKU itself, or the goods of a sale that are not retired.
+async fn goods_of(client: &Client, sku: &SkuInfo) -> Result<Vec<SkuInfo>, Failure> {
+    let mut goods = if sku.kind == SkuKind::Sale { sku::under(client, &sku.sku).await? } else { vec![sku.clone()] };
+    goods.retain(|sku| sku.kind == SkuKind::Goods);
+    Ok(goods)
+}
+
+/// Calls the sale off. A cluster that cannot do that yet closes it, and turns late confirms off, which take units even from a closed SKU.
 async fn end_sale(client: &Client, name: &str, goods: &[SkuInfo]) -> Result<(), Failure> {
-    client.stop_sku(name).await?;
+    match client.call_off_sku(name).await {
+        Err(error) if call_off::is_below_level(&error) => client.stop_sku(name).await?,
+        called_off => return Ok(called_off.map(drop)?),
+    };
     let mut changes = SkuPatch::default();
     changes.late_confirm = Some(LateConfirm::Refuse);
     for sku in goods.iter().filter(|sku| sku.late_confirm != LateConfirm::Refuse) {
@@ -94,7 +105,7 @@ struct Job<'a> {
     sku: &'a str,
     /// The SKU itself, or the goods of the sale.
     goods: &'a [SkuInfo],
-    /// The retired goods of the sale. Other SKUs may have their names.
+    /// The retired goods of the sale, unless they are spared. Other SKUs may have their names.
     retired: &'a [SkuUnits],
     whole_orders: bool,
     /// Orders come newest first, so most of the rest are old too.
@@ -222,8 +233,9 @@ impl Job<'_> {
 
     /// A list may come from a node that is behind, or lack the orders of a gap in history. An audit counts them all.
     async fn check_nothing_is_left(&self) -> Result<(), Failure> {
-        let audit = self.client.audit(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
-        let left = match audit.held + audit.confirmed {
+        let audit = self.client.audit_info(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
+        let spared = audit.skus.iter().filter(|sku| sku.retired && sku.kind == SkuKind::Goods && self.retired.is_empty());
+        let left = match (audit.held + audit.confirmed).saturating_sub(spared.map(|sku| sku.confirmed).sum()) {
             0 => return Ok(()),
             left => counted(left, "unit"),
         };

@@ -17,7 +17,7 @@ const SKU: &str = r#"{"sku":"gig","stock":8,"available":8,"held":0,"confirmed":0
 async fn a_failure_after_the_close_says_that_the_sale_is_closed() {
     let node = Router::new()
         .route(paths::SKU, get(|| async { SKU }))
-        .route(paths::CLOSE, post(|| async { SKU }))
+        .route(paths::CALL_OFF, post(|| async { SKU }))
         .route(paths::ORDERS, get(|| async { StatusCode::SERVICE_UNAVAILABLE }));
     let client = client_of(node).await;
     for apply in [false, true] {

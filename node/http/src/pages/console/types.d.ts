@@ -308,12 +308,25 @@ export interface OrderList {
   /** Of a search: the orders that this call has looked at, and the time of the oldest. */
   searched?: number;
   searched_back_to?: string;
-  facts?: (OrderFacts & { id: string })[];
 }
 
-export interface OrderFacts {
-  ended_at?: string;
-  returns?: { at: string; status: "cancelled" | "released"; lines: Lines }[];
+export interface Refund {
+  order: string;
+  /** Empty if the buyer was erased. */
+  buyer: string;
+  reference?: string;
+  payments: string[];
+  lines: Lines;
+  retired?: string[];
+  cancelled_at?: string;
+  in_call_off: boolean;
+  note?: string;
+}
+
+export interface RefundList extends Pick<ExportPage, "next" | "gaps" | "history_begin"> {
+  refunds: Refund[];
+  call_off?: Row["halt"];
+  units_left: number;
 }
 
 export interface History {

@@ -1,74 +1,80 @@
-// Lists what a shop has to refund of a sale: every paid unit that was cancelled, with the payments of its chain of orders.
+// Shows what a shop has to refund of a sale. The node makes the list and its file, so they equal those of `holdfast sku call-off`.
 
-import { CALLS_AT_ONCE, ROWS_ON_A_PAGE } from "../limits.js";
-import { earlierOrders, orderLink } from "../orders/links.js";
-import { buyerText, linesText, readOrder } from "../orders/order.js";
-import { inTurns } from "../sales/job.js";
-import { h } from "../ui/dom.js";
-import { table } from "../ui/parts.js";
-import { number } from "../ui/words.js";
+import { call, insist, skuPath, withQuery } from "../api.js";
+import { ROWS_ON_A_PAGE } from "../limits.js";
+import { saveExport } from "../orders/export.js";
+import { orderLink } from "../orders/links.js";
+import { linesText } from "../orders/order.js";
+import { h, say } from "../ui/dom.js";
+import { explained } from "../ui/forms.js";
+import { card, notice, table } from "../ui/parts.js";
+import { counted, number } from "../ui/words.js";
 import { moment } from "../ui/zones.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
-/** @import { Lines, Order } from "../types.js" */
-/** @import { Listing, Progress } from "./returns.js" */
-/** @typedef {{order: Order, at?: string, lines: Lines, payments: string[], note: string}} Refund */
-
+/** @import { Refund, RefundList } from "../types.js" */
+/** @import { Progress } from "./returns.js" */
+/** The number of some refunds, and the first of them. @typedef {{count: number, first: Refund[]}} Group */
 /**
- * Newest first. A replaced order was changed and not refunded, apart from what was cancelled of it before.
- * @param {Listing} listing @param {Progress} progress
+ * `keptFrom` is the time before which an operator has dropped all orders.
+ * @typedef {{callOff: RefundList["call_off"], unitsLeft: number, ours: Group, others: Group, hasGaps: boolean, keptFrom?: string}} Refunds
  */
-export async function refundsOf({ orders, isOurs }, progress) {
-  const refunds = orders.flatMap((order) => {
-    const parts = order.returns?.filter(({ status }) => status === "cancelled") ?? [];
-    const whole = order.status === "cancelled" && !order.replaced_by ? [{ at: order.ended_at, lines: order.lines }] : [];
-    const ours = [...parts, ...whole].filter(({ lines }) => lines.some((line) => isOurs(order, line)));
-    return ours.map(({ at, lines }) => /** @type {Refund} */ ({ order, at, lines, payments: [], note: "" }));
-  });
-  const listed = new Map(orders.map((order) => [order.id, order]));
-  await inTurns(refunds, CALLS_AT_ONCE, async (refund) => {
-    const { order } = refund;
-    progress("Reading the payments.");
-    const { earlier, unread } = await earlierOrders(order, async (id) => listed.get(id) ?? readOrder(id));
-    const chain = [order, ...earlier];
-    refund.payments = chain.flatMap(({ payment }) => payment || []);
-    const unknown = unread ?? chain.find(({ erased }) => erased)?.id;
-    const notes = [
-      unknown && `Look for the payment of ${unknown} in your shop.`,
-      !unknown && refund.payments.length === 0 && "Holdfast has no payment for it.",
-      order.status === "confirmed" && "The buyer keeps the rest of the order.",
-    ];
-    refund.note = notes.filter(Boolean).join(" ");
-  });
-  return refunds.sort((a, b) => (b.at ?? "").localeCompare(a.at ?? ""));
+
+const NOT_KEPT = "are no longer kept, so they are not listed or cancelled here. If this sale had any, find and refund them in your shop.";
+const OTHERS = "These are not known to belong to a call-off. Check whether your shop has refunded them already.";
+
+/** @param {string} sku @param {Progress} progress */
+export async function readRefunds(sku, progress) {
+  const [ours, others] = /** @type {Group[]} */ ([0, 1].map(() => ({ count: 0, first: [] })));
+  /** @type {Refunds} */
+  const all = { callOff: undefined, unitsLeft: 0, ours, others, hasGaps: false };
+  for (let cursor = /** @type {string | undefined} */ (""); cursor !== undefined; ) {
+    progress(`Reading the refunds: ${number(ours.count + others.count)} so far.`);
+    const path = withQuery(skuPath(sku, "/refunds"), { cursor });
+    /** @type {RefundList} */
+    const page = await insist(() => call(path));
+    if (cursor === "") [all.callOff, all.unitsLeft] = [page.call_off, page.units_left];
+    for (const refund of page.refunds) {
+      const group = refund.in_call_off ? ours : others;
+      if (group.count++ < ROWS_ON_A_PAGE) group.first.push(refund);
+    }
+    all.hasGaps ||= Boolean(page.gaps?.length);
+    [all.keptFrom, cursor] = [page.history_begin?.at, page.next];
+  }
+  return all;
 }
 
-/** @param {string} label @param {Refund[]} refunds @param {Catalog} items */
-export function refundTable(label, refunds, items) {
-  const rows = refunds.slice(0, ROWS_ON_A_PAGE).map(({ order, at, lines, payments, note }) => {
-    const name = h("th", { scope: "row" }, orderLink(order.id), h("p", "soft", h("bdi", {}, order.reference)));
+/** @param {string} sku @param {Refunds} refunds @param {Catalog} items */
+export function refundParts(sku, { callOff, unitsLeft, ours, others, hasGaps, keptFrom }, items) {
+  const saved = h("p", { class: "soft", role: "status" });
+  const onclick = () => saveExport("refunds", { sku }, saved).catch((error) => say(saved, `No file was saved. ${explained(error)}`));
+  const warnings = [
+    callOff && unitsLeft > 0 && `The call-off is not finished: orders still have ${counted(unitsLeft, "unit")}, which this list lacks.`,
+    keptFrom && `Orders from before ${moment(keptFrom)} ${NOT_KEPT}`,
+    hasGaps && "A part of the history is lost, so refunds may be missing.",
+  ].filter(Boolean);
+  const otherwise = counted(others.count, callOff ? "other cancellation" : "cancellation");
+  const none = keptFrom || hasGaps ? "None of the listed orders needs a refund." : "No paid order has been cancelled.";
+  return [
+    callOff && unitsLeft === 0 && notice("good", h("p", { role: "status" }, "The sale is called off. No order has units of it any more.")),
+    ...warnings.map((text) => notice("warn", h("p", {}, text))),
+    ours.count + others.count > 0
+      ? h("div", "top", h("button", { type: "button", onclick }, "Download the refunds"), saved)
+      : h("p", "soft", none),
+    ours.count > 0 && card(`${counted(ours.count, "refund")} for your shop to make`, refundTable("Refunds", ours, items)),
+    others.count > 0 && card(otherwise, h("p", "soft", OTHERS), refundTable(otherwise, others, items)),
+  ];
+}
+
+/** @param {string} label @param {Group} group @param {Catalog} items */
+function refundTable(label, { count, first }, items) {
+  const rows = first.map(({ order, reference, buyer, lines, retired, payments, note, cancelled_at }) => {
+    const name = h("th", { scope: "row" }, orderLink(order), h("p", "soft", h("bdi", {}, reference)));
     const paid = [...payments.map((payment) => h("p", {}, h("code", {}, payment))), note && h("p", "soft", note)];
-    const cells = [buyerText(order), linesText(lines, order.retired, items), paid, at ? moment(at, true) : "–"];
+    const when = cancelled_at ? moment(cancelled_at, true) : "unknown";
+    const cells = [buyer || "an erased buyer", linesText(lines, retired, items), paid, when];
     return h("tr", {}, name, ...cells.map((cell) => h("td", "wide", cell)));
   });
-  const more = refunds.length > rows.length && h("p", "soft", `The file has ${number(refunds.length - rows.length)} more.`);
+  const more = count > rows.length && h("p", "soft", `The file has ${number(count - rows.length)} more.`);
   return [table(label, ["Order and reference", "Buyer", "Cancelled units", "Payments", "Cancelled"], rows), more];
-}
-
-/** The rule of `node/export/src/csv.rs`: an apostrophe wherever a spreadsheet may see a cell begin like a formula. @param {string} text */
-function cell(text) {
-  const guarded = text.replace(/^(?=[\t\r])|(?<=^|[,;\t|\n\r])(?=[\s"]*[-=+@＝＋－＠])|(?<= )(?! )(?=[\s"]*[-=+@＝＋－＠][^ ])/g, "'");
-  return `"${guarded.replaceAll('"', '""')}"`;
-}
-
-/** @param {Refund[]} refunds @param {(refund: Refund) => boolean} isOfCallOff */
-export function refundsCsv(refunds, isOfCallOff) {
-  const headings = ["order", "buyer", "reference", "payments", "units", "cancelled_at", "in_call_off", "replaces", "note"];
-  const rows = refunds.map((refund) => {
-    const { order, at = "", lines, payments, note } = refund;
-    const units = lines.map(({ sku, quantity, seats }) => `${quantity} × ${sku}${seats ? ` (${seats.join(", ")})` : ""}`).join(", ");
-    const mark = isOfCallOff(refund) ? "yes" : "";
-    return [order.id, order.buyer, order.reference ?? "", payments.join(" "), units, at, mark, order.replaces ?? "", note];
-  });
-  return ["\ufeff", ...[headings, ...rows].map((row) => `${row.map(cell).join(",")}\n`)];
 }

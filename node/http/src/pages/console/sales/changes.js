@@ -71,8 +71,6 @@ export function rowButtons(row, isListed = false) {
       ([sku, line]) => ask(adjust(sku, line)),
       (error) => announce(explained(error)),
     );
-  // A call-off keeps the sale closed. Without this, a later one would list today's refunds as still to be made.
-  if (!row.stopped) localStorage.removeItem(callOffNote(row.sku));
   const isClosed = ownHalt(row) === "paused" ? row.halt?.stays_closed : row.stopped;
   // Reopening would end its own pause too, and changes nothing under a sale that is called off.
   const isIdle = ownHalt(row) ? ownHalt(row) === "paused" && isClosed : row.halt?.kind === "called_off";
@@ -88,9 +86,6 @@ export function rowButtons(row, isListed = false) {
       offer(isClosed ? "Reopen sale" : "Close sale", row.sku, () => (isClosed ? reopen(row) : close(row))),
   ];
 }
-
-/** Where this browser notes when it began to call a sale off. @param {string} sku */
-export const callOffNote = (sku) => `holdfast call-off ${live.overview?.cluster.cluster_id} ${sku}`;
 
 /** @param {Row} row */
 const sellsAgain = ({ halt }) => (halt?.kind === "paused" ? "when the pause of its sale ends" : "at once");
@@ -110,10 +105,22 @@ const close = (row) => ({
 /** @param {Row} row @returns {Act} */
 const reopen = (row) => ({
   question: `Reopen the sale of ${quoted(nameOf(row))}?`,
-  effect: `Buyers can order again ${sellsAgain(row)}, within the hours of the sale. Units left: ${leftText(row)}.`,
+  effect: `Buyers can order again ${sellsAgain(row)}, within the hours of the sale. Units left: ${leftText(row)}.${callOffWarning(row)}`,
   confirm: "Reopen the sale",
+  isGrave: callOffWarning(row) !== "",
   run: () => call(skuPath(row.sku, "/open"), { method: "POST" }).then(() => `The sale of ${quoted(nameOf(row))} is reopened.`),
 });
+
+/** What the end of its call-off does. Otherwise empty. @param {Row} row */
+function callOffWarning({ sku, halt, waiting }) {
+  if (halt?.kind !== "called_off" || halt.sku !== sku) return "";
+  return (
+    " This ends the call-off. All returned units go on public sale, also former house seats." +
+    (waiting ? ` The line has ${counted(waiting, "waiting buyer")}, who will get offers.` : "") +
+    " Late payments count again where you allow them. Cancelled orders stay cancelled." +
+    " Download the refunds first: afterwards the list no longer tells them from other cancellations."
+  );
+}
 
 /** The line belongs to the top sale. @param {string} name */
 async function readLineNote(name) {

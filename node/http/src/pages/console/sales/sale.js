@@ -44,7 +44,7 @@ const TABS = [
   { part: "line", name: "Line or draw", has: (row) => !row.sale, open: lineTab },
   { part: "remove", name: "Remove buyers", within: "line", has: (row) => !row.sale && may("removeBuyers"), open: removalTab },
   { part: "copy", name: "Copy", has: (row) => row.is_sale && !row.sale && !isIncomplete(row) && may("createSku"), open: copyTab },
-  { part: "call-off", name: "Call off", has: (row) => !isDraft(row) && may("closeSku", "patchSku", "cancelOrder"), open: callOffTab },
+  { part: "call-off", name: "Call off", has: (row) => !isDraft(row) && may("callOffSku", "cancelOrder"), open: callOffTab },
 ];
 
 /** @param {Row} row */

@@ -1,0 +1,199 @@
+//! `holdfast sku call-off`: calls a sale off, cancels its orders, and shows the list of refunds that the node makes.
+//!
+//! It does what the console does. So it spares the retired goods of a sale, and its list also has what others have cancelled.
+
+use std::cell::Cell;
+
+use clap::Args;
+use holdfast_client::api::{Halt, HistoryBegin, HistoryGap, ProblemType, Refund, RefundQuery, SkuInfo};
+use holdfast_client::{Client, ClientError};
+use holdfast_node_export::refunds::{HEADINGS, in_call_off, rows};
+use serde::Serialize;
+
+use super::report::{Action, Entry, Report};
+use super::{Job, broken_off, goods_of};
+use crate::endpoints::Endpoints;
+use crate::failure::Failure;
+use crate::history;
+use crate::order::show::marked_lines;
+use crate::output::{self, counted, or_dash, word};
+use crate::progress::Progress;
+use crate::spreadsheet::Target;
+
+const OUT: &str = "Write the refunds to this file. A name that ends with .xlsx gives a workbook. Default: print them";
+
+#[derive(Debug, Args)]
+#[command(mut_arg("out", |out| out.help(OUT)), mut_arg("separator", |separator| separator.requires("out")))]
+pub(crate) struct CallOffArgs {
+    /// Name of the SKU or the sale.
+    sku: String,
+    /// Call the sale off, and cancel its orders. That cannot be undone.
+    #[arg(long)]
+    apply: bool,
+    /// Also return the units of other SKUs in confirmed orders. Default: these go on with them. Held orders are always released whole.
+    #[arg(long)]
+    whole_orders: bool,
+    #[command(flatten)]
+    target: Target,
+    #[command(flatten)]
+    pub(crate) endpoints: Endpoints,
+}
+
+/// With `--json` this is the output.
+#[derive(Default, Serialize)]
+struct Summary<'a> {
+    sku: &'a str,
+    applied: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    call_off: Option<Halt>,
+    to_cancel: u64,
+    to_release: u64,
+    refused: Vec<Refused<'a>>,
+    units_left: u64,
+    /// The number of refunds that belong to the call-off, and of the others.
+    in_call_off: u64,
+    others: u64,
+    /// Absent if they go to a file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refunds: Option<Vec<Refund>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    gaps: Vec<HistoryGap>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    history_begin: Option<HistoryBegin>,
+}
+
+#[derive(Serialize)]
+struct Refused<'a> {
+    order: &'a str,
+    note: &'a str,
+}
+
+impl CallOffArgs {
+    pub(crate) async fn run(&self, client: &Client) -> Result<(), Failure> {
+        // A file that cannot be written must show before anything is cancelled.
+        drop(self.target.begin(&HEADINGS, self.endpoints.json)?);
+        let sku = client.sku_info(&self.sku).await?;
+        if self.apply {
+            client.call_off_sku(&sku.sku).await.map_err(|error| not_called_off(&sku.sku, error))?;
+        }
+        let failed = |failure: Failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure };
+        let goods = goods_of(client, &sku).await.map_err(failed)?;
+        let job =
+            Job { client, sku: &sku.sku, goods: &goods, retired: &[], whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
+        let mut report = job.plan().await.map_err(failed)?;
+        let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
+        // The repetition lists them. After refusals it would get no further, so those have their list now.
+        if outcome.is_err() && report.count(Action::Cancel) + report.count(Action::Release) > 0 {
+            return outcome;
+        }
+        self.show(client, &sku, &report).await.map_err(failed).and(outcome)
+    }
+
+    async fn show(&self, client: &Client, sku: &SkuInfo, report: &Report) -> Result<(), Failure> {
+        let refused = report.orders.iter().filter(|entry| entry.action == Action::Refused);
+        let mut summary = Summary {
+            sku: &sku.sku,
+            applied: self.apply,
+            to_cancel: report.count(Action::Cancel),
+            to_release: report.count(Action::Release),
+            refused: refused.map(|Entry { order, note, .. }| Refused { order, note }).collect(),
+            ..Summary::default()
+        };
+        if self.target.is_given() {
+            let mut export = self.target.begin(&HEADINGS, self.endpoints.json)?;
+            summary.read(client, |refund| export.record(&refund, rows(&refund))).await?;
+            export.finish("refund")?;
+        } else {
+            let (progress, mut all) = (Progress::of_items("listing refunds", None), Vec::new());
+            let keep = |refund| {
+                progress.add(1);
+                all.push(refund);
+                Ok(())
+            };
+            summary.read(client, keep).await?;
+            summary.refunds = Some(all);
+        }
+        if self.endpoints.json {
+            return output::json(&summary);
+        }
+        let mut listed: Vec<&Refund> = summary.refunds.iter().flatten().collect();
+        listed.sort_by_key(|refund| refund.in_call_off);
+        if !listed.is_empty() {
+            let rows: Vec<_> = listed.into_iter().map(row).collect();
+            output::lines(&output::trimmed_table_lines(
+                ["ORDER", "IN CALL-OFF", "BUYER", "REFERENCE", "PAYMENTS", "UNITS", "NOTE"],
+                &rows,
+            ))?;
+        }
+        output::lines(&summary.sentences(report.has_more))
+    }
+}
+
+impl Summary<'_> {
+    /// Counts all refunds, and passes them on.
+    async fn read(&mut self, client: &Client, mut take: impl FnMut(Refund) -> Result<(), Failure>) -> Result<(), Failure> {
+        let mut query = RefundQuery::default();
+        loop {
+            let page = client.refund_page(self.sku, &query).await.map_err(Failure::of_newer_call)?;
+            if query.cursor.is_none() {
+                (self.call_off, self.units_left) = (page.call_off, page.units_left);
+            }
+            for refund in page.refunds {
+                *(if refund.in_call_off { &mut self.in_call_off } else { &mut self.others }) += 1;
+                take(refund)?;
+            }
+            history::gather(&mut self.gaps, page.gaps);
+            (query.cursor, self.history_begin) = (page.next, page.history_begin);
+            if query.cursor.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    fn sentences(&self, has_more: bool) -> Vec<String> {
+        let (name, refunds) = (self.sku, counted(self.in_call_off, "refund"));
+        let others = format!(
+            "Listed, but not known to be of a call-off: {}. Check whether your shop has made them.",
+            counted(self.others, "refund")
+        );
+        let state = self.call_off.as_ref().map(|_| match self.units_left {
+            0 => format!("{name} is called off. Your shop has {refunds} to make."),
+            left => {
+                format!("{name} is called off, but orders still have {}. Your shop has {refunds} to make so far.", counted(left, "unit"))
+            }
+        });
+        let has_work = self.call_off.is_none() || self.to_cancel + self.to_release > 0;
+        let work = format!("{} to cancel, {} to release", counted(self.to_cancel, "order"), self.to_release);
+        let remarks = [
+            history::passed(&self.gaps, "refunds"),
+            history::begins(self.history_begin),
+            (self.others > 0).then_some(others),
+            state,
+            has_more.then(|| "There are more orders than one run takes.".into()),
+            (has_work && !self.applied).then(|| format!("{work}. Nothing was changed: repeat with --apply.")),
+        ];
+        let refused = self.refused.iter().map(|Refused { order, note }| format!("{order} cannot be cancelled: {note}"));
+        refused.chain(remarks.into_iter().flatten()).collect()
+    }
+}
+
+fn row(refund: &Refund) -> [String; 7] {
+    let payments = or_dash((!refund.payments.is_empty()).then(|| refund.payments.join(" ")));
+    let (buyer, reference, units) =
+        (output::buyer(&refund.buyer), or_dash(refund.reference.as_ref()), marked_lines(&refund.lines, &refund.retired));
+    [refund.order.clone(), in_call_off(refund).into(), buyer, reference, payments, units, refund.note.clone()]
+}
+
+/// Whether the cluster is below the level of a call-off, and cannot raise it now.
+pub(super) fn is_below_level(error: &ClientError) -> bool {
+    matches!(error, ClientError::Refused(problem) if matches!(problem.kind(), Some(ProblemType::OlderMember | ProblemType::NotFound)))
+}
+
+fn not_called_off(sku: &str, error: ClientError) -> Failure {
+    if !is_below_level(&error) {
+        return Failure::of_newer_change(error, "Repeat the command: it does nothing twice");
+    }
+    let cause = Failure::of_newer_call(error).detail();
+    let other_way = format!("`holdfast order cancel --sku {}` works without that, but lists only the refunds of its own run", word(sku));
+    Failure::Failed(format!("{}. {other_way}", cause.trim_end_matches('.')))
+}

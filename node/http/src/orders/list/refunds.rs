@@ -1,0 +1,163 @@
+//! `GET /v1/skus/{sku}/refunds`: every cancel of paid units of a sale, with the payments of its chain of orders.
+//!
+//! The list follows from the state and the history alone, and is linearizable. So it is the same at every node, whoever has cancelled.
+
+use std::cmp::Reverse;
+use std::io;
+use std::sync::Arc;
+
+use axum::response::Response;
+use holdfast_api::limits::MAX_PAGE;
+use holdfast_api::{Halt, HaltKind, OrderSearch, Refund, RefundPage, RefundQuery, Time};
+use holdfast_inventory::{Inventory, Line, Seated, SkuId, Status};
+use holdfast_storage::{OrderChange, OrderEvent};
+use http::StatusCode;
+
+use super::{Row, current_page, query};
+use crate::app::App;
+use crate::gate::Caller;
+use crate::limits::MAX_REFUND_LINKS;
+use crate::orders::chain::Side;
+use crate::orders::order_json::lines_to_api;
+use crate::orders::{find, reply};
+use crate::port::Port;
+use crate::reply::{Reply, json_answer, problem};
+use crate::request::params::{PathParam, QueryOf};
+use crate::skus::{command, upwards};
+
+/// Lists the refunds of a sale.
+pub(crate) async fn list<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<RefundQuery>) -> Response {
+    let outcome = async { page(&caller, (name.text()?, "path"), query.get()?.cursor).await }.await;
+    caller.respond(outcome.map(|page| json_answer(StatusCode::OK, &page)))
+}
+
+/// The refunds of one page of orders. `pointer` is the place of the SKU's name in the request.
+pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &str), cursor: Option<String>) -> Result<RefundPage, Reply> {
+    caller.admit_list()?;
+    let sku = command::known(caller, name, pointer).await?;
+    let mut asked = OrderSearch::default();
+    (asked.cursor, asked.limit) = (cursor, Some(MAX_PAGE));
+    let mut query = query(caller, &asked).await?;
+    caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    // Before the orders: if no unit is left now, they show every cancel.
+    let mut page = progress(&caller.port.inventory(), sku);
+    query.skus = super::with_goods(caller, sku);
+    let skus = query.skus.clone();
+    let (listed, _) = current_page(caller, None, (query, None), None, None).await?;
+    // The statuses are those of the state, and the order log must have their events.
+    if !caller.port.await_applied(listed.index).await {
+        return Err(find::behind());
+    }
+
+    let mut rows: Vec<_> =
+        listed.orders.into_iter().map(|row| (row, true)).chain(listed.unknown.into_iter().map(|row| (row, false))).collect();
+    rows.sort_unstable_by_key(|(row, _)| Reverse(row.order.at));
+    let app = Arc::clone(caller);
+    let read = move || {
+        let with_cancels = |(row, is_known)| cancels(&app, &row, is_known, &skus).map(|cancels| (row, cancels));
+        rows.into_iter().map(with_cancels).collect::<io::Result<Vec<_>>>()
+    };
+    let (mut next, mut links) = (listed.next, 0);
+    for (row, cancels) in find::blocking(read).await?.into_iter().filter(|(_, cancels)| !cancels.is_empty()) {
+        let earlier = Side::back_from(caller, row.options.replaces()).await?;
+        let order = of_order(caller, &row, &earlier)?;
+        page.refunds.extend(cancels.into_iter().map(|cancel| complete(cancel, &order, page.call_off.as_ref())));
+        links += earlier.orders.len();
+        if links >= MAX_REFUND_LINKS {
+            next = Some(row.order.at);
+            break;
+        }
+    }
+    let seal = caller.seal()?;
+    (page.next, page.gaps) = (next.map(|before| seal.token(before)), listed.gaps);
+    page.history_begin = caller.history_begin().filter(|_| next.is_none());
+    Ok(page)
+}
+
+/// An empty page that shows how far the call-off is.
+fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
+    let mut page = RefundPage::default();
+    let call_offs = upwards(inventory, sku).filter(|sku| sku.is_called_off()).filter_map(|sku| Some((sku, sku.halt?.began())));
+    page.call_off = call_offs
+        .min_by_key(|(_, began)| began.index)
+        .map(|(sku, began)| Halt::new(HaltKind::CalledOff, sku.name.as_str().to_owned(), Time(began.stamp.0), began.index.0));
+    let goods = inventory.skus_under(sku).into_iter().chain([sku]).filter_map(|sku| inventory.sku(sku)).filter(|sku| !sku.is_sale());
+    page.units_left = goods.map(|goods| goods.held + goods.confirmed).sum();
+    page
+}
+
+/// The units and the time of each cancel of an order that has returned any of `skus`, newest first. An order whose status is not known may
+/// have been cancelled, so it counts as that, without a time.
+fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, skus: &[SkuId]) -> io::Result<Vec<Refund>> {
+    if row.telling.is_some() {
+        return Ok(Vec::new());
+    }
+    let events = app.port.orders().order_history(row.order.at)?.map(|history| history.events).unwrap_or_default();
+    let mut found = Vec::new();
+    let mut add = |lines: &[Line], seats: &[Seated], event: Option<&OrderEvent>| {
+        if lines.iter().any(|line| skus.binary_search(&line.sku).is_ok()) {
+            found.push(of_cancel(app, lines, seats, event));
+        }
+    };
+    let (mut is_held, mut end) = (false, None);
+    for event in events.iter().filter(|event| event.log_position.0 <= row.index) {
+        match event.change {
+            OrderChange::Status(Status::Cancelled) => end = Some(event),
+            OrderChange::Status(status) => is_held = matches!(status, Status::Held { .. }),
+            OrderChange::Reduced if !is_held => add(&event.lines, &event.seats, Some(event)),
+            OrderChange::Reduced | OrderChange::Amended => {}
+        }
+    }
+    // The buyer of a replaced order has the goods of its successor.
+    let is_replaced = row.options.replaced_by().is_some() || app.port.inventory().is_replaced(row.order.at);
+    if !is_replaced && (row.status == Status::Cancelled || !is_known && row.status != Status::Released) {
+        add(&row.order.lines, row.options.seats(), end);
+    }
+    found.reverse();
+    Ok(found)
+}
+
+fn of_cancel<P: Port>(app: &App<P>, lines: &[Line], seats: &[Seated], event: Option<&OrderEvent>) -> Refund {
+    let (mut refund, retired) = (Refund::default(), reply::retired_skus(&app.port.inventory(), lines));
+    let names = app.names.covering(lines, seats, || app.port.inventory());
+    refund.lines = lines_to_api(lines, seats, &names);
+    refund.retired = retired.into_iter().map(|sku| names.name(sku).to_owned()).collect();
+    (refund.cancelled_at, refund.index) = event.map(|event| (Time(event.stamp.0), event.log_position.0.0)).unzip();
+    refund.partial = event.is_some_and(|event| event.change == OrderChange::Reduced);
+    refund
+}
+
+/// What all refunds of an order share.
+fn of_order<P: Port>(app: &App<P>, row: &Row, earlier: &Side) -> Result<Refund, Reply> {
+    let (seal, mut refund) = (app.seal()?, Refund::default());
+    refund.order = seal.token(row.order.at);
+    refund.buyer = row.order.buyer.to_string();
+    refund.reference = row.options.reference().map(str::to_owned);
+    refund.replaces = row.options.replaces().map(|order| seal.token(order));
+    // A released order was a hold, as were all orders before it.
+    let paid = earlier.orders.iter().take_while(|found| found.status != Status::Released).map(|found| (&*found.order, found.options()));
+    let chain: Vec<_> = [(&row.order, &row.options)].into_iter().chain(paid).collect();
+    for (order, options) in &chain {
+        let payment = options.payment().filter(|payment| !refund.payments.iter().any(|known| known == payment));
+        refund.payments.extend(payment.map(str::to_owned));
+        refund.unread.extend(order.is_erased().then(|| seal.token(order.at)));
+    }
+    let beyond = chain.get(earlier.orders.len()).and_then(|(_, oldest)| oldest.replaces());
+    refund.unread.extend(beyond.map(|order| seal.token(order)));
+    Ok(refund)
+}
+
+fn complete(cancel: Refund, order: &Refund, call_off: Option<&Halt>) -> Refund {
+    let mut refund = order.clone();
+    (refund.lines, refund.retired, refund.partial) = (cancel.lines, cancel.retired, cancel.partial);
+    (refund.cancelled_at, refund.index) = (cancel.cancelled_at, cancel.index);
+    refund.in_call_off = refund.index.zip(call_off).is_some_and(|(index, call_off)| index > call_off.index);
+    let payments = match &refund.unread[..] {
+        [] => refund.payments.is_empty().then(|| "Holdfast has no payment for it.".to_owned()),
+        unread => Some(format!("Erased or no longer kept: look for the payment of {} in your shop.", unread.join(" and "))),
+    };
+    let lost = refund.index.is_none().then_some("History is lost: check in your shop whether it was paid, cancelled and refunded.");
+    let notes = [lost, payments.as_deref(), refund.partial.then_some("A part of the order: refund only these units.")];
+    refund.note = notes.into_iter().flatten().collect::<Vec<_>>().join(" ");
+    refund
+}

@@ -1,0 +1,204 @@
+#!/usr/bin/env python3
+"""With a merchant's key and a node down, a call-off breaks off three times, in browsers and a terminal. All then have one list of refunds,
+which equals a count from the feed. HOLDFAST_ORDERS sets the number of orders. Needs chromium and axe-core."""
+
+import csv
+import io
+import json
+import os
+import subprocess
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import closing
+from functools import partial
+from http.client import HTTPConnection
+from typing import Any
+
+from harness import PATIENCE_SECONDS, call, until
+from office import act, console, downloaded, says
+from playwright.sync_api import Page, expect
+from stage import Stage, serving, staged
+from trade import key_of
+
+ORDERS = int(os.environ.get("HOLDFAST_ORDERS", "1500"))
+BATCH = 250
+HALL = "zone,row,seats,category\nStalls,A..B,1..8,Front\n"
+MARKUP = "<img src=x onerror=alert(1)>"
+# An order, whether the call-off has cancelled its units, its payments, a SKU, and the units and their seats.
+Row = tuple[str, str, str, str, int, str]
+
+
+def as_shop(stage: Stage, path: str, body: object) -> Any:
+    return call(stage.url(1) + path, body, credential=key_of(stage, "shop"))
+
+
+def line(sku: str, quantity: int = 1) -> dict[str, Any]:
+    return {"sku": sku, "quantity": quantity}
+
+
+def sell_batch(stage: Stage, numbers: range) -> dict[int, str]:
+    """Every tenth order also has a mug, and every twentieth stays unpaid."""
+    ids: dict[int, str] = {}
+
+    def order(number: int) -> dict[str, Any]:
+        lines = [line("gala-floor", 2 + number % 2), *([line("mug")] if number % 10 == 0 else [])]
+        return {"idempotency_key": "cart", "buyer": f"b{number}", "reference": f"WEB-{number}", "lines": lines}
+
+    def are_placed() -> bool:
+        results = as_shop(stage, "/v1/orders/batch", {"orders": [order(number) for number in numbers]})["results"]
+        ids.update({number: result["order"]["id"] for number, result in zip(numbers, results, strict=True) if result.get("order")})
+        return len(ids) == len(numbers)
+
+    until("the orders", are_placed)
+    confirms = [{"id": order, "payment": f"pi_{number}"} for number, order in ids.items() if number % 20 != 7]
+    until("the payments", lambda: all("order" in one for one in as_shop(stage, "/v1/orders/confirms", {"confirms": confirms})["results"]))
+    return ids
+
+
+def set_up(stage: Stage) -> None:
+    (stage.dir / "hall.csv").write_text(HALL)
+    stage.run("level", "raise")
+    stage.run("sale", "create", "gala", "--title", "Winter gala")
+    stage.run("plan", "import", "hall.csv", "--sale", "gala", "--apply")
+    stage.run("sku", "create", "gala-floor", "--sale", "gala", "--title", "Floor", "--stock", 3 * ORDERS, "--hold-ttl-ms", "1h")
+    stage.run("sku", "create", "mug", "--stock", ORDERS, "--hold-ttl-ms", "1h")
+    ids = {n: id for first in range(0, ORDERS, BATCH) for n, id in sell_batch(stage, range(first, min(first + BATCH, ORDERS))).items()}
+    for number in range(0, min(ORDERS, 1000), 100):
+        as_shop(stage, f"/v1/orders/{ids[number + 1]}/cancel", {})
+        as_shop(stage, f"/v1/orders/{ids[number + 2]}/cancel", {"lines": [line("gala-floor")]})
+        for old, sku in ((number + 3, "gala-floor"), (number + 4, "mug")):
+            new = as_shop(stage, "/v1/orders", {"buyer": f"b{old}", "lines": [line(sku)], "replaces": ids[old], "confirm": True})
+            as_shop(stage, f"/v1/orders/{new['id']}/confirm", {"payment": f"more_{old}"})
+    as_shop(stage, "/v1/orders", {"buyer": "seated", "reference": MARKUP, "lines": [line("gala-Front", 2)], "confirm": True})
+    stage.run("line", "set", "gala", "--max-quantity", 16)
+    stage.run("line", "join", "gala", "--buyer", "patient", "--choice", "gala-Front", "--quantity", 15)
+    stage.kill(3)
+    until("a leader", lambda: stage.call("GET", "/v1/cluster")["leader"] in (1, 2) and stage.call("GET", "/v1/skus/gala/audit"))
+
+
+def sold(stage: Stage) -> int:
+    return int(stage.call("GET", "/v1/skus/gala/audit")["confirmed"])
+
+
+def tab(stage: Stage, node: int) -> Page:
+    return console(stage, "sales/gala/call-off", key_of(stage, "merchant"), node)
+
+
+def command(stage: Stage, *words: str) -> subprocess.Popen[str]:
+    """In the merchant's terminal, which tries the dead node first."""
+    admins = ",".join(stage.url(node, "admin") for node in (3, 2, 1))
+    env = stage.environment() | {"HOLDFAST_KEY": key_of(stage, "merchant"), "HOLDFAST_ADMIN": admins}
+    return subprocess.Popen([stage.program, "sku", "call-off", "gala", *words], cwd=stage.dir, env=env, stdout=subprocess.PIPE, text=True)
+
+
+def await_sold(stage: Stage, most: int, pause: Callable[[float], None]) -> None:
+    """Waits for as long as cancels go on."""
+    left = sold(stage)
+    while left > most:
+        until("a cancel", partial(lambda before: sold(stage) < before, left), pause)
+        left = sold(stage)
+        pause(0.05)
+
+
+def events(stage: Stage) -> Iterator[Any]:
+    stage.run("sku", "adjust", "mug", "--delta", 1, "--reason", "the end")
+    with closing(HTTPConnection(stage.address(2, "admin"), timeout=PATIENCE_SECONDS)) as connection:
+        connection.request("GET", "/v1/events?from=0", headers={"Authorization": f"Bearer {stage.operator_key}"})
+        for event in (json.loads(text[5:]) for text in connection.getresponse() if text.startswith(b"data:")):
+            if event.get("reason") == "the end":
+                return
+            yield event
+    raise EOFError("the feed has ended")
+
+
+def counted_from_the_feed(stage: Stage, first_index: int) -> Counter[Row]:
+    """Cancels after `first_index` belong to the call-off."""
+    orders: dict[str, Any] = {}
+    rows: Counter[Row] = Counter()
+
+    def payments(order: Any) -> list[str]:
+        return [*filter(None, [order.get("payment")]), *(payments(orders[order["replaces"]]) if "replaces" in order else [])]
+
+    for event in (event for event in events(stage) if "order" in event):
+        order = orders[event["order"]["id"]] = orders.get(event["order"]["id"], {}) | event["order"]
+        is_part = event["type"] == "order-reduced" and order["status"] == "confirmed"
+        is_whole = event["type"] == "order-cancelled" and "replaced_by" not in order
+        lines = event["returned"] if is_part else order["lines"] if is_whole else []
+        if any(line["sku"] != "mug" for line in lines):
+            first = (order["id"], "yes" if event["index"] > first_index else "no", " ".join(payments(order)))
+            rows.update((*first, line["sku"], line["quantity"], ", ".join(line.get("seats", []))) for line in lines)
+    return rows
+
+
+def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
+    audit, began = stage.call("GET", "/v1/skus/gala/audit"), time.monotonic()
+    units, paid = audit["confirmed"], ORDERS - len(range(7, ORDERS, 20))
+
+    first = tab(stage, 1)
+    says(first, "Call it off")
+    stage.look(first, "call-off-before")
+    act(first, "Call it off")
+    stage.look(first, "call-off-question")
+    act(first, "Cancel all its orders")
+    await_sold(stage, units * 19 // 20, serving(first))
+    first.close()
+
+    terminal = command(stage, "--apply", "--out", "refunds.csv")
+    # The command is fast, and must not finish during a pause.
+    await_sold(stage, units // 4, lambda seconds: time.sleep(seconds / 20))
+    terminal.kill()
+    assert terminal.communicate()[0] == "" and not (stage.dir / "refunds.csv").exists()
+
+    second = tab(stage, 2)
+    says(second, "The call-off is not finished")
+    before = sold(stage)
+    act(second, "Continue the call-off", "Cancel all its orders")
+    await_sold(stage, before - units // 20, serving(second))
+    second.route("**/cancel", lambda route: route.abort())
+    says(second, "It broke off")
+    says(second, "The call-off is not finished")
+    stage.look(second, "call-off-broken")
+
+    third = tab(stage, 1)
+    act(third, "Continue the call-off", "Cancel all its orders")
+    says(third, "Keep this page open")
+    stage.look(third, "call-off-running")
+    await_sold(stage, 0, serving(third))
+    # Of each hundred of the first thousand, one order was cancelled before, and one was changed to a mug.
+    due = paid + 1 - 2 * len(range(0, min(ORDERS, 1000), 100))
+    for page in (third, second):
+        says(page, "The sale is called off")
+        says(page, f"{due:,} refunds for your shop to make")
+        expect(page.locator("main")).not_to_contain_text("It broke off")
+    expect(third.locator("img[src=x]")).to_have_count(0)
+    stage.look(third, "call-off-done")
+
+    terminal = command(stage, "--apply", "--out", "refunds.csv")
+    said = terminal.communicate()[0]
+    assert terminal.returncode == 0 and f"gala is called off. Your shop has {due} refunds to make." in said, said
+    text = (stage.dir / "refunds.csv").read_bytes().decode()
+    assert downloaded(second, "Download the refunds") == text == downloaded(third, "Download the refunds")
+    rows = csv.DictReader(io.StringIO(text[1:], newline=""))
+    listed = Counter((row["order"], row["in_call_off"], row["payments"], row["sku"], int(row["units"]), row["seats"]) for row in rows)
+    counted = counted_from_the_feed(stage, audit["index"])
+    assert listed == counted, (listed - counted, counted - listed)
+    assert sum(row[4] for row in listed.elements() if row[1] == "yes") == units
+    print(f"{ORDERS} orders, {due} refunds of {units} units, {listed.total() - due} earlier ones, {time.monotonic() - began:.0f} s")
+
+
+def reopening_does_what_it_warns_of(stage: Stage) -> None:
+    page = console(stage, "sales/gala", key_of(stage, "merchant"))
+    act(page, "Reopen sale: gala")
+    says(page, "All returned units go on public sale, also former house seats. The line has 1 waiting buyer, who will get offers.")
+    stage.look(page, "call-off-reopen")
+    assert stage.call("GET", "/v1/skus/gala")["held"] == 0
+    act(page, "Reopen the sale")
+    until("the offer", lambda: stage.call("GET", "/v1/skus/gala")["held"] == 15, serving(page))
+
+
+if __name__ == "__main__":
+    with staged(__doc__) as running:
+        running.ask_for_keys()
+        set_up(running)
+        running.play(a_call_off_that_breaks_off_three_times_has_one_list, reopening_does_what_it_warns_of)
