@@ -123,8 +123,8 @@ impl<P: Port> Front<P> {
         if request.method().is_safe() || !request.uri().path().starts_with(paths::ORDERS) {
             return self.check(request);
         }
-        let (times, began) = (self.gate.request_seconds(), Instant::now());
-        Box::pin(self.check(request).inspect(move |_| times.record(began.elapsed())))
+        let (gate, began) = (Arc::clone(&self.gate), Instant::now());
+        Box::pin(self.check(request).inspect(move |_| gate.request_seconds().record(began.elapsed())))
     }
 
     fn check(&mut self, request: Request<Body>) -> <Self as Service<Request<Body>>>::Future {

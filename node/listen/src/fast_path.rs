@@ -17,7 +17,8 @@ pub trait FastPath: Clone + Send + Sync + 'static {
     /// The answer to a request.
     type Answer: Send;
 
-    /// Parses the request at the start of `bytes`. Must have no side effects: a request that is not accepted is parsed again.
+    /// Parses the request at the start of `bytes`. Passes its headers to [`begin_request`](crate::begin_request), and must have no other
+    /// side effects: a request that is not accepted is parsed again.
     fn parse(&self, bytes: &[u8]) -> Parsed<Self::Request>;
 
     /// Processes a request. Runs to its end even if the client has disconnected, which shows only when the answer is written. It is dropped

@@ -19,7 +19,7 @@ use crate::memory::Claim;
 use crate::plain::{self, PlainRequest};
 use crate::signal::SignalReceiver;
 use crate::waits::{WaitEnd, Waits};
-use crate::{FastPath, ListenConfig, Parsed, current};
+use crate::{FastPath, ListenConfig, Parsed};
 
 /// The next event of a connection.
 pub(crate) enum Next<T> {
@@ -169,10 +169,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
         match self.fast.parse(bytes) {
             Parsed::Incomplete if bytes.len() < FAST_PATH_BYTES => Parsed::Incomplete,
             Parsed::Incomplete | Parsed::NotFast => plain::read(bytes, self.config).map(Next::Plain),
-            fast @ Parsed::Complete(..) => {
-                current::begin_unparsed(bytes);
-                fast.map(Next::Fast)
-            }
+            fast @ Parsed::Complete(..) => fast.map(Next::Fast),
         }
     }
 

@@ -107,6 +107,7 @@ fn read_fields<'a, T>(bytes: &'a [u8], take: impl Fn(Fields<'a>, usize) -> Optio
     let mut request = httparse::Request::new(&mut fields);
     match request.parse(bytes) {
         Ok(httparse::Status::Complete(head)) => {
+            holdfast_node_listen::begin_request(request.headers.iter().map(|field| (field.name, field.value)));
             fields_of(request.headers).and_then(|fields| take(fields, head)).map_or(Read::NotPlain, Read::Plain)
         }
         Ok(httparse::Status::Partial) => Read::Incomplete,

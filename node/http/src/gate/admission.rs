@@ -219,8 +219,8 @@ impl<P: Port> Gate<P> {
     }
 
     /// Where the time of a write under `/v1/orders` is recorded.
-    pub(crate) fn request_seconds(&self) -> metrics::Histogram {
-        self.app.metrics.request_seconds.clone()
+    pub(crate) fn request_seconds(&self) -> &crate::metrics::Times {
+        &self.app.metrics.request_seconds
     }
 
     /// Configured bounds of the handlers.

@@ -1,7 +1,7 @@
 //! The metrics of a node. All handles are created once, so that the hot path only increments atomics.
 //!
 //! Each node has its own recorder instead of the process-wide one: several nodes in one process keep separate numbers. Counters and
-//! histograms live in the recorder. Gauges that mirror the state are read from it at each scrape ([`Scrape`]), so they are never stale.
+//! most histograms live in the recorder. Gauges that mirror the state are read from it at each scrape ([`Scrape`]), so they are never stale.
 
 pub mod catalogue;
 mod counted;
@@ -12,6 +12,7 @@ pub mod processor;
 mod scrape;
 #[cfg(test)]
 mod tests;
+mod times;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +27,7 @@ pub use labelled::Labelled;
 pub use listeners::ListenerMetrics;
 pub use process::ProcessUse;
 pub use scrape::{MAX_SKU_SERIES, MemberVote, Scrape, SkuNumbers};
+pub use times::Times;
 
 use catalogue as c;
 
@@ -70,7 +72,7 @@ pub struct Metrics {
     /// [`c::BATCH_REQUESTS`].
     pub batch_requests: Histogram,
     /// [`c::REQUEST_SECONDS`].
-    pub request_seconds: Histogram,
+    pub request_seconds: Times,
     /// [`c::COMMIT_SECONDS`].
     pub commit_seconds: Histogram,
     /// [`c::GROUP_BATCHES`].
@@ -118,7 +120,7 @@ impl Metrics {
             event_streams: gauge(&c::EVENT_STREAMS),
             listeners: ListenerMetrics::new(counter, gauge),
             batch_requests: histogram(&c::BATCH_REQUESTS),
-            request_seconds: histogram(&c::REQUEST_SECONDS),
+            request_seconds: Times::default(),
             commit_seconds: histogram(&c::COMMIT_SECONDS),
             group_batches: histogram(&c::GROUP_BATCHES),
             waiting_requests: gauge(&c::WAITING_REQUESTS),
@@ -136,6 +138,7 @@ impl Metrics {
     pub fn render(&self, scrape: &Scrape) -> String {
         self.listeners.refresh();
         let mut page = self.handle.render();
+        self.request_seconds.render_into(&mut page, &c::REQUEST_SECONDS);
         scrape.render_into(&mut page);
         page
     }
@@ -161,7 +164,6 @@ fn recorder() -> PrometheusRecorder {
     };
     let builder = buckets(PrometheusBuilder::new(), &c::BATCH_REQUESTS, BATCH_BUCKETS);
     let builder = buckets(builder, &c::GROUP_BATCHES, GROUP_BUCKETS);
-    let builder = buckets(builder, &c::REQUEST_SECONDS, SECONDS_BUCKETS);
     let recorder = buckets(builder, &c::COMMIT_SECONDS, SECONDS_BUCKETS).build_recorder();
     metrics::with_local_recorder(&recorder, || {
         for metric in c::CATALOGUE {

@@ -274,9 +274,14 @@ fn seconds(millis: Millis) -> f64 {
     millis.0 as f64 / 1000.0
 }
 
-fn head(page: &mut String, metric: &Metric) {
+pub(super) fn head(page: &mut String, metric: &Metric) {
     line(page, format_args!("# HELP {} {}", metric.name, metric.help));
-    line(page, format_args!("# TYPE {} {}", metric.name, if metric.kind == Kind::Counter { "counter" } else { "gauge" }));
+    let kind = match metric.kind {
+        Kind::Counter => "counter",
+        Kind::Gauge => "gauge",
+        Kind::Histogram => "histogram",
+    };
+    line(page, format_args!("# TYPE {} {kind}", metric.name));
 }
 
 fn single(page: &mut String, metric: &Metric, value: impl Display) {
@@ -316,7 +321,7 @@ fn escaped(label: &str) -> Cow<'_, str> {
     if label.contains(['\\', '"']) { label.replace('\\', "\\\\").replace('"', "\\\"").into() } else { label.into() }
 }
 
-fn line(page: &mut String, text: std::fmt::Arguments<'_>) {
+pub(super) fn line(page: &mut String, text: std::fmt::Arguments<'_>) {
     page.push_str(&text.to_string());
     page.push('\n');
 }

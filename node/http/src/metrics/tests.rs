@@ -19,6 +19,9 @@ fn shown() -> String {
     metrics.batch_requests.record(17.0);
     metrics.group_batches.record(2.0);
     metrics.commit_seconds.record(0.003);
+    for micros in [1_000, 1_001, 6_000_000] {
+        metrics.request_seconds.record(Duration::from_micros(micros));
+    }
     for counter in [&metrics.reproposals, &metrics.refills, &metrics.probes, &metrics.sessions] {
         counter.increment(1);
     }
@@ -69,6 +72,13 @@ fn numbers_carry_their_labels_and_units() {
         "holdfast_log_sync_seconds 0.004",
         concat!("holdfast_build_info{version=\"", env!("CARGO_PKG_VERSION"), "\"} 1"),
         "holdfast_batch_requests_bucket{le=\"32\"} 1",
+        "# TYPE holdfast_request_seconds histogram",
+        "holdfast_request_seconds_bucket{le=\"0.0005\"} 0",
+        "holdfast_request_seconds_bucket{le=\"0.001\"} 1",
+        "holdfast_request_seconds_bucket{le=\"5\"} 2",
+        "holdfast_request_seconds_bucket{le=\"+Inf\"} 3",
+        "holdfast_request_seconds_sum 6.002001",
+        "holdfast_request_seconds_count 3",
     ] {
         assert!(page.lines().any(|line| line == expected), "{expected} not in\n{page}");
     }
