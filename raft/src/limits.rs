@@ -157,6 +157,9 @@ pub const LOOKUP_MS: u64 = 1_500;
 /// Replaces [`LOOKUP_MS`] if the peer has connected to this node, because this node can then try that connection's source address.
 pub const LOOKUP_BEFORE_SOURCE_MS: u64 = 100;
 
+/// Head start of a peer's host name over the different address from which that peer has connected.
+pub const NAME_BEFORE_SOURCE_MS: u64 = 100;
+
 /// Shortest interval between two lookups of one host name.
 pub const LOOKUP_EVERY_MS: u64 = 250;
 

@@ -3,6 +3,8 @@
 //! A connection goes to the last addresses that its name had. The name is looked up again in the background, and a new result replaces an
 //! attempt that is still under way. A node that starts while the resolver is down knows no address. It then uses the address from which the
 //! peer has connected to it. A wrong address does no harm: the handshake authenticates the node that answers.
+//!
+//! A cache of DNS may give the old address of a peer that has moved. [`Names::elsewhere`] gives the dialer a second address for that case.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -43,7 +45,24 @@ impl Default for Names {
 impl Names {
     /// Records where an admitted connection of `peer` came from.
     pub(crate) fn saw(&self, peer: u64, source: SocketAddr) {
-        locked(&self.sources).insert(peer, source.ip());
+        locked(&self.sources).insert(peer, source.ip().to_canonical());
+    }
+
+    /// Where `peer` has connected from, with the port of `address`, if that is a host name that resolves only to other addresses.
+    pub(crate) fn elsewhere(&self, peer: u64, address: &str) -> Option<String> {
+        let (source, name) = (self.source(peer, address)?, locked(&self.known).get(address)?.subscribe());
+        let resolved = &name.borrow().addresses;
+        (!resolved.is_empty() && resolved.iter().all(|known| known.ip() != source.ip())).then(|| source.to_string())
+    }
+
+    /// Forgets where `peer` has connected from, because it does not answer there. Behind NAT it never will.
+    pub(crate) fn forget(&self, peer: u64) {
+        locked(&self.sources).remove(&peer);
+    }
+
+    fn source(&self, peer: u64, address: &str) -> Option<SocketAddr> {
+        let port = address.rsplit_once(':')?.1.parse().ok()?;
+        Some(SocketAddr::new(*locked(&self.sources).get(&peer)?, port))
     }
 
     /// Connects to `peer` at `address`, which is `host:port`.
@@ -52,8 +71,7 @@ impl Names {
             return TcpStream::connect(literal).await;
         }
         let mut name = self.look_up(address);
-        let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
-        let source = locked(&self.sources).get(&peer).copied().zip(port).map(SocketAddr::from);
+        let source = self.source(peer, address);
         let patience = Duration::from_millis(if source.is_some() { limits::LOOKUP_BEFORE_SOURCE_MS } else { limits::LOOKUP_MS });
         // A timeout is no error here: the loop below uses whichever addresses are known.
         drop(timeout(patience, name.wait_for(|name| !name.addresses.is_empty() || !name.is_asking)).await);

@@ -56,6 +56,12 @@ pub(crate) struct Names {}
 impl Names {
     pub(crate) fn saw(&self, _: u64, (): Source) {}
 
+    pub(crate) fn elsewhere(&self, _: u64, _: &str) -> Option<String> {
+        None
+    }
+
+    pub(crate) fn forget(&self, _: u64) {}
+
     pub(crate) async fn connect(&self, _: u64, address: &str) -> io::Result<Stream> {
         let connecting = NETWORK.with_borrow(|network| network.as_ref().map(|network| network.connect(address)));
         connecting.ok_or(io::ErrorKind::NetworkUnreachable)?.await

@@ -10,10 +10,15 @@
 //!
 //! A node that runs on another address than its recorded one may be a copy in a test cluster, whose member records still have the addresses
 //! of production. So such a node dials only configured addresses until its cluster has accepted the move.
+//!
+//! A member's host name may still resolve to its old address, as after the restart of a pod. If that member has connected from another
+//! address and was admitted, it is dialled there too. The name goes first, and only the admitted start is accepted at the other address.
+//! So this admits no process that `vetting` has not admitted already.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::io;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -149,15 +154,41 @@ impl Dialer {
         }
     }
 
+    /// Connects at the member's addresses, or else where it has connected from. An error is always that of its addresses.
     async fn connect(&self, to: u64, fallback: &str, purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         let addresses = self.addresses(to, fallback);
+        let mut named = pin!(self.connect_in_turn(to, &addresses, purpose));
+        let Some(source) = addresses.iter().find_map(|address| self.names.elsewhere(to, address)) else { return named.await };
+        let at_source = async || {
+            let call = Call { to, purpose, is_configured_elsewhere: true, is_at_source: true };
+            Box::pin(self.connect_at(&source, call)).await.inspect_err(|_| self.names.forget(to))
+        };
+        let after_head_start = async {
+            tokio::time::sleep(Duration::from_millis(limits::NAME_BEFORE_SOURCE_MS)).await;
+            at_source().await
+        };
+        let result = tokio::select! {
+            biased;
+            result = &mut named => result,
+            Ok(connected) = after_head_start => return Ok(connected),
+        };
+        match result {
+            // Nothing answers at the old address, or it belongs to another node by now.
+            Err(error @ (HandshakeError::Wire(_) | HandshakeError::Secret | HandshakeError::Rejected(Refusal::WrongNode))) => {
+                at_source().await.or(Err(error))
+            }
+            result => result,
+        }
+    }
+
+    async fn connect_in_turn(&self, to: u64, addresses: &[String], purpose: Purpose) -> Result<(Connection, Peer), HandshakeError> {
         let first = self.turns.lock().unwrap_or_else(PoisonError::into_inner).get(&to).copied().unwrap_or(0);
         let mut result = Err(WireError::Io(io::Error::other("no address of the peer is known")).into());
         for turn in (0..addresses.len()).map(|turn| (first + turn) % addresses.len()) {
             // If the time runs out during this attempt, the next call begins with the other address.
             self.begin_with(to, turn + 1, addresses.len());
             let is_configured_elsewhere = self.configured.get(&to).is_some_and(|configured| *configured != addresses[turn]);
-            result = self.connect_at(&addresses[turn], Call { to, purpose, is_configured_elsewhere }).await;
+            result = self.connect_at(&addresses[turn], Call { to, purpose, is_configured_elsewhere, is_at_source: false }).await;
             let is_elsewhere =
                 matches!(&result, Err(HandshakeError::Wire(_) | HandshakeError::Rejected(Refusal::WrongNode | Refusal::OlderCopy)));
             if !is_elsewhere {

@@ -44,6 +44,9 @@ pub(crate) struct Call {
     /// Whether the caller's configuration has a different address for node `to` than the one dialled. The caller may then belong to a copy
     /// of the cluster and have reached the original, so its verdict must not stop that node.
     pub(crate) is_configured_elsewhere: bool,
+    /// Whether the dialled address is only where node `to` has connected from. That is not the member's address, so it proves nothing
+    /// about a new start: only the start that has passed the check for copies counts as node `to` there.
+    pub(crate) is_at_source: bool,
 }
 
 /// Why a handshake failed.
@@ -119,7 +122,7 @@ fn proved_by_welcome(hello: &Hello, welcome: &Welcome, exporter: Option<Exporter
 
 /// Runs the caller's side of the handshake, offering peer protocols up to `protocol`. Afterwards the connection accepts full-sized frames.
 pub(crate) async fn initiate(connection: &mut Connection, gate: &Arc<Gate>, call: Call, protocol: u16) -> Result<Peer, HandshakeError> {
-    let Call { to, purpose, is_configured_elsewhere } = call;
+    let Call { to, purpose, is_configured_elsewhere, is_at_source } = call;
     let (last_seen, exporter) = (gate.last_seen(to, purpose), connection.get_ref().exporter());
     let hello = Hello { magic: MAGIC, protocol, from: gate.identity(), to, purpose, last_seen, challenge: chance::random() };
     send(connection, &hello).await?;
@@ -139,10 +142,11 @@ pub(crate) async fn initiate(connection: &mut Connection, gate: &Arc<Gate>, call
             return Err(HandshakeError::Rejected(if welcome.from.node == to { refusal } else { Refusal::WrongNode }));
         }
     }
-    if welcome.from.node == to && !gate.is_own(welcome.last_seen) {
+    let is_wanted = welcome.from.node == to && (!is_at_source || gate.vetting.passed(to) == Some(welcome.from.start()));
+    if is_wanted && !gate.is_own(welcome.last_seen) {
         return Err(gate.refused(Refusal::OlderCopy, to));
     }
-    let refused = if welcome.from.node != to {
+    let refused = if !is_wanted {
         Some(Refusal::WrongNode)
     } else if let Some(refusal) = gate.check_protocol(welcome.protocol, connection) {
         Some(refusal)

@@ -31,6 +31,8 @@ mod level_tests;
 mod levels;
 pub(crate) mod membership;
 #[cfg(test)]
+mod moved_tests;
+#[cfg(test)]
 pub(crate) mod pair;
 mod proof;
 mod roll;

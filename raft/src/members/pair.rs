@@ -65,7 +65,8 @@ impl Pair {
             result
         };
         let calling = async {
-            let result = initiate(near, own, Call { to: 2, purpose: Purpose::Control, is_configured_elsewhere: false }, protocol).await;
+            let call = Call { to: 2, purpose: Purpose::Control, is_configured_elsewhere: false, is_at_source: false };
+            let result = initiate(near, own, call, protocol).await;
             ended(near, result).await
         };
         let answering = async {
