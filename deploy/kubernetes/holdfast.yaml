@@ -1,25 +1,61 @@
-# Three nodes on Kubernetes 1.31 or later. Set `image`, then follow docs/operating/kubernetes.md.
+---
+# Source: holdfast/templates/network.yaml
+# Every pod may reach the api listener, and only the nodes may reach the peer listener.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast
+spec:
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: holdfast }
+  ingress:
+    - ports: [{ port: 7110 }]
+    - from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: holdfast }
+    - ports: [{ port: 7111 }]
+      from:
+        - podSelector:
+            matchLabels: { holdfast-admin: "true" }
 
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: holdfast
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: holdfast }
+---
+# Source: holdfast/templates/job.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: holdfast-job
+---
+# Source: holdfast/templates/config.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: holdfast-config
 data:
-  # The options of each pod. A member id belongs to one disk for ever, so a pod with a new volume needs a new id.
-  holdfast-1: --node 1
-  holdfast-2: --node 2
-  holdfast-3: --node 3
+  # The options of each pod.
+  holdfast-1: "--node 1"
+  holdfast-2: "--node 2"
+  holdfast-3: "--node 3"
   cluster.toml: |
+    [access]
+    required = true
+    secret_file = "access.secret"
+
     [cluster]
+    bind_host = "::"
     name = "holdfast"
-    bind_host = "0.0.0.0"
 
     [orders]
-    # A new cluster begins with it. The memory and the storage that the pods request are for this number.
     max_orders = 10000000
-
-    [access]
-    secret_file = "access.secret"
 
     [tls]
     certificate = "tls.crt"
@@ -43,7 +79,32 @@ data:
     api = "holdfast-3.holdfast-nodes:7110"
     admin = "holdfast-3.holdfast-nodes:7111"
     peer = "holdfast-3.holdfast-nodes:7112"
+
 ---
+# Source: holdfast/templates/job.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: holdfast-job
+rules:
+  # Kubernetes cannot limit `create` to names.
+  - { apiGroups: [""], resources: [secrets], verbs: [create] }
+  - { apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: [holdfast, holdfast-ca] }
+  - { apiGroups: [""], resources: [secrets], verbs: [get, patch], resourceNames: [holdfast-founding, holdfast-tls, holdfast-keys] }
+  - { apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [holdfast] }
+  - { apiGroups: [""], resources: [pods], verbs: [list] }
+  - { apiGroups: [""], resources: [pods/eviction], verbs: [create], resourceNames: [holdfast-1, holdfast-2, holdfast-3] }
+---
+# Source: holdfast/templates/job.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: holdfast-job
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-job }
+subjects:
+  - { kind: ServiceAccount, name: holdfast-job }
+---
+# Source: holdfast/templates/network.yaml
 # Gives each pod its name.
 apiVersion: v1
 kind: Service
@@ -58,6 +119,7 @@ spec:
     - { name: admin, port: 7111 }
     - { name: peer, port: 7112 }
 ---
+# Source: holdfast/templates/network.yaml
 # For shops: the nodes that can sell.
 apiVersion: v1
 kind: Service
@@ -68,33 +130,72 @@ spec:
   ports:
     - { name: api, port: 7110 }
 ---
-# Every pod may buy. Only the nodes, and pods with the label holdfast-admin=true, reach the admin listener.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# Source: holdfast/templates/backup.yaml
+# The continuous backup.
+apiVersion: apps/v1
+kind: StatefulSet
 metadata:
-  name: holdfast
+  name: holdfast-backup
 spec:
-  podSelector:
-    matchLabels: { app.kubernetes.io/name: holdfast }
-  ingress:
-    - ports: [{ port: 7110 }]
-    - from:
-        - podSelector:
-            matchLabels: { app.kubernetes.io/name: holdfast }
-    - ports: [{ port: 7111 }]
-      from:
-        - podSelector:
-            matchLabels: { holdfast-admin: "true" }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: holdfast
-spec:
-  maxUnavailable: 1
+  serviceName: holdfast-backup
+  replicas: 1
+  # By default a pod that fails would never be replaced by a corrected one.
+  podManagementPolicy: Parallel
   selector:
-    matchLabels: { app.kubernetes.io/name: holdfast }
+    matchLabels: { app.kubernetes.io/name: holdfast-backup }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: holdfast-backup, holdfast-admin: "true" }
+    spec:
+      # They would set variables that begin with HOLDFAST_.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      automountServiceAccountToken: false
+      containers:
+        - name: holdfast
+          image: registry.example/holdfast:0.6.0
+          workingDir: /var/lib/holdfast
+          command: [holdfast]
+          args: ["backup","--follow","backups","--name","holdfast-backup"]
+          env:
+            - { name: HOLDFAST_API, value: "https://holdfast:7110" }
+            - { name: HOLDFAST_ADMIN, value: "https://holdfast-1.holdfast-nodes:7111,https://holdfast-2.holdfast-nodes:7111,https://holdfast-3.holdfast-nodes:7111" }
+            - { name: HOLDFAST_CA, value: /etc/holdfast/ca.crt }
+            - { name: TMPDIR, value: /var/lib/holdfast }
+            # The pod waits until the Job has made the key.
+            - name: HOLDFAST_KEY
+              valueFrom:
+                secretKeyRef: { name: holdfast-keys, key: backup }
+          resources: {"requests":{"cpu":"100m","memory":"256Mi"}}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: config, mountPath: /etc/holdfast, readOnly: true }
+      volumes:
+        - name: config
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: { name: holdfast-tls, items: [{ key: ca.crt, path: ca.crt }] }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 50Gi }
+
 ---
+# Source: holdfast/templates/nodes.yaml
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -105,20 +206,29 @@ spec:
   ordinals: { start: 1 }
   # By default the second pod would wait for the first to be ready, which waits for the second.
   podManagementPolicy: Parallel
-  # With Parallel, a rolling update stops a pod while another is down, and ignores the disruption budget. Use restart.sh instead.
-  # The null removes the settings of an earlier rolling update, beside which the API server refuses OnDelete.
-  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  # With Parallel, a rolling update stops a pod while another is down, and ignores the disruption budget. The Job restarts the pods instead.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app.kubernetes.io/name: holdfast }
   template:
     metadata:
       labels: { app.kubernetes.io/name: holdfast }
+      annotations:
+        # A change makes the Job restart the pods. A change of members needs no restart.
+        holdfast/settings: "9ed9ab52e46d99f4"
     spec:
-      # preStop, and then the longest clean stop, as in the systemd unit.
-      terminationGracePeriodSeconds: 100
-      automountServiceAccountToken: false
       # They would set variables that begin with HOLDFAST_.
       enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      automountServiceAccountToken: false
+      # preStop, and then the longest clean stop, as in the systemd unit.
+      terminationGracePeriodSeconds: 100
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -133,13 +243,6 @@ spec:
           nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: { app.kubernetes.io/name: holdfast }
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: holdfast
           image: registry.example/holdfast:0.6.0
@@ -148,15 +251,20 @@ spec:
             - sh
             - -ec
             - |
+              trap 'exit 0' TERM
+              rm -rf "$TMPDIR"
+              mkdir "$TMPDIR"
               if [ -n "$PAUSE" ]; then
                 echo "no node runs while the ConfigMap holdfast-pause exists"
-                trap 'exit 0' TERM
                 sleep infinity & wait
               fi
+              joins() { grep -q -e --join "$POD"; }
+              may_start() { [ -d /var/lib/holdfast/node ] || [ -e bootstrap ] || joins; }
+              may_start || echo "the volume is empty, and no new cluster is permitted: replace this member, or restore a backup"
+              until may_start; do sleep 1; done
               options=`cat "$POD"`
-              # A pod that joins is no founder.
-              case $options in *--join*) BOOTSTRAP= ;; esac
-              exec holdfast serve $options --data /var/lib/holdfast/node --stay-down ${BOOTSTRAP:+--bootstrap}
+              joins || [ ! -e bootstrap ] || options="$options --bootstrap"
+              exec holdfast serve $options --data /var/lib/holdfast/node --stay-down
           env:
             - name: POD
               valueFrom:
@@ -164,14 +272,12 @@ spec:
             - name: HOLDFAST_CLUSTER_SECRET
               valueFrom:
                 secretKeyRef: { name: holdfast, key: cluster-secret }
-            # Exists only for the first start, so that lost volumes never become a new, empty cluster.
-            - name: BOOTSTRAP
-              valueFrom:
-                configMapKeyRef: { name: holdfast-bootstrap, key: bootstrap, optional: true }
             # Exists only during a restore, which needs the volumes without their nodes.
             - name: PAUSE
               valueFrom:
                 configMapKeyRef: { name: holdfast-pause, key: pause, optional: true }
+            # Not an emptyDir, for which `kubectl drain` would refuse the pod.
+            - { name: TMPDIR, value: /var/lib/holdfast/tmp }
             # For commands in the pod.
             - { name: HOLDFAST_API, value: "https://localhost:7110" }
             - { name: HOLDFAST_ADMIN, value: "https://localhost:7111" }
@@ -182,17 +288,15 @@ spec:
             - { name: peer, containerPort: 7112 }
           # There is no liveness probe: it would restart a node that stays down on purpose.
           readinessProbe:
-            # It needs no key, and the kubelet does not verify the certificate.
-            httpGet: { path: /readyz, port: admin, scheme: HTTPS }
+            # The disruption budget must not count a replacement before it votes. The kubelet does not verify the certificate.
+            httpGet: { path: "/readyz?voting=true", port: admin, scheme: HTTPS }
             periodSeconds: 1
             failureThreshold: 3
           # The Service sends new connections to a pod for some seconds after its deletion. The node sells until they have stopped.
           lifecycle:
             preStop:
               sleep: { seconds: 10 }
-          # No limits: a throttled leader misses its heartbeats, and all nodes would reach a limit on memory at the same order.
-          resources:
-            requests: { cpu: "2", memory: 4Gi }
+          resources: {"requests":{"cpu":"2","memory":"4Gi"}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -200,7 +304,6 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/holdfast }
             - { name: config, mountPath: /etc/holdfast, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
       volumes:
         # Mounted as a whole, without subPath, so that a renewed certificate reaches the running node.
         - name: config
@@ -210,7 +313,8 @@ spec:
               - configMap: { name: holdfast-config }
               - secret: { name: holdfast, items: [{ key: access-secret, path: access.secret }] }
               - secret: { name: holdfast-tls }
-        - { name: tmp, emptyDir: {} }
+              # The Job removes this key after the founding, so that lost volumes never become a new, empty cluster.
+              - secret: { name: holdfast-founding, items: [{ key: bootstrap, path: bootstrap }], optional: true }
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -218,3 +322,77 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 20Gi }
+
+---
+# Source: holdfast/templates/job.yaml
+# Creates the missing Secrets, records the founding, and restarts outdated pods one at a time.
+# It is no hook: the pods wait for its Secrets, and it waits for the pods. A Job cannot be changed, so each revision has its own.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: holdfast-job-c643a407
+  labels: { app.kubernetes.io/name: holdfast-job }
+spec:
+  # The program has waited and repeated already. A pod that was evicted or lost is replaced.
+  podFailurePolicy:
+    rules:
+      - { action: Ignore, onPodConditions: [{ type: DisruptionTarget, status: "True" }] }
+      - { action: FailJob, onExitCodes: { operator: In, values: [1, 2] } }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: holdfast-job, holdfast-admin: "true" }
+    spec:
+      # They would set variables that begin with HOLDFAST_.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      serviceAccountName: holdfast-job
+      restartPolicy: Never
+      # The program may be killed at any time.
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: holdfast
+          image: registry.example/holdfast:0.6.0
+          command: [holdfast, kubernetes-job]
+          args:
+            - --name=holdfast
+            - --config=/etc/holdfast/cluster.toml
+            - --patience=10m
+            - "--dns-name=localhost"
+            - "--dns-name=holdfast"
+            - "--dns-name=holdfast.$(NAMESPACE)"
+            - "--dns-name=holdfast.$(NAMESPACE).svc"
+            - "--dns-name=*.holdfast-nodes.$(NAMESPACE).svc"
+            - "--dns-name=holdfast.$(NAMESPACE).svc.cluster.local"
+            - "--dns-name=*.holdfast-nodes.$(NAMESPACE).svc.cluster.local"
+            - "--dns-name=holdfast-1.holdfast-nodes"
+            - "--dns-name=holdfast-2.holdfast-nodes"
+            - "--dns-name=holdfast-3.holdfast-nodes"
+            - "--dns-name=holdfast-4.holdfast-nodes"
+            - "--dns-name=holdfast-5.holdfast-nodes"
+            - "--dns-name=holdfast-6.holdfast-nodes"
+            - "--dns-name=holdfast-7.holdfast-nodes"
+          env:
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
+            # It keeps copies of the secrets there, in memory.
+            - { name: TMPDIR, value: /dev/shm }
+          resources:
+            requests: { cpu: 10m, memory: 64Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: config, mountPath: /etc/holdfast, readOnly: true }
+      volumes:
+        - name: config
+          projected:
+            sources:
+              - configMap: { name: holdfast-config }

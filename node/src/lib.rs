@@ -2,7 +2,7 @@
 //!
 //! | crate | holds |
 //! |---|---|
-//! | this one | `cli`, the root; `init` with `enroll`, `install` and `setup`, `deploy`, `serve`, `config_check`, `dev`, `backup` with `restore`, `verify`, `scrub`, `readmit`; the generated help |
+//! | this one | `cli`, the root; `init` with `enroll`, `install` and `setup`, `deploy`, `serve`, `config_check`, `dev`, `backup` with `restore`, `verify`, `scrub`, `readmit`, `kubernetes`; the generated help |
 //! | `node/cli` | every command that only calls a cluster |
 //! | `node/server` | one node: configuration, start, stop, runtime |
 //! | `node/http`, `node/listen`, `node/access` | the endpoints; connections; keys and tokens |
@@ -19,6 +19,7 @@ mod failure;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod init;
+mod kubernetes;
 mod limits;
 mod readmit;
 mod scrub;

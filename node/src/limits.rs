@@ -97,3 +97,16 @@ pub(crate) const SETUP_SSH_CONNECT_SECONDS: u32 = 20;
 
 /// SKUs that one line of a restore's text names.
 pub(crate) const RESTORE_NAMED_SKUS: usize = 20;
+
+/// Longest wait for one response of Kubernetes' API server.
+pub(crate) const KUBERNETES_CALL: Duration = Duration::from_secs(30);
+/// Largest response of that server.
+pub(crate) const KUBERNETES_RESPONSE_BYTES: usize = 16 << 20;
+/// Pause between two looks at something that the chart's Job waits for.
+pub(crate) const KUBERNETES_POLL: Duration = Duration::from_secs(2);
+/// Life of a certificate that the Job issues.
+pub(crate) const KUBERNETES_CERTIFICATE_LIFE: Duration = Duration::from_hours(730 * 24);
+/// The Job renews a certificate that ends sooner.
+pub(crate) const KUBERNETES_RENEW_BEFORE: Duration = Duration::from_hours(365 * 24);
+/// The Job stops no pod while a member has been silent for this long.
+pub(crate) const KUBERNETES_SILENCE_MS: u64 = 2_000;

@@ -10,8 +10,13 @@ from typing import Any
 from harness import Site, run, until
 
 SERVER = "https://127.0.0.1:6443"
+# Where pods reach the API server.
+BRIDGE = "10.9.0.1"
 OBJECTS = "/api/v1/namespaces/default"
-CONTROLLERS = "statefulset,disruption,endpointslice,persistentvolume-binder,pvc-protection,serviceaccount"
+CONTROLLERS = (
+    "statefulset,deployment,replicaset,job,disruption,endpointslice,garbagecollector,"
+    "persistentvolume-binder,pvc-protection,serviceaccount,root-ca-cert-publisher"
+)
 
 
 class ControlPlane:
@@ -21,7 +26,7 @@ class ControlPlane:
         self.token = secrets.token_hex(16)
         (site.dir / "tokens.csv").write_text(f"{self.token},admin,admin,system:masters\n")
         key, certificate = site.dir / "server.key", site.dir / "server.crt"
-        names = ["-subj", "/CN=kubernetes", "-addext", "subjectAltName=IP:127.0.0.1"]
+        names = ["-subj", "/CN=kubernetes", "-addext", f"subjectAltName=IP:127.0.0.1,IP:{BRIDGE}", "-addext", "basicConstraints=CA:FALSE"]
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-keyout", key, "-out", certificate, *names)
         trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=certificate))
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), trust)
@@ -36,8 +41,8 @@ class ControlPlane:
             "apiserver",
             "kube-apiserver",
             "--etcd-servers=http://127.0.0.1:2379",
-            "--bind-address=127.0.0.1",
-            "--advertise-address=10.9.0.1",
+            f"--advertise-address={BRIDGE}",
+            "--authorization-mode=RBAC",
             "--service-cluster-ip-range=10.8.0.0/24",
             "--token-auth-file=tokens.csv",
             f"--tls-cert-file={certificate}",
@@ -48,9 +53,12 @@ class ControlPlane:
             # No kubelet would report the machines as ready.
             "--disable-admission-plugins=TaintNodesByCondition",
         )
-        until("the API server", lambda: self.call("GET", OBJECTS))
+        # The controller manager gives up on a server that answers but is not ready.
+        until("the API server", lambda: self.opener.open(f"{SERVER}/readyz", timeout=30).read() and self.call("GET", OBJECTS))
         common = [f"--kubeconfig={config}", "--leader-elect=false", "--secure-port=0"]
-        site.start("controllers", "kube-controller-manager", *common, f"--controllers={CONTROLLERS}", "--pvclaimbinder-sync-period=1s")
+        options = [f"--controllers={CONTROLLERS}", "--pvclaimbinder-sync-period=1s", f"--root-ca-file={certificate}"]
+        run("kubectl", "label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
+        site.start("controllers", "kube-controller-manager", *common, *options)
         site.start("scheduler", "kube-scheduler", *common)
 
     def call(self, method: str, path: str, body: object = None) -> Any:

@@ -27,12 +27,16 @@ def megabytes(quantity: str) -> float:
 
 
 def the_manifest_agrees_with_its_configuration() -> None:
-    objects: dict[str, Any] = {one["kind"]: one for one in yaml.safe_load_all(text("kubernetes/holdfast.yaml"))}
+    manifest = yaml.safe_load_all(text("kubernetes/holdfast.yaml"))
+    objects: dict[str, Any] = {one["kind"]: one for one in manifest if one["metadata"]["name"] != "holdfast-backup"}
     config, spec = tomllib.loads(objects["ConfigMap"]["data"]["cluster.toml"]), objects["StatefulSet"]["spec"]
     pod = spec["template"]["spec"]
     (container,) = pod["containers"]
     assert spec["updateStrategy"]["type"] == "OnDelete"
-    assert config["tls"]["only"] and container["readinessProbe"]["httpGet"]["scheme"] == "HTTPS"
+    version = tomllib.loads((TOP / "Cargo.toml").read_text())["workspace"]["package"]["version"]
+    chart = yaml.safe_load(text("helm/holdfast/Chart.yaml"))
+    assert chart["version"] == chart["appVersion"] == container["image"].split(":")[-1] == version
+    assert config["access"]["required"] and config["tls"]["only"] and container["readinessProbe"]["httpGet"]["scheme"] == "HTTPS"
     millions = config["orders"]["max_orders"] / 1e6
     assert megabytes(container["resources"]["requests"]["memory"]) >= MEMORY_MB + millions * MEMORY_MB_A_MILLION
     assert megabytes(spec["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]) >= DISK_MB + millions * DISK_MB_A_MILLION

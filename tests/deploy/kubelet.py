@@ -1,11 +1,13 @@
 """Stands in for the kubelets, the DNS and a storage class: runs each pod's command in its own network and file system.
 
-The "image" is this machine's /usr with the program under test. Only what the manifest uses is implemented.
+An "image" is this machine's /usr with the program under test, or with the released one for the tag 0.5.0. Only what the chart uses is
+implemented.
 """
 
 import base64
 import http.client
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -18,7 +20,7 @@ from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
 
-from control_plane import OBJECTS, ControlPlane
+from control_plane import BRIDGE, OBJECTS, ControlPlane
 from harness import Site, run
 
 # The API server would pass `exec` on to a kubelet.
@@ -41,22 +43,33 @@ def replace(file: Path, content: bytes, mode: int = 0o644, group: int = 0) -> No
         draft.rename(file)
 
 
+class Missing(Exception):
+    """A pod cannot start yet, because it lacks a Secret or a ConfigMap."""
+
+
 class Pod:
     def __init__(self, site: Site, plane: ControlPlane, pod: Any, number: int) -> None:
         self.site, self.plane, self.number = site, plane, number
         self.name, self.spec = pod["metadata"]["name"], pod["spec"]
         (self.container,) = self.spec["containers"]
-        self.folder = site.dir / f"pod-{number}"
+        self.folder = site.dir / f"pod-{pod['metadata']['uid']}"
         self.address = f"10.9.0.{number}"
         self.failures, self.ready, self.probed_at = 0, False, 0.0
         self.deleted_at: float | None = None
         self.signalled = False
         self.entry = site.dir / "exec" / self.name
+        self.token = b""
+        self.variables = self.environment()
+        self.project()
         self.connect()
         self.write_entry()
-        self.project()
-        self.process = site.start(f"{self.name}-{number}", "setsid", self.entry, *self.container["command"])
+        self.process = self.start()
         self.report()
+
+    def start(self) -> subprocess.Popen[bytes]:
+        words = [*self.container["command"], *self.container.get("args", [])]
+        expanded = [re.sub(r"\$\((\w+)\)", lambda found: self.variables.get(found[1], found[0]), word) for word in words]
+        return self.site.start(f"{self.name}-{self.number}", "setsid", self.entry, *expanded)
 
     def connect(self) -> None:
         """Each pod gets a new address, as in a real cluster."""
@@ -81,36 +94,54 @@ class Pod:
         data = self.plane.all(f"{kind.lower()}s").get(name, {}).get("data", {})
         return {key: base64.b64decode(value) if kind == "secret" else value.encode() for key, value in data.items()}
 
-    def project(self) -> None:
-        """Brings the files of ConfigMaps and Secrets up to date."""
-        for volume in self.spec["volumes"]:
-            for source in volume.get("projected", {}).get("sources", []):
-                ((kind, wanted),) = source.items()
-                data = self.data(kind, wanted["name"])
-                assert data, f"{self.name} needs the {kind} {wanted['name']}"
-                for item in wanted.get("items") or [{"key": key, "path": key} for key in data]:
-                    mode, group = volume["projected"]["defaultMode"], self.spec["securityContext"]["fsGroup"]
-                    replace(self.folder / volume["name"] / item["path"], data[item["key"]], mode, group)
+    def files(self, kind: str, wanted: Any) -> dict[str, bytes]:
+        """What one source of a projected volume gives."""
+        if kind == "downwardAPI":
+            return {"namespace": b"default"}
+        if kind == "serviceAccountToken":
+            path = f"{OBJECTS}/serviceaccounts/{self.spec['serviceAccountName']}/token"
+            self.token = self.token or self.plane.call("POST", path, {"spec": {}})["status"]["token"].encode()
+            return {"token": self.token}
+        data = self.data(kind, wanted["name"])
+        paths = {item["key"]: item["path"] for item in wanted.get("items", [])} or {key: key for key in data}
+        if not wanted.get("optional") and not (data and paths.keys() <= data.keys()):
+            raise Missing(wanted["name"])
+        return {path: data[key] for key, path in paths.items() if key in data}
 
-    def environment(self) -> list[str]:
-        found = ["PATH=/image:/usr/bin"]
-        for variable in self.container["env"]:
+    def project(self) -> None:
+        """Brings the files of ConfigMaps and Secrets up to date. Each pod's options come last, because it may wait for them."""
+        for volume in (one for one in self.spec["volumes"] if "projected" in one):
+            sources = [item for source in volume["projected"]["sources"] for item in source.items()]
+            files = {path: content for kind, wanted in sources for path, content in self.files(kind, wanted).items()}
+            folder, group = self.volume(volume["name"]), self.spec["securityContext"]["fsGroup"]
+            for path in sorted(files, key=lambda path: path in (self.name, "bootstrap")):
+                replace(folder / path, files[path], volume["projected"]["defaultMode"], group)
+            for file in folder.iterdir():
+                if file.name not in files:
+                    file.unlink()
+
+    def environment(self) -> dict[str, str]:
+        found = {"PATH": "/image:/usr/bin:/usr/sbin", "KUBERNETES_SERVICE_HOST": BRIDGE, "KUBERNETES_SERVICE_PORT": "6443"}
+        for variable in self.container.get("env", []):
             value = variable.get("value")
             for source, wanted in variable.get("valueFrom", {}).items():
                 if source == "fieldRef":
-                    value = {"metadata.name": self.name}[wanted["fieldPath"]]
+                    value = {"metadata.name": self.name, "metadata.namespace": "default"}[wanted["fieldPath"]]
                 elif wanted["key"] in (data := self.data(source.removesuffix("KeyRef"), wanted["name"])):
                     value = data[wanted["key"]].decode()
-                else:
-                    assert wanted.get("optional"), f"{self.name} needs {wanted}"
-            found += [] if value is None else [f"{variable['name']}={value}"]
+                elif not wanted.get("optional"):
+                    raise Missing(wanted["name"])
+            found |= {} if value is None else {variable["name"]: value}
         return found
 
     def write_entry(self) -> None:
         """Writes a script that runs its arguments in the pod. Its mounts are in a namespace that ends with the command."""
         root, user = self.folder / "root", self.spec["securityContext"]
-        mounts = [(Path("/usr"), "/usr", "bind,ro"), (self.site.dir / "image", "/image", "bind,ro")]
-        mounts += [(Path("/dev"), "/dev", "rbind"), (Path("/proc"), "/proc", "rbind")]
+        image, memory = self.site.dir / ("released" if self.container["image"].endswith(":0.5.0") else "image"), self.folder / "shm"
+        memory.mkdir()
+        memory.chmod(0o1777)
+        mounts = [(Path("/usr"), "/usr", "bind,ro"), (image, "/image", "bind,ro")]
+        mounts += [(Path("/dev"), "/dev", "rbind"), (memory, "/dev/shm", "bind"), (Path("/proc"), "/proc", "rbind")]
         for one in self.container["volumeMounts"]:
             mounts.append((self.volume(one["name"]), one["mountPath"], "bind,ro" if one.get("readOnly") else "bind"))
         for _, path, _ in mounts:
@@ -120,8 +151,10 @@ class Pod:
         (root / "etc/nsswitch.conf").write_text("hosts: files\n")
         (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
         lines = [shlex.join(["mount", "-o", options, str(source), f"{root}{path}"]) for source, path, options in mounts]
-        enter = ["unshare", f"--root={root}", f"--wd={self.container['workingDir']}", f"-S{user['runAsUser']}", f"-G{user['runAsGroup']}"]
-        lines.append(f'exec {shlex.join([*enter, "/usr/bin/env", "-i", *self.environment()])} "$@"')
+        folder = self.container.get("workingDir", "/")
+        enter = ["unshare", f"--root={root}", f"--wd={folder}", f"-S{user['runAsUser']}", f"-G{user['runAsGroup']}"]
+        variables = [f"{name}={value}" for name, value in self.variables.items()]
+        lines.append(f'exec {shlex.join([*enter, "/usr/bin/env", "-i", *variables])} "$@"')
         outside = ["ip", "netns", "exec", f"pod-{self.number}", "sh", "-ec", "\n".join(lines), "-"]
         replace(self.entry, f'#!/bin/sh\nexec {shlex.join(outside)} "$@"\n'.encode(), 0o755)
 
@@ -139,12 +172,13 @@ class Pod:
         return False
 
     def probe(self) -> None:
-        probe = self.container["readinessProbe"]
-        if time.monotonic() < self.probed_at + probe["periodSeconds"]:
+        probe = self.container.get("readinessProbe")
+        if time.monotonic() < self.probed_at + (probe["periodSeconds"] if probe else 2):
             return
         self.probed_at = time.monotonic()
-        self.project()
-        self.failures = 0 if self.answers_probe(probe) else self.failures + 1
+        with suppress(Missing):
+            self.project()
+        self.failures = 0 if not probe or self.answers_probe(probe) else self.failures + 1
         ready = self.failures == 0 or (self.ready and self.failures < probe["failureThreshold"])
         if ready != self.ready:
             self.ready = ready
@@ -155,15 +189,23 @@ class Pod:
         status = {"phase": "Running", "podIP": self.address, "podIPs": [{"ip": self.address}], "conditions": [ready]}
         self.plane.call("PATCH", f"{OBJECTS}/pods/{self.name}/status", {"status": status})
 
+    def complete(self) -> None:
+        """Reports the end of a Job's pod."""
+        code = 137 if self.process.returncode is None else self.process.returncode
+        container = {"name": self.container["name"], "state": {"terminated": {"exitCode": code}}}
+        status = {"phase": "Failed" if code else "Succeeded", "containerStatuses": [container]}
+        self.plane.call("PATCH", f"{OBJECTS}/pods/{self.name}/status", {"status": status})
+
     def has_stopped(self) -> bool:
         """Takes the next step of a deletion: preStop, then SIGTERM."""
         self.deleted_at = self.deleted_at or time.monotonic()
         waited = time.monotonic() - self.deleted_at
-        assert waited < self.spec["terminationGracePeriodSeconds"], f"{self.name} would be killed"
+        is_late = waited >= self.spec["terminationGracePeriodSeconds"]
+        assert not is_late or self.spec["restartPolicy"] == "Never", f"{self.name} would be killed"
         if not self.signalled and waited >= self.container.get("lifecycle", {}).get("preStop", {}).get("sleep", {}).get("seconds", 0):
             self.signalled = True
             self.process.terminate()
-        return self.process.poll() is not None
+        return is_late or self.process.poll() is not None
 
     def remove(self) -> None:
         self.entry.unlink()
@@ -175,19 +217,21 @@ class Pod:
 
 
 class Kubelet:
-    """Follows the API server in a thread. A container that exits by itself is a failure of the test."""
+    """Follows the API server in a thread. A node that exits by itself is a failure of the test."""
 
-    def __init__(self, site: Site, plane: ControlPlane) -> None:
+    def __init__(self, site: Site, plane: ControlPlane, released: Path | None) -> None:
         self.site, self.plane = site, plane
         self.pods: dict[str, Pod] = {}
         self.started = 0
         self.stop = threading.Event()
-        for folder in ("image", "exec", "bin"):
+        for folder in ("image", "released", "exec", "bin"):
             (site.dir / folder).mkdir()
         shutil.copy(site.program, site.dir / "image/holdfast")
+        if released:
+            shutil.copy(released, site.dir / "released/holdfast")
         replace(site.dir / "bin/kubectl", KUBECTL.format(real=shutil.which("kubectl"), folder=site.dir / "exec").encode(), 0o755)
         os.environ["PATH"] = f"{site.dir / 'bin'}:{os.environ['PATH']}"
-        for words in ("link add name pods type bridge", "address add 10.9.0.1/24 dev pods", "link set pods up"):
+        for words in ("link add name pods type bridge", f"address add {BRIDGE}/24 dev pods", "link set pods up"):
             run("ip", *words.split())
         self.thread = threading.Thread(target=self.follow)
         self.thread.start()
@@ -202,7 +246,11 @@ class Kubelet:
         try:
             while not self.stop.wait(0.25):
                 self.provide_volumes()
-                for name, pod in self.plane.all("pods").items():
+                pods = self.plane.all("pods")
+                # The API server deletes a pod that has ended without waiting for its kubelet.
+                for name in self.pods.keys() - pods.keys():
+                    self.pods.pop(name).remove()
+                for name, pod in pods.items():
                     self.sync(name, pod)
                 self.publish_names()
         except BaseException:
@@ -225,23 +273,33 @@ class Kubelet:
             if running and not running.has_stopped():
                 return running.probe()
             if running:
+                if pod["spec"]["restartPolicy"] == "Never":
+                    running.complete()
                 self.pods.pop(name).remove()
             with suppress(HTTPError):
                 self.plane.call("DELETE", f"{OBJECTS}/pods/{name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}})
-        elif running:
-            assert running.process.poll() is None, f"{name} exited with {running.process.returncode}"
+        elif running and running.process.poll() is None:
             running.probe()
+        elif running and pod["spec"]["restartPolicy"] == "Never":
+            if pod["status"]["phase"] == "Running":
+                running.complete()
+        elif running:
+            assert not re.fullmatch(r"holdfast-\d", name), f"{name} exited with {running.process.returncode}"
+            running.process = running.start()
         elif pod["spec"].get("nodeName"):
-            self.started += 1
-            self.pods[name] = Pod(self.site, self.plane, pod, 1 + self.started)
+            with suppress(Missing):
+                self.pods[name] = Pod(self.site, self.plane, pod, 2 + self.started)
+                self.started += 1
         return None
 
     def publish_names(self) -> None:
+        """The shops' Service has the addresses of its pods, in place of one of its own."""
+        names = [f"{address} {name}.holdfast-nodes\n" for name, address in self.plane.endpoints("holdfast-nodes")]
+        names += [f"{address} holdfast\n" for _, address in self.plane.endpoints("holdfast")]
         for pod in self.pods.values():
-            service = pod.spec["subdomain"]
-            names = "".join(f"{address} {name}.{service}\n" for name, address in self.plane.endpoints(service))
-            replace(pod.folder / "root/etc/hosts", f"127.0.0.1 localhost\n{names}".encode())
+            replace(pod.folder / "root/etc/hosts", f"127.0.0.1 localhost\n{''.join(names)}".encode())
 
-    def log(self, name: str) -> str:
-        pod = self.pods.get(name)
-        return self.site.log(f"{name}-{pod.number}") if pod else ""
+    def log(self, beginning: str) -> str:
+        """The output of the newest pod whose name begins so."""
+        pods = [pod for pod in list(self.pods.values()) if pod.name.startswith(beginning)]
+        return self.site.log(f"{pods[-1].name}-{pods[-1].number}") if pods else ""

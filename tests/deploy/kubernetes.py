@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Types the commands of docs/operating/kubernetes.md, against a real control plane and real nodes. kubelet.py stands in for the rest.
 
-Needs root, ip, openssl, etcd, kubectl, kube-apiserver, kube-controller-manager and kube-scheduler. It runs in a network of its own.
+Needs root, ip, openssl, nginx, helm, etcd, kubectl, kube-apiserver, kube-controller-manager and kube-scheduler. It runs in a network of
+its own. With --released it moves an installation of 0.5.0 to the chart instead, and then applies the plain manifest.
 """
 
 import http.client
 import json
+import re
 import shutil
 import signal
 import socket
@@ -16,23 +18,36 @@ import uuid
 from collections import Counter, deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from threading import Thread
 from typing import Any
 
-from control_plane import ControlPlane
-from harness import TOP, Site, arguments, blocks, isolate, until
+from control_plane import BRIDGE, ControlPlane
+from harness import TOP, Site, arguments, blocks, isolate, run, until
 from kubelet import Kubelet
 
 PAGE = "docs/operating/kubernetes.md"
 # How long kube-proxy goes on using an endpoint that has been withdrawn.
 PROXY_LAG_SECONDS = 5
 STEP_SECONDS = 600
+RELEASE_0_5_0 = "c5c77d5"
+# Added to the manual's values.
+VALUES = f"""
+preStopSeconds: {PROXY_LAG_SECONDS + 2}
+backup: {{ options: [--every, 2s] }}
+webhooks: {{ shop: {{ url: "http://{BRIDGE}:8000/", options: [--from, "0"] }} }}
+shop: {{ enabled: true, replicas: 1, settings: {{ colour: teal }}, ingress: {{ host: shop.example }} }}
+"""
 
 
 class Installation:
     def __init__(self, site: Site, plane: ControlPlane, kubelet: Kubelet) -> None:
         self.plane, self.kubelet, self.dir = plane, kubelet, site.dir / "mine"
-        shutil.copytree(TOP / "deploy/kubernetes", self.dir)
-        self.secrets, self.start, self.function, self.keys = blocks(PAGE, "Install")
+        shutil.copytree(TOP / "deploy/helm", self.dir / "deploy/helm")
+        install, self.function, self.keys = blocks(PAGE, "Install")
+        self.values, self.install = install.splitlines(keepends=True)
+        (self.upgrade,) = blocks(PAGE, "Upgrade or change the configuration")
 
     def attempt(self, commands: str) -> subprocess.CompletedProcess[str]:
         shell = ["bash", "-eo", "pipefail", "-c", self.function + commands]
@@ -43,13 +58,29 @@ class Installation:
         assert done.returncode == 0, f"{commands}\n{done.stdout}{done.stderr}"
         return done.stdout
 
+    def add_values(self, text: str) -> None:
+        with (self.dir / "values.yaml").open("a") as file:
+            file.write(text)
+
     def edit(self, old: str, new: str) -> None:
-        text = (self.dir / "holdfast.yaml").read_text()
+        text = (self.dir / "values.yaml").read_text()
         assert text.count(old) == 1, old
-        (self.dir / "holdfast.yaml").write_text(text.replace(old, new))
+        (self.dir / "values.yaml").write_text(text.replace(old, new))
+
+    def nodes(self) -> list[Any]:
+        pods = self.plane.all("pods").items()
+        return [pod for name, pod in pods if re.fullmatch(r"holdfast-\d", name) and "deletionTimestamp" not in pod["metadata"]]
 
     def uids(self) -> set[str]:
-        return {pod["metadata"]["uid"] for pod in self.plane.all("pods").values() if "deletionTimestamp" not in pod["metadata"]}
+        return {pod["metadata"]["uid"] for pod in self.nodes()}
+
+    def passes_doctor(self) -> None:
+        """The times of a test's machine say nothing about the chart."""
+        outcomes: list[subprocess.CompletedProcess[str]] = []
+        try:
+            until("doctor", lambda: outcomes.append(self.attempt("hf doctor --skip sync,round-trips")) or not outcomes[-1].returncode)
+        except TimeoutError:
+            raise AssertionError(outcomes[-1]) from None
 
     def voters(self) -> set[int]:
         return {seat["id"] for seat in json.loads(self.type("hf member list --json"))["members"] if seat["votes"]}
@@ -84,43 +115,74 @@ class Installation:
         until(f"the order at {address}", lambda: self.call(address, f"/v1/orders/{order}")[1].get("status") == "confirmed")
 
 
-def pods_spread_over_zones_and_sell_with_keys_and_tls(it: Installation) -> str:
+def receiver() -> list[str]:
+    """The bodies of the webhooks that arrive from now on."""
+    bodies: list[str] = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            bodies.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
+            self.send_response_only(204)
+            self.end_headers()
+
+    Thread(target=ThreadingHTTPServer((BRIDGE, 8000), Handler).serve_forever, daemon=True).start()
+    return bodies
+
+
+def one_command_gives_keys_tls_and_a_backup(it: Installation) -> str:
     for name, zone, cores in [("a1", "a", 4), ("a2", "a", 4), ("b1", "b", 4), ("c1", "c", 1)]:
         it.plane.add_machine(name, zone, cores)
-    it.type(it.secrets)
+    it.type(it.values)
+    it.add_values(VALUES)
 
     def verdicts() -> list[str]:
-        pods = it.plane.all("pods").values()
-        refusals = [one.get("message", "") for pod in pods for one in pod["status"].get("conditions", [])]
-        zones = [pod["spec"]["nodeName"][0] for pod in pods if "nodeName" in pod["spec"]]
+        refusals = [one.get("message", "") for pod in it.nodes() for one in pod["status"].get("conditions", [])]
+        zones = [pod["spec"]["nodeName"][0] for pod in it.nodes() if "nodeName" in pod["spec"]]
         return sorted(zones + ["waits" for one in refusals if "spread" in one])
 
     with ThreadPoolExecutor() as pool:
-        started = pool.submit(it.type, it.start)
-        until("the scheduler", lambda: len(verdicts()) == 3)
+        started = pool.submit(it.type, it.install)
+        until("the scheduler", lambda: started.done() or len(verdicts()) == 3)
         placed = verdicts()
         it.plane.add_machine("c2", "c")
         started.result()
     assert placed == ["a", "b", "waits"], f"zone c had no room: {placed}"
-    it.type(it.keys, "hf sku create tee --stock 1000000")
+    assert it.plane.all("secrets")["holdfast-founding"]["data"].keys() == {"cluster"}
+    it.type(it.keys, "hf sku create tee --stock 100000 --per-buyer-limit 1000")
     address = it.serving(3)[0]
     assert it.buy(address, with_key=False)[0] == 401
     with closing(http.client.HTTPConnection(address, 7110, timeout=10)) as plain:
         plain.request("GET", "/v1/time")
         assert plain.getresponse().status == 400
-    print("ok: one pod in each zone; they refuse plain HTTP and callers without a key")
+    it.passes_doctor()
+    print("ok: one pod in each zone; they refuse plain HTTP and callers without a key; doctor passes")
     return it.order(address)
 
 
-def an_upgrade_refuses_no_connection(it: Installation) -> None:
+def the_shop_page_and_the_webhooks_work(it: Installation, order: str) -> None:
+    bodies = receiver()
+    ((_, shop),) = it.plane.endpoints("holdfast-shop")
+
+    def get(path: str) -> tuple[int, str]:
+        with closing(http.client.HTTPConnection(shop, 8080, timeout=10)) as connection:
+            connection.request("GET", path)
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+
+    assert json.loads(get("/shop/page/settings.json")[1]) == {"colour": "teal"}
+    statuses = [get(path)[0] for path in ("/shop/tee", "/v1/skus/tee/availability", "/v1/cluster")]
+    assert statuses == [200, 200, 404], statuses
+    it.type("kubectl delete pod holdfast-webhook-shop-0")
+    until("the order's webhook", lambda: any(order in body for body in bodies))
+    print("ok: nginx serves the shop page and refuses other calls; the sender posts the order")
+
+
+def refuses_no_connection(it: Installation, commands: str) -> None:
+    """Buys while the commands replace all pods."""
     before, answers = it.uids(), Counter[object]()
-    # As the manifest of 0.2.0 leaves it.
-    rolling = {"spec": {"updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}}}
-    it.type(f"kubectl patch statefulset holdfast -p '{json.dumps(rolling)}'")
-    it.edit("image: registry.example/holdfast:", "image: registry.example/newer:")
     seen = deque([(0.0, it.serving(3))])
     with ThreadPoolExecutor() as pool:
-        upgrade = pool.submit(it.type, *blocks(PAGE, "Upgrade or change the configuration"))
+        upgrade = pool.submit(it.type, commands)
         while not upgrade.done():
             seen.append((time.monotonic(), [address for _, address in it.plane.endpoints("holdfast")]))
             assert len(seen[-1][1]) >= 2, "two pods are out at once"
@@ -131,83 +193,123 @@ def an_upgrade_refuses_no_connection(it: Installation) -> None:
                     answers[it.buy(address)[0]] += 1
                 except OSError as error:
                     answers[type(error).__name__] += 1
-            time.sleep(0.1)
+            time.sleep(0.3)
         upgrade.result()
     assert not before & it.uids(), "a pod was not restarted"
     # A shop repeats a 503, which a change of the leader may cause.
     assert set(answers) <= {201, 503} and answers[201] > 10 * answers[503], answers
-    print(f"ok: restart.sh replaced all pods; the answers meanwhile: {dict(answers)}")
+    print(f"ok: the Job replaced all pods; the answers meanwhile: {dict(answers)}")
+
+
+def a_typo_stops_no_pod(it: Installation) -> None:
+    before = it.uids()
+    assert it.attempt(f"{it.upgrade.strip()} --set config.raft.hartbeat_ms=60").returncode == 1
+    assert "hartbeat_ms" in it.kubelet.log("holdfast-job") and it.uids() == before
+    print("ok: an upgrade with an unknown key fails, and stops no pod")
 
 
 def nothing_restarts_while_a_pod_is_down(it: Installation) -> None:
-    it.type("kubectl delete pvc/data-holdfast-2 pod/holdfast-2")
-    until("the pod with an empty volume to stay down", lambda: "instead of exiting with code 4" in it.kubelet.log("holdfast-2"))
+    it.type(blocks(PAGE, "Replace a lost volume")[0].splitlines()[0])
+    until("the pod with an empty volume to wait", lambda: "the volume is empty" in it.kubelet.log("holdfast-2"))
     before = it.uids()
-    it.edit("image: registry.example/newer:", "image: registry.example/newest:")
-    done = it.attempt("kubectl apply -f holdfast.yaml; ./restart.sh 10")
-    assert done.returncode == 1 and "2 of 3 pods are ready" in done.stderr, done
-    assert it.uids() == before, "a pod was stopped"
-    print("ok: a pod with a lost volume stays down; neither Kubernetes nor restart.sh stops another")
+    assert it.attempt(f"{it.upgrade.strip()} --set image.tag=newest,patience=5s --timeout 20s").returncode == 1
+    log = it.kubelet.log("holdfast-job")
+    assert "gives up" in log and "2 of 3 pods are ready" in log and it.uids() == before, log
+    print("ok: a pod with a lost volume waits; neither Kubernetes nor the Job stops another")
 
 
-def a_replacement_starts_beside_the_bootstrap_marker(it: Installation, order: str) -> None:
-    it.type(it.start.splitlines()[0])
-    it.edit("holdfast-2: --node 2", "holdfast-2: --node 4 --join --replace 2")
-    it.edit("id = 2", "id = 4")
-    it.type(*blocks(PAGE, "Replace a lost volume"))
-    until("node 4 to vote", lambda: it.voters() == {1, 3, 4})
-    for address in it.serving(3):
+def a_replacement_is_ready_only_when_it_votes(it: Installation, order: str) -> None:
+    with ThreadPoolExecutor() as pool:
+        replaced = pool.submit(it.type, *blocks(PAGE, "Replace a lost volume"))
+        addresses = it.serving(3)
+        assert it.voters() == {1, 3, 4}
+        replaced.result()
+    for address in addresses:
         it.has(address, order)
-    it.type(it.start.splitlines()[-1])
-    print("ok: the pod returns under a new id, although holdfast-bootstrap exists")
+    print("ok: the pod returns under a new id, and votes when it is ready")
 
 
 def a_fourth_pod_comes_and_goes(it: Installation) -> None:
-    manifest, before = (it.dir / "holdfast.yaml").read_text(), it.uids()
-    last = '    peer = "holdfast-3.holdfast-nodes:7112"\n'
-    addresses = "".join(f'    {name} = "holdfast-4.holdfast-nodes:{7110 + n}"\n' for n, name in enumerate(["api", "admin", "peer"]))
-    it.edit(last, f"{last}    [[members]]\n    id = 5\n{addresses}")
-    it.edit("  cluster.toml: |", "  holdfast-4: --node 5 --join\n  cluster.toml: |")
-    it.edit("replicas: 3", "replicas: 4")
-    it.type(*blocks(PAGE, "Add a pod"))
+    before, fourth = it.uids(), "members: { 4: { id: 5, options: --join },"
+    it.edit("members: {", fourth)
+    it.type(it.upgrade)
     for address in it.serving(4):
         it.order(address)
-    it.type(*blocks(PAGE, "Remove a pod"))
-    (it.dir / "holdfast.yaml").write_text(manifest)
-    it.type("kubectl apply -f holdfast.yaml")
+    it.edit(fourth, "members: {")
+    it.type("hf member remove 5\n", it.upgrade, "kubectl delete pvc/data-holdfast-4")
     assert it.uids() == before and it.voters() == {1, 3, 4}
     print("ok: a fourth pod joins, sells and leaves")
 
 
-def a_backup_is_restored(it: Installation, order: str) -> None:
-    it.type(*blocks(PAGE, "Back up"))
-    later = it.order(it.serving(3)[0])
-    *restore, reopen = blocks(PAGE, "Restore")
-    it.type(*restore)
+def lost_volumes_found_no_cluster_and_are_restored(it: Installation, first: str) -> None:
+    order = it.order(it.serving(3)[0])
+    index = json.loads(it.type("hf status --json"))["cluster"]["applied"]
+    check = "kubectl exec holdfast-backup-0 -- holdfast restore --check backups --json"
+    until("the backup", lambda: json.loads(it.type(check))["index"] >= index)
+    it.type("kubectl delete pvc/data-holdfast-{1,2,3} pod/holdfast-{1,2,3}")
+    until("the founders to wait", lambda: all("the volume is empty" in it.kubelet.log(f"holdfast-{pod}") for pod in (1, 3)))
+    pause, *restore, reopen = blocks(PAGE, "Restore")
+    it.type(pause, *blocks(PAGE, "Back up"), *restore)
     assert not it.plane.endpoints("holdfast"), "buyers came back too early"
+    until("the backup's pod", lambda: it.attempt("kubectl exec holdfast-backup-0 -- test -d backups").returncode == 0)
     it.type(reopen)
     for address in it.serving(3):
+        it.has(address, first)
         it.has(address, order)
-        assert it.call(address, f"/v1/orders/{later}")[0] == 404
         it.order(address)
-    print("ok: the restored pods have the orders of the backup and no later one, and sell with the old key")
+    until("a new backup", lambda: it.attempt(check).returncode == 0)
+    print("ok: empty volumes found no cluster; the restored pods have the orders, sell with the old key, and are backed up")
+
+
+def the_manifest_of_0_5_0_moves_to_the_chart(it: Installation) -> None:
+    for zone in "abc":
+        it.plane.add_machine(zone, zone)
+    (it.dir / "holdfast.yaml").write_text(run("git", "show", f"{RELEASE_0_5_0}:deploy/kubernetes/holdfast.yaml", cwd=TOP))
+    (it.dir / "page.md").write_text(run("git", "show", f"{RELEASE_0_5_0}:{PAGE}", cwd=TOP))
+    it.type(*blocks(str(it.dir / "page.md"), "Install"), "hf sku create tee --stock 100000 --per-buyer-limit 1000\n", it.values)
+    order = it.order(it.serving(3)[0])
+    refuses_no_connection(it, *blocks(PAGE, "From the manifest of 0.5.0"))
+    for address in it.serving(3):
+        it.has(address, order)
+    assert it.plane.all("secrets")["holdfast-founding"]["data"].keys() == {"cluster"}
+    it.passes_doctor()
+    print("ok: the installation of 0.5.0 has kept its orders, keys and certificate; doctor passes")
+
+
+def the_plain_manifest_founds_only_with_permission(it: Installation) -> None:
+    it.type("helm uninstall holdfast --wait; kubectl delete pvc --all; kubectl delete secret holdfast-{founding,tls,keys}")
+    it.type(f"kubectl apply -f {TOP}/deploy/kubernetes/holdfast.yaml")
+    until("the pods to wait", lambda: all("the volume is empty" in it.kubelet.log(f"holdfast-{pod}") for pod in (1, 2, 3)))
+    (permit,) = re.findall(r"`(kubectl create secret .*)`", it.kubelet.log("holdfast-job"))
+    it.type(permit, "; kubectl wait job -l app.kubernetes.io/name=holdfast-job --for=condition=Complete --timeout=2m\n", it.keys)
+    it.type("hf sku create tee --stock 10")
+    it.order(it.serving(3)[0])
+    print("ok: with an older Secret, the plain manifest founds a cluster only after the command in the Job's log")
 
 
 def main() -> None:
-    args = arguments(__doc__).parse_args()
+    parser = arguments(__doc__)
+    parser.add_argument("--released", type=Path, help="the program of 0.5.0")
+    args = parser.parse_args()
     isolate()
     # Pods have sessions of their own, and would outlive this process.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with Site(args.holdfast, args.base_port) as site:
         plane = ControlPlane(site)
-        with closing(Kubelet(site, plane)) as kubelet:
+        with closing(Kubelet(site, plane, args.released)) as kubelet:
             it = Installation(site, plane, kubelet)
-            order = pods_spread_over_zones_and_sell_with_keys_and_tls(it)
-            an_upgrade_refuses_no_connection(it)
+            if args.released:
+                the_manifest_of_0_5_0_moves_to_the_chart(it)
+                return the_plain_manifest_founds_only_with_permission(it)
+            order = one_command_gives_keys_tls_and_a_backup(it)
+            the_shop_page_and_the_webhooks_work(it, order)
+            a_typo_stops_no_pod(it)
+            it.edit("registry.example/holdfast", "registry.example/newer")
+            refuses_no_connection(it, it.upgrade)
             nothing_restarts_while_a_pod_is_down(it)
-            a_replacement_starts_beside_the_bootstrap_marker(it, order)
+            a_replacement_is_ready_only_when_it_votes(it, order)
             a_fourth_pod_comes_and_goes(it)
-            a_backup_is_restored(it, order)
+            lost_volumes_found_no_cluster_and_are_restored(it, order)
 
 
 if __name__ == "__main__":

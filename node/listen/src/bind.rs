@@ -1,7 +1,7 @@
 //! Binds the listeners. This happens before anything else starts, so that a port in use is reported at once.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use thiserror::Error;
 use tokio::net::{TcpListener, TcpSocket, lookup_host};
@@ -37,7 +37,11 @@ async fn resolve(address: &str, host: Option<IpAddr>) -> io::Result<SocketAddr> 
 }
 
 fn listen(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    let socket = match if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() } {
+        // `::` stands for all addresses, also where the kernel has no IPv6.
+        Err(_) if address.ip() == Ipv6Addr::UNSPECIFIED => return listen((Ipv4Addr::UNSPECIFIED, address.port()).into()),
+        socket => socket?,
+    };
     // A restarted node can bind its port although old connections are still in TIME_WAIT.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;

@@ -17,7 +17,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
-use crate::{backup, config_check, deploy, dev, init, readmit, scrub, serve, verify};
+use crate::{backup, config_check, deploy, dev, init, kubernetes, readmit, scrub, serve, verify};
 pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
@@ -49,6 +49,8 @@ enum Command {
     Man(shell_help::ManArgs),
     #[command(hide = true)]
     ReadUpload(upload::UploadArgs),
+    #[command(hide = true)]
+    KubernetesJob(kubernetes::JobArgs),
 }
 
 /// The warning of a program that the compiler has not optimized.
@@ -110,6 +112,7 @@ impl Command {
             | Self::Readmit(_)
             | Self::Completions(_)
             | Self::Man(_)
+            | Self::KubernetesJob(_)
             | Self::ReadUpload(_) => false,
             Self::Call(command) => command.json(),
             Self::Deploy(args) => args.json(),
@@ -146,6 +149,7 @@ impl Command {
             Self::Readmit(args) => readmit::run(&args),
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),
+            Self::KubernetesJob(args) => Box::pin(kubernetes::run(args)).await,
             Self::ReadUpload(_) => unreachable!("it runs without threads"),
             Self::Verify(args) => Box::pin(verify::run(args)).await,
         }

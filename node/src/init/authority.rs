@@ -24,8 +24,8 @@ use super::folder::{read, unreadable, write_public, write_secret};
 use super::host;
 use crate::limits::{AUTHORITY_LIFE, CERTIFICATE_BACKDATED, CERTIFICATE_DAYS, MAX_CERTIFICATE_DAYS};
 
-pub(super) const CERTIFICATE: &str = "ca.pem";
-pub(super) const KEY: &str = "ca.key";
+pub(crate) const CERTIFICATE: &str = "ca.pem";
+pub(crate) const KEY: &str = "ca.key";
 
 /// Every certificate lists this name, for a proxy that checks one name for all nodes. It needs no entry in DNS.
 pub(super) const SHARED_NAME: &str = "node.holdfast.internal";
@@ -39,27 +39,27 @@ pub(crate) struct Life {
 }
 
 impl Life {
-    pub(super) fn end(self, now: SystemTime) -> SystemTime {
+    pub(crate) fn end(self, now: SystemTime) -> SystemTime {
         now + Duration::from_hours(24 * u64::from(self.days))
     }
 }
 
 /// A node's certificate and key, in PEM.
-pub(super) struct Pair {
-    pub(super) certificate: String,
-    pub(super) key: String,
-    pub(super) ends_at: Time,
+pub(crate) struct Pair {
+    pub(crate) certificate: String,
+    pub(crate) key: String,
+    pub(crate) ends_at: Time,
 }
 
 /// Signs the certificates of nodes.
-pub(super) struct Authority {
+pub(crate) struct Authority {
     issuer: Issuer<'static, KeyPair>,
     ends_at: SystemTime,
 }
 
 impl Authority {
     /// Makes a new one, and writes its two files into `folder`. Its `ca.pem` also lists the `earlier` authorities.
-    pub(super) fn create(folder: &Path, earlier: &[u8], now: SystemTime) -> Result<Self, Failure> {
+    pub(crate) fn create(folder: &Path, earlier: &[u8], now: SystemTime) -> Result<Self, Failure> {
         let (key, ends_at) = (KeyPair::generate().map_err(failed)?, now + AUTHORITY_LIFE);
         let params = valid(own_params(&key), now..ends_at);
         write_public(&folder.join(CERTIFICATE), [params.self_signed(&key).map_err(failed)?.pem().as_bytes(), earlier].concat())?;
@@ -76,7 +76,7 @@ impl Authority {
     }
 
     /// Reads the one in `folder`. Its `ca.pem` may list other authorities too.
-    pub(super) fn open(folder: &Path) -> Result<Self, Failure> {
+    pub(crate) fn open(folder: &Path) -> Result<Self, Failure> {
         let (key, file) = (read_key(&folder.join(KEY))?, folder.join(CERTIFICATE));
         let (pem, name) = (read_pem(&file).map_err(|error| unreadable(&file, &error))?, name_of(&key));
         let own = CertificateDer::pem_slice_iter(&pem).flatten().find(|der| der.windows(name.len()).any(|part| part == name.as_bytes()));
@@ -88,7 +88,7 @@ impl Authority {
     }
 
     /// A new key for `member`, with its certificate.
-    pub(super) fn new_pair(&self, member: &Member, further: &[String], end: SystemTime, now: SystemTime) -> Result<Pair, Failure> {
+    pub(crate) fn new_pair(&self, member: &Member, further: &[String], end: SystemTime, now: SystemTime) -> Result<Pair, Failure> {
         self.sign(&KeyPair::generate().map_err(failed)?, member, further, end, now)
     }
 
@@ -121,7 +121,7 @@ impl Authority {
 }
 
 /// Whether the certificate in `file` can be read, and lists `name`.
-pub(super) fn lists(file: &Path, name: &str) -> bool {
+pub(crate) fn lists(file: &Path, name: &str) -> bool {
     let Some(der) = read_pem(file).ok().and_then(|pem| CertificateDer::from_pem_slice(&pem).ok()) else { return false };
     let (Ok(certificate), Ok(name)) = (ParsedCertificate::try_from(&der), ServerName::try_from(name)) else { return false };
     rustls::client::verify_server_name(&certificate, &name).is_ok()

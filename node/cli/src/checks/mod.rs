@@ -6,6 +6,7 @@
 mod look;
 mod monitors;
 mod nodes;
+mod pods;
 mod room;
 mod security;
 #[cfg(test)]
@@ -105,6 +106,9 @@ impl Check {
             Self::Tokens => tokens::unlimited(case),
         });
         findings.extend(self.monitored().into_iter().flat_map(|kind| monitors::overdue(look, kind)));
+        for finding in &mut findings {
+            finding.fix = pods::translated(&finding.fix, &look.cluster.members);
+        }
         findings
     }
 

@@ -39,7 +39,9 @@ endpoints! {
     /// Answers 200 while the process runs.
     LIVEZ = "livez" GET LIVEZ => probes::livez { listener: Both, may: Anyone, guard: Probe, answer: json::<Health>() }
     /// Answers 200 if the node can accept orders now, otherwise 503.
-    READYZ = "readyz" GET READYZ => probes::readyz { listener: Both, may: Anyone, guard: Probe, answer: json::<Health>() }
+    READYZ = "readyz" GET READYZ => probes::readyz {
+        listener: Both, may: Anyone, guard: Probe, query: query::<probes::ReadyQuery>(), answer: json::<Health>(),
+    }
     /// Returns metrics in the Prometheus text format.
     METRICS = "metrics" GET METRICS => scrape::metrics { may: Read, guard: AboutTheNode, answer: Answer::Text }
     /// Shows members, counters, sales and alarms as this node sees them.

@@ -137,6 +137,8 @@ async fn health_and_time_answer_on_both_listeners() {
     for reply in [shop.api(get("/readyz")).await, shop.get("/readyz").await, shop.api(get("/livez")).await] {
         assert_eq!((reply.status.as_u16(), &reply.body["ready"]), (200, &true.into()));
     }
+    assert_eq!(shop.get("/readyz?voting=true").await.status, 200);
+    assert_eq!(shop.get("/readyz?vote=true").await.problem(), shop.get("/livez?vote=true").await.problem());
     let reply = shop.api(get("/v1/time")).await;
     assert_eq!((&reply.body["now_ms"], &reply.body["error_bound_ms"]), (&1_000_000_000_000_u64.into(), &5.into()));
     *shop.node.unavailable.lock().unwrap() = Some(Unavailable::NoLeader);

@@ -1,0 +1,97 @@
+# The names of all objects begin with the name of the release. docs/operating/kubernetes.md has the procedures.
+
+image:
+  # Where you have pushed the image. No public registry has it.
+  repository: registry.example/holdfast
+  # Default: the version of the chart.
+  tag: ""
+  pullSecrets: []
+
+# The nodes, by the number of their pod: 1, 2, 3 and so on. A member id belongs to one disk for ever, so a pod with a new volume needs a new
+# id. `options` go to `holdfast serve`, such as `--join --replace 2`.
+members:
+  "1": { id: 1 }
+  "2": { id: 2 }
+  "3": { id: 3 }
+
+# Sections and keys of cluster.toml, but for the members and the files.
+config:
+  cluster:
+    name: holdfast
+    # IPv4 and IPv6.
+    bind_host: "::"
+  access:
+    required: true
+  tls:
+    only: true
+  orders:
+    # A new cluster begins with it. `resources` and `storage.size` are for this number.
+    max_orders: 10000000
+
+# No limits: a throttled leader misses its heartbeats, and all nodes would reach a limit on memory at the same order.
+resources:
+  requests: { cpu: "2", memory: 4Gi }
+
+# Of each node. Kubernetes refuses a later change of these two.
+storage:
+  size: 20Gi
+  # Default: the cluster's default class.
+  class: ""
+
+# Spread the nodes evenly by the label topology.kubernetes.io/zone. Pods stay Pending if the machines lack it.
+zones: true
+# These three apply to the nodes. A changed annotation restarts them.
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+# How long a deleted pod goes on selling, until the Service and your load balancer have dropped it.
+preStopSeconds: 10
+# How long the Job waits for a healthy cluster before each step.
+patience: 10m
+
+tls:
+  # Further names for the certificate.
+  names: []
+  clusterDomain: cluster.local
+  # An issuer of cert-manager, such as { name: internal, kind: ClusterIssuer }. It must fill in ca.crt, as an issuer of the type CA does.
+  # Default: the Job makes an authority, unless the Secret NAME-tls exists.
+  issuerRef: {}
+
+networkPolicy:
+  # Who may reach the admin listeners, besides pods of this namespace with the label holdfast-admin=true: peers of a NetworkPolicy.
+  adminFrom: []
+
+backup:
+  enabled: true
+  # Room for five bases, and for the log files of two weeks. Choose a class whose volumes outlive those of the nodes.
+  storage: { size: 50Gi, class: "" }
+  # For `holdfast backup --follow`, such as ["--keep", "30d"].
+  options: []
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+
+# One sender for each entry. It signs with the key `secret` of the Secret NAME-webhook-ENTRY, which the Job makes if it is missing.
+#   shop: { url: "https://shop.example/hooks", options: ["--only", "order-confirmed"], storageClass: "" }
+webhooks: {}
+
+# A PodMonitor and a PrometheusRule, for the Prometheus Operator.
+prometheus:
+  enabled: false
+  # Where Prometheus runs. Its pods may reach the admin listeners.
+  namespace: monitoring
+  # The labels by which your Prometheus selects both objects.
+  labels: {}
+  # The alerts cover all clusters, so one release is enough.
+  rules: true
+
+# The public shop page: nginx behind the Service NAME-shop, which passes on only what buyers need.
+shop:
+  enabled: false
+  image: docker.io/library/nginx:1.28
+  replicas: 2
+  # The page's settings.json: see docs/shop-page.md.
+  settings: {}
+  resources:
+    requests: { cpu: 100m, memory: 128Mi }
+  # With a host, an Ingress sends its paths /shop/ and /v1/ to that Service.
+  ingress: { host: "", className: "", tlsSecret: "", annotations: {} }

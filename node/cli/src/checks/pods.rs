@@ -1,0 +1,51 @@
+//! Translates the commands in a fix for a cluster of the Helm chart, which has neither systemd nor a folder of `holdfast init`.
+
+use holdfast_client::api::Member;
+
+/// `fix`, with the commands for Kubernetes if the members have the addresses of the chart's pods.
+pub(super) fn translated(fix: &str, members: &[Member]) -> String {
+    let Some((release, _)) = members.iter().find_map(pod_of) else { return fix.to_owned() };
+    let pod = |id: &str| members.iter().find(|member| member.id.to_string() == id).and_then(pod_of).map_or("POD", |(_, pod)| pod);
+    let unit = |unit: &str| unit.strip_prefix("holdfast@").map_or("POD", pod);
+    let command = |text: &str| match text.split(' ').collect::<Vec<_>>()[..] {
+        ["journalctl", "-u", "holdfast-backup"] => format!("kubectl logs {release}-backup-0"),
+        ["journalctl", "-u", "'holdfast-webhook@*'"] => format!("kubectl logs {release}-webhook-NAME-0"),
+        ["journalctl", "-u", name] => format!("kubectl logs {}", unit(name)),
+        ["systemctl", "start", name] => format!("kubectl describe pod {}", unit(name)),
+        ["systemctl", "restart", name] => format!("kubectl delete pod {}", unit(name)),
+        ["systemctl", "set-property", ..] => format!("helm upgrade {release} CHART --reuse-values --set resources.requests.memory=SIZE"),
+        ["holdfast", "enroll", "--renew", _] => format!("helm upgrade {release} CHART --reuse-values"),
+        ["holdfast", "enroll", ..] => format!("helm upgrade {release} CHART --reuse-values --set members.NUMBER.id=ID"),
+        _ => text.to_owned(),
+    };
+    fix.replace("` on its machine", "`").split('`').map(command).collect::<Vec<_>>().join("`")
+}
+
+/// The release and the pod in an address such as `stock-2.stock-nodes:7111`.
+fn pod_of(member: &Member) -> Option<(&str, &str)> {
+    let (pod, service) = member.admin.rsplit_once(':')?.0.split_once('.')?;
+    let (release, number) = pod.rsplit_once('-')?;
+    (service.strip_suffix("-nodes") == Some(release) && number.parse::<u32>().is_ok()).then_some((release, pod))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn a_fix_names_the_pod_only_in_a_cluster_of_the_chart() {
+        let at = |admin: &str| -> [Member; 1] {
+            [from_value(json!({ "id": 4, "role": "voter", "api": "", "admin": admin, "peer": "" })).unwrap()]
+        };
+        let fix = "`systemctl start holdfast@4` on its machine. Read `journalctl -u holdfast@ID` or `journalctl -u holdfast-backup`";
+        assert_eq!(
+            translated(fix, &at("stock-2.stock-nodes:7111")),
+            "`kubectl describe pod stock-2`. Read `kubectl logs POD` or `kubectl logs stock-backup-0`"
+        );
+        for admin in ["10.0.0.1:7111", "stock-2.example:7111", ""] {
+            assert_eq!(translated(fix, &at(admin)), fix);
+        }
+    }
+}
