@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use crate::Time;
 use crate::order::is_false;
 
-/// A pause or a call-off. While one lasts, `state` is `closed` and `stopped` is true.
+/// A pause or a call-off. While one lasts, `state` is `closed`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Halt {

@@ -15,7 +15,7 @@ pub(super) fn translated(fix: &str, members: &[Member]) -> String {
         ["systemctl", "restart", name] => format!("kubectl delete pod {}", unit(name)),
         ["systemctl", "set-property", ..] => format!("helm upgrade {release} CHART --reuse-values --set resources.requests.memory=SIZE"),
         ["holdfast", "enroll", "--renew", _] => format!("helm upgrade {release} CHART --reuse-values"),
-        ["holdfast", "enroll", ..] => format!("helm upgrade {release} CHART --reuse-values --set members.NUMBER.id=ID"),
+        ["holdfast", "enroll" | "setup", ..] => format!("helm upgrade {release} CHART --reuse-values --set members.NUMBER.id=ID"),
         _ => text.to_owned(),
     };
     fix.replace("` on its machine", "`").split('`').map(command).collect::<Vec<_>>().join("`")
