@@ -44,17 +44,26 @@ def paid(cluster: Cluster) -> Counter[tuple[str, ...]]:
     return Counter((order["buyer"], order["reference"], json.dumps(order["lines"]), payment(order)) for order in live)
 
 
-def repeat_changes(cluster: Cluster, shop: Shop) -> Counter[str]:
-    with (cluster.dir / "restored/later-changes.csv").open(encoding="utf-8-sig") as file:
-        rows = list(csv.DictReader(file))
+def repeat_changes(cluster: Cluster, shop: Shop, rows: list[dict[str, str]]) -> None:
     for row in rows:
         if row["change"] == "paid":
             shop.step(row["order"], "confirm", {"payment": row["payment"]})
         elif row["change"] == "reduced":
             cluster.run("order", "cancel", row["order"], f"{row['sku']}:{row['units']}", "--seats", row["seats"])
-        else:
+        elif row["change"] == "units-added":
+            cluster.run("sku", "adjust", row["sku"], "--delta", row["units"], "--reason=restore")
+        elif row["change"] != "written-off":
             shop.step(row["order"], {"released": "release", "cancelled": "cancel"}[row["change"]], {})
-    return Counter(row["change"] for row in rows)
+
+
+def write_off(cluster: Cluster, rows: list[dict[str, str]]) -> None:
+    for row in (row for row in rows if row["change"] == "written-off"):
+        verb, what = ("block", f"--seats={row['seats']}") if row["seats"] else ("adjust", f"--delta=-{row['units']}")
+        cluster.run("sku", verb, row["sku"], what, "--reason=restore")
+
+
+def left(cluster: Cluster) -> list[int]:
+    return [cluster.ask("sku", "show", sku)["available"] for sku in ("hall", "cap")]
 
 
 def sell_after_mistake(cluster: Cluster, shop: Shop, purchases: int) -> None:
@@ -67,6 +76,10 @@ def sell_after_mistake(cluster: Cluster, shop: Shop, purchases: int) -> None:
     shop.step(to_release, "release", {})
     later = [shop.buy(f"late-{number}", "hall" if number % 2 else "tee") for number in range(purchases)]
     shop.step(later.pop(0), "cancel", {})
+    for damaged in (later.pop(0), shop.buy("unlucky", "cap")):
+        shop.step(damaged, "cancel", {"restock": False})
+    (cluster.dir / "old.csv").write_text("Order,Status,Buyer,SKU,Units\n1,paid,moved-in,cap,9\n")
+    cluster.run("order", "import", "old.csv", "--source=old", "--stock=left", "--apply")
     shop.return_one(later.pop())
     for number, old in enumerate(kept + later[: len(kept)]):
         shop.hold(f"heir-{number}", "hall", confirm=True, replaces=old)
@@ -82,11 +95,12 @@ def main() -> None:
         rows = [{"name": f"R{row}", "seats": [str(seat) for seat in range(1, 41)]} for row in range(args.purchases // 10)]
         plan = call(f"{old.url(1, 'admin')}/v1/plans", {"rows": rows}, credential=old.operator_key)["id"]
         old.run("sku", "create", "hall", "--plan", plan)
+        old.run("sku", "create", "cap", "--stock=5")
         (old.dir / "key").write_text(old.operator_key)
         old.start("backup", args.holdfast, "backup", "--follow", folder, "--every=1s", old.endpoints()[1], "--key-file=key")
         until("the first base", lambda: list(folder.glob("base-*")))
         sell_after_mistake(old, Shop(old, key), args.purchases)
-        expected, last = paid(old), old.ask("sku", "audit", "hall")["index"]
+        expected, stock, last = paid(old), left(old), old.ask("sku", "audit", "hall")["index"]
         mistake = next(act["index"] for act in old.ask("audit", "log")["acts"] if act["act"].startswith("sku adjust"))
         until("the backup", lambda: old.ask("restore", "--check", folder)["index"] >= last)
         old.kill_all()
@@ -98,12 +112,16 @@ def main() -> None:
         new.operator_key = old.operator_key
         new.serve(*NODES)
         new.kill(3)
-        changes = repeat_changes(new, Shop(new, key))
-        checks.that(changes == {"paid": 1, "reduced": 1, "released": 1, "cancelled": 1}, f"later changes: {dict(changes)}")
+        with (new.dir / "restored/later-changes.csv").open(encoding="utf-8-sig") as file:
+            changes = list(csv.DictReader(file))
+        kinds = Counter(row["change"] for row in changes)
+        checks.that(kinds == {"units-added": 1, "paid": 1, "reduced": 1, "released": 1, "cancelled": 1, "written-off": 2}, f"{dict(kinds)}")
+        repeat_changes(new, Shop(new, key), changes)
         for run in ("first", "second"):
             print(new.run(*shlex.split(blocks("docs/operating/backup.md", "Bring back what was paid since")[0])[1:]))
             checks.that(paid(new) == expected, f"after the {run} import, each of {expected.total()} paid orders is there once, as it was")
-        checks.that(new.sku()["stock"] == 1_000_000_000, "the mistake is undone")
+        write_off(new, changes)
+        checks.that(new.sku()["stock"] == 1_000_000_000 and left(new) == stock, f"the mistake is undone, and other SKUs have {left(new)} left")
     checks.end()
 
 

@@ -5,12 +5,12 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
 use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Time, parse_metadata};
-use holdfast_inventory::{Inventory, Line, OrderRef, Seated, Stamp, seal};
+use holdfast_inventory::{Inventory, Line, OrderRef, Seated, SkuId, Stamp, seal};
 use holdfast_node_cli::output::{counted, word};
 use holdfast_node_cli::whole_file::WholeFile;
 use holdfast_node_export::orders::Export;
 use holdfast_node_export::{Cell, csv, name_list};
-use holdfast_raft::backup::{LaterChange, LaterOrders, LeftOut, LostOrder};
+use holdfast_raft::backup::{LaterChange, LaterOrders, LeftOut, LostOrder, StockSum};
 use serde::Serialize;
 
 const ORDERS_FILE: &str = "left-out-orders.csv";
@@ -102,7 +102,7 @@ fn payments<'a>(state: &Inventory, lost: &LostOrder<'a>) -> impl Iterator<Item =
     lost.payments.iter().copied().filter(|(order, _)| !state.erased().contains(*order))
 }
 
-/// The changes of kept orders, and then the payments of lost chains for which their one row has no room.
+/// The changes of kept orders and of the stock, and the payments of lost chains for which their one row has no room.
 fn change_rows(state: &Inventory, later: &LaterOrders) -> impl Iterator<Item = Row> {
     let row = |order, change: &'static str, at: Stamp, payment: Option<&str>, line: Option<LineInfo>| {
         let payment = Cell::text(payment.filter(|_| !state.erased().contains(order)).unwrap_or_default().to_owned());
@@ -122,7 +122,18 @@ fn change_rows(state: &Inventory, later: &LaterOrders) -> impl Iterator<Item = R
         let earlier = payments(state, &lost).skip(1);
         earlier.map(|(_, id)| row(lost.order.at, "earlier-payment", lost.order.created, Some(id), None)).collect::<Vec<_>>()
     });
-    of_kept.chain(further)
+    // The import unblocks its seats by itself.
+    let added = later.stock.added.iter().filter(|(sku, _)| state.seating(**sku).is_none_or(|seating| seating.map != **sku));
+    let added = added.map(|(sku, sum)| stock_row(state, "units-added", *sku, sum));
+    let written_off = later.stock.written_off.iter().map(|(sku, sum)| stock_row(state, "written-off", *sku, sum));
+    added.chain(of_kept).chain(further).chain(written_off)
+}
+
+fn stock_row(state: &Inventory, change: &'static str, sku: SkuId, sum: &StockSum) -> Row {
+    let name = state.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned();
+    let seats = state.seating(sku).map(|seating| seating.names(&sum.seats)).unwrap_or_default();
+    let (at, units) = (Cell::Time(Time(sum.since.0)), Cell::Number(sum.units));
+    vec![Cell::Empty, Cell::text(change), at, Cell::Empty, Cell::text(name), units, Cell::text(name_list(&seats))]
 }
 
 fn id(state: &Inventory, order: OrderRef) -> String {

@@ -9,12 +9,16 @@ use std::sync::Arc;
 
 use holdfast_inventory::{Applied, EventKind, Lines, Order, OrderOptions, OrderRef, Seated, Stamp, Status};
 
+use super::LaterStock;
+
 /// Collects both from the entries after the point.
 #[derive(Debug, Default)]
 pub struct LaterOrders {
     /// Those accepted after the point that are live, have expired or were replaced.
     lost: BTreeMap<OrderRef, Lost>,
     kept: BTreeMap<OrderRef, Kept>,
+    /// What these orders have done to the stock.
+    pub stock: LaterStock,
 }
 
 /// An order that was accepted after the point, and is confirmed at the end of the backup.
@@ -92,7 +96,8 @@ impl LaterOrders {
     }
 
     /// Takes the events of the next entry after the point.
-    pub(super) fn take(&mut self, Applied { stamp, events, .. }: &Applied) {
+    pub(super) fn take(&mut self, applied @ Applied { stamp, events, .. }: &Applied) {
+        self.stock.take(applied);
         let mut ended = Vec::new();
         for event in events {
             match &event.kind {

@@ -26,6 +26,7 @@ mod folder_tests;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
 mod later_orders;
+mod later_stock;
 mod leap;
 mod left_out;
 mod log_file;
@@ -42,6 +43,7 @@ mod write;
 pub use file::BackupError;
 pub use folder::{FileEnd, Folder, Span};
 pub use later_orders::{LaterChange, LaterOrders, LostOrder};
+pub use later_stock::{LaterStock, StockSum};
 pub use left_out::LeftOut;
 pub use log_file::{LogChunks, LogHead};
 pub use manifest::{LogEnd, Manifest};

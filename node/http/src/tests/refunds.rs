@@ -162,3 +162,16 @@ async fn long_chains_end_a_page_early_and_the_next_one_has_the_rest() {
     assert_eq!(rows(&first["refunds"], "order payments"), value!(orders));
     assert_eq!((rows(&second["refunds"], "order payments"), second.get("next")), (value!([last]), None));
 }
+
+#[tokio::test]
+async fn goods_that_were_removed_from_the_sale_keep_their_refunds() {
+    let shop = shop();
+    for sku in [value!({ "sku": "tour", "kind": "sale" }), value!({ "sku": "tue", "stock": 1, "sale": "tour" })] {
+        assert_eq!(shop.admin(create(&sku)).await.status, 201);
+    }
+    let ann = paid(&shop, "ann", &[("tue", 1)]).await;
+    post(&shop, "/v1/skus/tour/call-off", Value::Null).await;
+    assert_eq!(cancel(&shop, &ann, "all", WHOLE).await.status, 200);
+    assert!(shop.admin(json("DELETE", "/v1/skus/tue", &[("if-match", "*")], "")).await.status.is_success());
+    assert_eq!(rows(&page(&shop, "tour").await["refunds"], "order"), value!([[ann]]));
+}

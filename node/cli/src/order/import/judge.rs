@@ -37,6 +37,8 @@ pub(super) struct Judge<'a> {
     has_twin: Vec<bool>,
     /// For the first orders that were imported: whether that order is of another buyer.
     is_foreign: Vec<bool>,
+    /// The orders of the cluster that the file replaces.
+    replaced: HashSet<String>,
 }
 
 /// The orders of this cluster that these ids stand for.
@@ -52,7 +54,7 @@ pub(super) async fn known(client: &Client, source: &str, ids: &[String]) -> Resu
 impl<'a> Judge<'a> {
     pub(super) fn new(client: &'a Client, source: &'a str, ledger: &'a mut Ledger, skips_wrong: bool) -> io::Result<Self> {
         let plan = Plan { entries: Spool::new()?, replacements: 0, new: 0, wrong: 0 };
-        Ok(Self { client, source, ledger, skips_wrong, plan, has_twin: Vec::new(), is_foreign: Vec::new() })
+        Ok(Self { client, source, ledger, skips_wrong, plan, has_twin: Vec::new(), is_foreign: Vec::new(), replaced: HashSet::new() })
     }
 
     pub(super) async fn run(mut self, Orders { changes, mut others }: Orders) -> Result<Plan, Failure> {
@@ -118,13 +120,12 @@ impl<'a> Judge<'a> {
     /// Books each replacement as soon as it fits, the oldest first.
     async fn replace(&mut self, mut waiting: Vec<(Entry, OrderInfo)>) -> Result<(), Failure> {
         waiting.sort_by_key(|(entry, _)| entry.placed_at);
-        let mut ended = HashSet::new();
         loop {
             let (before, mut rest) = (waiting.len(), Vec::new());
             for (mut entry, old) in waiting {
                 self.ledger.prepare(self.client, &[&entry.lines[..], &old.lines].concat()).await?;
                 let live: Vec<LineInfo> = old.lines.iter().filter(|line| !old.retired.contains(&line.sku)).cloned().collect();
-                let twice = ended.contains(&old.id).then(|| Err(format!("another row replaces {} too", old.id)));
+                let twice = self.replaced.contains(&old.id).then(|| Err(format!("another row replaces {} too", old.id)));
                 if let Err(fault) = twice.unwrap_or_else(|| self.ledger.take(&entry.lines, Some(&live))) {
                     entry.settle(Action::Wrong, fault);
                     rest.push((entry, old));
@@ -132,7 +133,7 @@ impl<'a> Judge<'a> {
                 }
                 entry.settle(Action::New, format!("replaces {}", old.id));
                 entry.replaces = Some(old.id.clone());
-                ended.insert(old.id);
+                self.replaced.insert(old.id);
                 self.plan.replacements += 1;
                 self.add(entry)?;
             }
@@ -168,7 +169,7 @@ impl<'a> Judge<'a> {
         let (was, is_imported) = (entry.action, order != entry.id);
         entry.order = Some(order.to_owned());
         entry.settle(Action::Exists, "");
-        if is_imported && was == Action::Unpaid {
+        if is_imported && was == Action::Unpaid && !self.replaced.contains(order) {
             if self.order(order).await?.is_some_and(|order| order.status == OrderStatus::Confirmed) {
                 entry.add_note(&format!("it is no longer paid in the file, but confirmed here: `holdfast order cancel {order}`"));
             }

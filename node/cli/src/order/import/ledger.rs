@@ -169,7 +169,11 @@ impl Ledger {
         if sku.unlimited || has_plan(sku) || left.checked_add_signed(-needed).is_some() {
             return Ok(());
         }
-        let advice = if self.stock == Stock::Total { ". If its stock is what was left after these orders, say --stock left" } else { "" };
+        let advice = if self.stock == Stock::Total {
+            ". If a few units are missing, adjust its stock. If its stock is what was left after these orders, say --stock left"
+        } else {
+            ""
+        };
         Err(format!("it needs {needed} of {}, which has {left} by then{advice}", word(&sku.sku)))
     }
 

@@ -4,12 +4,13 @@
 
 use std::cmp::Reverse;
 use std::io;
+use std::iter::successors;
 use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{Halt, HaltKind, OrderSearch, Refund, RefundPage, RefundQuery, Time};
-use holdfast_inventory::{Inventory, Line, Seated, SkuId, Status};
+use holdfast_inventory::{Inventory, Line, MAX_PATH, Seated, SkuId, Status};
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
@@ -42,6 +43,8 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     // Before the orders: if no unit is left now, they show every cancel.
     let mut page = progress(&caller.port.inventory(), sku);
     query.skus = super::with_goods(caller, sku);
+    query.skus.extend(removed_under(&caller.port.inventory(), sku));
+    query.skus.sort_unstable();
     let skus = query.skus.clone();
     let (listed, _) = current_page(caller, None, (query, None), None, None).await?;
     // The statuses are those of the state, and the order log must have their events.
@@ -72,6 +75,14 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     (page.next, page.gaps) = (next.map(|before| seal.token(before)), listed.gaps);
     page.history_begin = caller.history_begin().filter(|_| next.is_none());
     Ok(page)
+}
+
+/// The SKUs that were removed from a sale. A call-off empties its goods, and their refunds must outlast such a removal.
+fn removed_under(inventory: &Inventory, sale: SkuId) -> Vec<SkuId> {
+    let above = |sku: &SkuId| inventory.sku_or_removed(*sku)?.settings.options.sale();
+    let is_removed = |sku: &SkuId| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.removed && !sku.retired);
+    let is_under = |sku: &SkuId| successors(above(sku), above).take(MAX_PATH).any(|it| it == sale);
+    (0..inventory.sku_numbers()).map(SkuId).filter(is_removed).filter(is_under).collect()
 }
 
 /// An empty page that shows how far the call-off is.
