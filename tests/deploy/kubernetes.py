@@ -186,7 +186,7 @@ def refuses_no_connection(it: Installation, commands: str) -> None:
         while not upgrade.done():
             seen.append((time.monotonic(), [address for _, address in it.plane.endpoints("holdfast")]))
             assert len(seen[-1][1]) >= 2, "two pods are out at once"
-            while seen[1][0] < time.monotonic() - PROXY_LAG_SECONDS:
+            while len(seen) > 1 and seen[1][0] < time.monotonic() - PROXY_LAG_SECONDS:
                 seen.popleft()
             for address in seen[0][1]:
                 try:

@@ -307,7 +307,7 @@ fn the_reference_has_every_option_of_each_command() {
     root.build();
     let section = |title: String| page.split_once(&title).map_or("", |(_, rest)| rest.split("\n#").next().unwrap_or_default());
     let shared = section("## Cluster options\n".into());
-    let commands = root.get_subcommands().filter(|command| !["bench", "help"].contains(&command.get_name()));
+    let commands = root.get_subcommands().filter(|command| !command.is_hide_set() && !["bench", "help"].contains(&command.get_name()));
     for command in commands.flat_map(|command| command.get_subcommands().chain([command])) {
         let own = section(format!("## `{}`\n", command.get_bin_name().unwrap()));
         for option in command.get_arguments().filter(|arg| !arg.is_hide_set()).filter_map(clap::Arg::get_long) {

@@ -36,7 +36,7 @@ impl LaterStock {
                 EventKind::Adjusted { sku, delta: delta @ 1.., reason, .. } if &**reason == IMPORTED_UNITS => {
                     self.added.entry(*sku).or_insert_with(new).units += delta.unsigned_abs();
                 }
-                EventKind::Adjusted { sku, delta: delta @ ..0, .. } if has_returned => {
+                EventKind::Adjusted { sku, delta: delta @ ..=-1, .. } if has_returned => {
                     self.written_off.entry(*sku).or_insert_with(new).units += delta.unsigned_abs();
                 }
                 EventKind::Blocked { sku, seats, blocked: true } if has_returned => {

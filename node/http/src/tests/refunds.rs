@@ -7,7 +7,7 @@ use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, ONE_UNIT, WHOLE, age, bought, cancel};
 use super::chains::pay;
-use super::sales::{basket, create, fields, rows};
+use super::sales::{basket, create, fields, patch, rows};
 use super::{Shop, json};
 use crate::limits::MAX_REFUND_LINKS;
 use crate::port::Port;
@@ -54,6 +54,7 @@ fn units(sku: &str, quantity: u32) -> Value {
 #[tokio::test]
 async fn each_cancel_of_paid_units_is_listed_with_its_payments_and_the_log_index_sorts_them() {
     let shop = shop();
+    shop.admin(patch("tee", &value!({ "per_buyer_limit": null }))).await;
     let (ann, bob) = (paid(&shop, "ann", &[("tee", 3)]).await, paid(&shop, "bob", &[("tee", 1), ("cap", 2)]).await);
     let cy = replace(&shop, &paid(&shop, "cy", &[("cap", 1)]).await, "cy", "tee").await;
     assert_eq!(pay(&shop, &cy, "more").await.status, 200);

@@ -7,7 +7,7 @@ use serde_json::{Value, json as value};
 use super::any_age::{ONE_UNIT, age, cancel};
 use super::fake::START;
 use super::guarded::step;
-use super::sales::{basket, create};
+use super::sales::{basket, create, patch};
 use super::{Shop, json, one};
 use crate::port::Port;
 
@@ -287,6 +287,7 @@ async fn a_public_order_stays_public_when_the_opening_moves() {
 #[tokio::test]
 async fn channels_returns_and_changes_add_up_to_the_sold_units() {
     let shop = Shop::selling(99);
+    shop.admin(patch("tee", &value!({ "per_buyer_limit": null }))).await;
     shop.admin(create(&value!({ "sku": "cap", "stock": 9 }))).await;
     for (buyer, had, has) in [("ann", ("tee", 4), ("tee", 1)), ("bob", ("tee", 2), ("cap", 2)), ("cy", ("cap", 1), ("tee", 3))] {
         let old = place(&shop, buyer, &[had], value!({ "confirm": true })).await;

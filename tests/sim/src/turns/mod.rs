@@ -258,7 +258,7 @@ impl Turns {
                 line.count(index);
             }
             (Wish::Line(wish), Outcome::Refused(refusal)) => {
-                hold!(HonestRefusal, self.is_true(wish, refusal), "{wish:?} hears {refusal:?}");
+                hold!(HonestRefusal, self.is_true(wish, refusal, stamp), "{wish:?} hears {refusal:?}");
             }
             _ => {}
         }
@@ -266,7 +266,7 @@ impl Turns {
     }
 
     /// Judges the refusals that only lines give.
-    fn is_true(&self, wish: &LineWish, refusal: Refusal) -> bool {
+    fn is_true(&self, wish: &LineWish, refusal: Refusal, stamp: Stamp) -> bool {
         let line = self.lines.get(&wish.sku()).filter(|line| !line.ended);
         match (wish, refusal) {
             (_, Refusal::NoLine { .. }) => line.is_none(),
@@ -278,6 +278,10 @@ impl Turns {
                 let is_other = spot.wants != (*quantity, *confirm) || spot.choices != wish.goods();
                 spot.buyer == *buyer && (spot.waits || spot.served) && is_other
             }),
+            (LineWish::Join { buyer, .. }, Refusal::Removed { place, for_good: false }) => {
+                let is_in_draw = line.is_some_and(|line| line.terms.order.draw_at().is_some_and(|at| stamp < at));
+                is_in_draw && self.spot(place).is_some_and(|spot| spot.buyer == *buyer && spot.mark.fate == Some(Fate::Removed))
+            }
             // The verdict judges these, with the settings.
             (LineWish::Join { .. }, Refusal::NotGoods { .. } | Refusal::NotAChoice { .. } | Refusal::NoChoice { .. }) => true,
             (LineWish::Join { buyer, .. }, Refusal::TicketsUsed { .. }) => {
