@@ -96,8 +96,8 @@ def main() -> None:
         plan = call(f"{old.url(1, 'admin')}/v1/plans", {"rows": rows}, credential=old.operator_key)["id"]
         old.run("sku", "create", "hall", "--plan", plan)
         old.run("sku", "create", "cap", "--stock=5")
-        (old.dir / "key").write_text(old.operator_key)
-        old.start("backup", args.holdfast, "backup", "--follow", folder, "--every=1s", old.endpoints()[1], "--key-file=key")
+        settings = [f"{name}={value}" for name, value in old.environment().items()]
+        old.start("backup", "env", *settings, args.holdfast, "backup", "--follow", folder, "--every=1s")
         until("the first base", lambda: list(folder.glob("base-*")))
         sell_after_mistake(old, Shop(old, key), args.purchases)
         expected, stock, last = paid(old), left(old), old.ask("sku", "audit", "hall")["index"]
