@@ -313,8 +313,7 @@ pub const REST_MS: u64 = 3_000;
 /// A membership change or a handover is refused because of a silent member only after this long: a busy machine may answer late.
 pub const SILENCE_MS: u64 = 1_000;
 
-/// Longest wait for one step of a membership change. After a timeout, the membership reconciler's next round finds out whether the step
-/// took effect.
+/// Longest wait for one step of a membership change. After a timeout, the reconciler's next round finds out whether it took effect.
 pub const STEP_MS: u64 = 10_000;
 
 /// Longest wait for the next leader after the leadership was handed over.

@@ -45,7 +45,7 @@ def resume(cluster: Cluster, held: list[int], seconds: float, checks: Checks) ->
         time.sleep(0.5)
     checks.that(numbers(cluster, "held") == [0, 0], f"all have expired after {time.monotonic() - began:.0f} s")
     checks.that(terms(cluster) == before, "the resume and the expiry cause no election")
-    cluster.run("verify")
+    cluster.run("verify", "--from", *(cluster.url(node, "admin") for node in NODES))
 
 
 def main() -> None:

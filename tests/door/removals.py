@@ -27,7 +27,7 @@ def main() -> None:
         cluster.run("sku", "create", "raffle", "--stock", units)
         cluster.run("line", "set", "raffle", "--draw-at", datetime.fromtimestamp(closes, UTC).isoformat(timespec="seconds"))
         joined = post_all(cluster, LINE, ({"buyer": buyer, "confirm": True} for buyer in buyers), key)
-        checks.that(all(answer.status == 201 for answer in joined), f"{len(joined):,} buyers have joined")
+        checks.that(all(answer.status == 202 for answer in joined), f"{len(joined):,} buyers have joined")
         cluster.kill(cluster.leader())
 
         (cluster.dir / "bots.txt").write_text("\n".join([*bots, buyers[1]]))

@@ -103,6 +103,8 @@ async fn without_the_level_only_the_older_command_calls_an_event_off() -> Result
     let mut cluster = Cluster::shared(crate::options().founded_at(12)).await?;
     Operator(&cluster, "").run_all(&["sku create gig --stock 9 --late-confirm", "buy gig --buyer ann --confirm"]).await?;
     cluster.stop(3).await?;
+    // A member counts as up for a second after its last report.
+    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
     let shop = Operator(&cluster, "");
     shop.is_refused("sku call-off gig --apply", "start node 3, then repeat it. `holdfast order cancel --sku gig` works").await?;
     assert_eq!(shop.run("order cancel --sku gig --apply").await?["orders"][0]["action"], "cancelled");
