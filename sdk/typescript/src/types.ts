@@ -681,7 +681,7 @@ export interface GapEvent {
   status?: OrderStatus | null;
 }
 
-/** A pause or a call-off. While one lasts, `state` is `closed` and `stopped` is true. */
+/** A pause or a call-off. While one lasts, `state` is `closed`. */
 export interface Halt {
   /** Whether the sale is paused or called off. */
   kind: HaltKind;

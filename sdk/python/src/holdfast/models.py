@@ -14,7 +14,7 @@ HaltKind: TypeAlias = Literal["paused", "called_off", "unknown"]
 
 @dataclass(frozen=True, kw_only=True)
 class Halt(Model):
-    """A pause or a call-off. While one lasts, `state` is `closed` and `stopped` is true."""
+    """A pause or a call-off. While one lasts, `state` is `closed`."""
 
     kind: HaltKind
     """Whether the sale is paused or called off."""
