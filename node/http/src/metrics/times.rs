@@ -9,7 +9,7 @@ use super::SECONDS_BUCKETS;
 use super::catalogue::Metric;
 use super::scrape::{head, line};
 
-/// A histogram with [`SECONDS_BUCKETS`].
+/// A histogram with the bounds `SECONDS_BUCKETS`.
 #[derive(Default)]
 pub struct Times {
     /// Not cumulative. The last one has no bound.
