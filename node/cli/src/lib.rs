@@ -42,6 +42,7 @@ mod screen;
 mod seats;
 mod settings;
 pub mod sku;
+mod sku_group;
 mod spreadsheet;
 mod status;
 pub mod upload;
@@ -83,7 +84,7 @@ macro_rules! commands {
 }
 
 commands! {
-    Sku(sku::SkuArgs),
+    Sku(sku_group::SkuArgs),
     Sale(sale::SaleArgs),
     Presale(presale::PresaleArgs),
     Plan(plan::PlanArgs),

@@ -41,19 +41,12 @@ pub(crate) use self::set::{Change, Rules, patch, patch_by};
 use self::switch::SwitchArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::order::CallOffArgs;
 use crate::output::{self, or_dash, units};
 use crate::seats;
 
-/// Create, show, change, remove and retire SKUs.
-#[derive(Debug, Args)]
-pub(crate) struct SkuArgs {
-    #[command(subcommand)]
-    command: SkuCommand,
-}
-
 #[derive(Debug, Subcommand)]
-enum SkuCommand {
+#[allow(private_interfaces, reason = "only this module reads the arguments")]
+pub(crate) enum SkuCommand {
     /// Create a SKU and put it on sale.
     Create(CreateArgs),
     /// Create SKUs from a spreadsheet: your own, or a shop's export. Shows what it would do until you add --apply.
@@ -84,9 +77,6 @@ enum SkuCommand {
     Resume(OneSku),
     /// Put a sale off: its opening, closing and presales move together. Its line keeps every place, and a draw its time.
     Postpone(PostponeArgs),
-    /// Call a sale off: nobody can order, join or pay any more. Cancels its orders, and lists all refunds. Shows what it would do until you
-    /// add --apply. Repeat it to continue, or to get the list again.
-    CallOff(CallOffArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
@@ -111,14 +101,8 @@ struct OneSku {
     endpoints: Endpoints,
 }
 
-impl SkuArgs {
-    pub(crate) fn json(&self) -> bool {
-        self.command.endpoints().json
-    }
-}
-
 impl SkuCommand {
-    fn endpoints(&self) -> &Endpoints {
+    pub(crate) fn endpoints(&self) -> &Endpoints {
         match self {
             Self::Create(args) => &args.endpoints,
             Self::Import(args) => &args.endpoints,
@@ -126,7 +110,6 @@ impl SkuCommand {
             Self::Show(args) | Self::Pause(args) | Self::Resume(args) => &args.endpoints,
             Self::Postpone(args) => &args.endpoints,
             Self::Close(args) | Self::Open(args) => &args.endpoints,
-            Self::CallOff(args) => &args.endpoints,
             Self::Remove(args) => &args.endpoints,
             Self::Retire(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
@@ -139,15 +122,14 @@ impl SkuCommand {
 }
 
 /// Runs the subcommand and prints the SKUs.
-pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
-    let json = args.json();
-    let endpoints = args.command.endpoints().clone();
-    let client = endpoints.client()?;
-    let changes_units = match &args.command {
+pub(crate) async fn run(command: SkuCommand) -> Result<(), Failure> {
+    let endpoints = command.endpoints().clone();
+    let (client, json) = (endpoints.client()?, endpoints.json);
+    let changes_units = match &command {
         SkuCommand::Set(args) => args.has_stock(),
         command => matches!(command, SkuCommand::Create(_) | SkuCommand::Adjust(_) | SkuCommand::Unblock(_)),
     };
-    let sku = match args.command {
+    let sku = match command {
         SkuCommand::Create(args) => client.add_sku(&args.into()).await?,
         SkuCommand::Show(args) => client.sku_info(&args.sku).await?,
         SkuCommand::Close(args) => return args.run(&client, false).await,
@@ -160,7 +142,6 @@ pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
         SkuCommand::Map(args) => return args.run().await,
         SkuCommand::Block(args) => args.send(true).await?,
         SkuCommand::Unblock(args) => args.send(false).await?,
-        SkuCommand::CallOff(args) => return args.run(&client).await,
         SkuCommand::Remove(args) => return args.run(&client).await,
         SkuCommand::Retire(args) => return args.run(&client).await,
         SkuCommand::Import(args) => return args.run(&client).await,

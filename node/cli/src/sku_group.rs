@@ -1,0 +1,42 @@
+//! All subcommands of `holdfast sku`. A call-off cancels orders, so it is in `order`, which itself uses `sku`.
+
+use clap::{Args, Subcommand};
+
+use crate::failure::Failure;
+use crate::order::CallOffArgs;
+use crate::sku::{self, SkuCommand};
+
+/// Create, show, change, remove and retire SKUs.
+#[derive(Debug, Args)]
+pub(crate) struct SkuArgs {
+    #[command(subcommand)]
+    command: Group,
+}
+
+#[derive(Debug, Subcommand)]
+enum Group {
+    #[command(flatten)]
+    Sku(Box<SkuCommand>),
+    /// Call a sale off: nobody can order, join or pay any more. Cancels its orders, and lists all refunds. Shows what it would do until you
+    /// add --apply. Repeat it to continue, or to get the list again.
+    CallOff(Box<CallOffArgs>),
+}
+
+impl SkuArgs {
+    pub(crate) fn json(&self) -> bool {
+        match &self.command {
+            Group::Sku(command) => command.endpoints().json,
+            Group::CallOff(args) => args.endpoints.json,
+        }
+    }
+}
+
+pub(crate) async fn run(args: SkuArgs) -> Result<(), Failure> {
+    match args.command {
+        Group::Sku(command) => sku::run(*command).await,
+        Group::CallOff(args) => {
+            let client = args.endpoints.client()?;
+            args.run(&client).await
+        }
+    }
+}
