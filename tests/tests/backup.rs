@@ -18,6 +18,8 @@ use holdfast_tests::turn::Turn;
 use holdfast_tests::{checks, ledger, operator, wait};
 use serde_json::{Value, json};
 
+use crate::sales::Operator;
+
 /// Restores sync much. On a busy disk a vote may then take longer to sync than an election lasts by default.
 fn options(snapshot_every: i64) -> ClusterOptions {
     let options = crate::options().set("raft", "snapshot_every_entries", snapshot_every);
@@ -277,5 +279,26 @@ async fn time_that_a_wrong_clock_has_put_a_year_ahead_is_named_and_a_restore_set
     ensure!(run(&cluster, "", &format!("order confirm {held} --json")).await?.json()?["status"] == "confirmed");
     cluster.stop_all().await?;
     ensure!(run(&cluster, "", "verify --data node-1 --json").await?.json()?["orders"]["confirmed"] == 1);
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_does_not_advise_to_open_a_paused_sale() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(1))?;
+    fs::write(cluster.dir().join("hall.csv"), "row,seats\nA,1..4\n")?;
+    cluster.start_all().await?;
+    let shop = Operator(&cluster, "");
+    let plan = shop.run("plan add hall.csv").await?["id"].as_str().context("no id")?.to_owned();
+    shop.run_all(&[&format!("sku create hall --plan {plan}"), "sku create queue --stock 1", "sku create selling --stock 1"]).await?;
+    shop.run_all(&["line set queue", "sku pause queue", "sku pause hall", "backup --out saved"]).await?;
+    let backup = fs::read(cluster.dir().join("saved"))?;
+    cluster.end().await?;
+
+    let cluster = Cluster::prepare(&turn, crate::options().nodes(1))?;
+    fs::write(cluster.dir().join("saved"), backup)?;
+    let restored = Operator(&cluster, "").run("restore saved --closed --out .").await?;
+    let lists = json!([restored["closed"], restored["lines"]["stopped_sales"], restored["seats"]["stopped_before"]]);
+    ensure!(lists == json!([["selling"], [], ["hall"]]), "{restored}");
     cluster.end().await
 }

@@ -178,3 +178,16 @@ async fn a_row_replaces_the_order_that_it_names_unless_that_has_ended() -> Resul
     }
     shop.0.end().await
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advice_for_a_paused_sale_lets_its_orders_enter_and_sells_nothing() -> Result<()> {
+    let (shop, file) = (Shop::new().await?, format!("{HEAD}1,paid,ann,tee,1,\n"));
+    shop.run("sku create tee --stock 3").await?;
+    shop.run("sku pause tee").await?;
+    let (_, orders) = shop.import("--source old --stock total --apply", &file).await?;
+    assert!(column(&orders, "note")[0].contains("`holdfast sku resume tee`, after `holdfast sku close tee`"), "{orders:?}");
+    shop.run("sku close tee").await?;
+    assert_eq!(shop.run("sku resume tee").await?["state"], "closed");
+    assert_eq!(shop.import("--source old --stock total --apply", &file).await?.0, Some(0));
+    Ok(())
+}

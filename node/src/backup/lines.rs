@@ -8,7 +8,7 @@ use serde::Serialize;
 /// The lines that an operator must look at.
 #[derive(Default, Serialize)]
 pub(super) struct Lines {
-    /// SKUs whose sale the restore stops. Those that an operator had stopped before are not among them.
+    /// SKUs whose sale the restore stops. Those that were closed or paused before are not among them.
     stopped_sales: Vec<String>,
     /// Draws that the backup does not have. The old cluster may have made and published them.
     pending_draws: Vec<PendingDraw>,
@@ -34,7 +34,7 @@ impl Lines {
                 let (tickets, frozen) = (board.frozen.unwrap_or(board.joined), board.frozen.is_some());
                 lines.pending_draws.push(PendingDraw { sku: name.clone(), draw_at: Time(at.0), tickets, frozen });
             }
-            lines.stopped_sales.extend(sku.stopped.is_none().then_some(name));
+            lines.stopped_sales.extend((!sku.is_stopped()).then_some(name));
         }
         lines
     }

@@ -87,7 +87,7 @@ struct Report {
     /// What to know about cluster time.
     #[serde(skip)]
     time_note: Option<String>,
-    /// The sales and SKUs that `--closed` has closed.
+    /// The sales and SKUs that `--closed` has closed, except paused ones: opening those would end their pause.
     closed: Vec<String>,
     /// The files with what the folder has after the point.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -124,7 +124,8 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     let access = Keys::restored(&backup.state, &config, now)?;
     let (lines, seats) = (Lines::of(&backup.state), Seats::of(&backup.state));
     let closed = if args.closed { backup.state.clone().stop_all() } else { Vec::new() };
-    let closed = closed.into_iter().filter_map(|sku| Some(backup.state.sku(sku)?.name.to_string())).collect();
+    let closed =
+        closed.into_iter().filter_map(|sku| Some(backup.state.sku(sku).filter(|sku| !sku.is_stopped())?.name.to_string())).collect();
     let (ahead, reset_time) = (backup.manifest.clock - now, args.reset_time);
     let time_reset = reset_time && ahead > Millis(0);
     if time_reset {

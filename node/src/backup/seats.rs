@@ -11,7 +11,7 @@ use crate::limits::RESTORE_NAMED_SKUS;
 pub(super) struct Seats {
     /// Every SKU with a plan. All are stopped in the new cluster.
     stopped_sales: Vec<String>,
-    /// Those of them that an operator had stopped before the backup.
+    /// Those of them that were closed or paused in the backup. Opening one would end its pause.
     stopped_before: Vec<String>,
 }
 
@@ -22,7 +22,7 @@ impl Seats {
         for sku in state.skus() {
             if state.seating(sku.id).is_some_and(|seating| seating.map == sku.id) {
                 seats.stopped_sales.push(sku.name.as_str().to_owned());
-                seats.stopped_before.extend(sku.stopped.map(|_| sku.name.as_str().to_owned()));
+                seats.stopped_before.extend(sku.is_stopped().then(|| sku.name.as_str().to_owned()));
             }
         }
         seats
@@ -31,8 +31,11 @@ impl Seats {
     pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
         let stopped = self.stopped_sales.iter().take(RESTORE_NAMED_SKUS).map(|sku| {
             let (was_closed, sku) = (self.stopped_before.contains(sku), word(sku));
-            let then =
-                if was_closed { "before you open it. It was closed already".into() } else { format!("then run `holdfast sku open {sku}`") };
+            let then = if was_closed {
+                "before you open it. It was closed or paused already".into()
+            } else {
+                format!("then run `holdfast sku open {sku}`")
+            };
             ("stopped sale", format!("{sku} has seats: enter the orders that were sold since, {then}"))
         });
         let more = self.stopped_sales.len().checked_sub(RESTORE_NAMED_SKUS).filter(|more| *more > 0);
@@ -58,7 +61,7 @@ mod tests {
         assert!(lost.contains("--confirm --pass hours") && lost.contains("--replaces"), "{lost}");
         assert!(one.starts_with("gala-0 has seats: enter") && one.ends_with("`holdfast sku open gala-0`"), "{one}");
         let many = fields(RESTORE_NAMED_SKUS + 2);
-        assert!(many[1].1.ends_with("It was closed already"), "{many:?}");
+        assert!(many[1].1.ends_with("It was closed or paused already"), "{many:?}");
         assert!(many[RESTORE_NAMED_SKUS].1.starts_with("2 more") && many[RESTORE_NAMED_SKUS + 1].0 == "lost orders", "{many:?}");
     }
 }

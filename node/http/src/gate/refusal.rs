@@ -97,7 +97,8 @@ impl Refusal {
             }
             Self::StaffOnly => Reply::new(
                 ProblemType::Forbidden,
-                "Only a merchant or an operator may send entered. In a cluster that asks for no keys, send it to the admin listener.",
+                "Only a merchant or an operator may enter an order: pass a rule, name its payment or import it. In a cluster that asks for \
+                 no keys, send the order to the admin listener.",
             ),
             Self::OtherBuyer => {
                 Reply::new(ProblemType::Forbidden, "The token is that of another buyer. A buyer places and sees only orders of their own.")

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use clap::ValueEnum;
 use holdfast_api::limits::MAX_PARTY_SEATS;
-use holdfast_api::{Consistency, LineInfo, MapQuery, Seating, SkuInfo, SkuKind};
+use holdfast_api::{Consistency, Halt, HaltKind, LineInfo, MapQuery, Seating, SkuInfo, SkuKind};
 use holdfast_client::{Client, ClientError};
 use serde::Serialize;
 
@@ -127,10 +127,7 @@ impl Ledger {
         match self.skus.get(name) {
             None => Err(format!("there is no SKU {}: create it first, or see --sku-column", shown(name))),
             Some(sku) if sku.kind == SkuKind::Sale => Err(format!("{} is a sale: name one of its SKUs", shown(name))),
-            Some(_) => self
-                .path(name)
-                .find_map(|sku| sku.halt.as_ref())
-                .map_or(Ok(()), |halt| Err(format!("{} is paused or called off, and takes no order. A closed sale does", word(&halt.sku)))),
+            Some(_) => self.path(name).find_map(|sku| sku.halt.as_ref()).map_or(Ok(()), |halt| Err(halted(halt))),
         }
     }
 
@@ -206,6 +203,15 @@ impl Map {
             }
         }
         Ok(Self { first_name: names.first().cloned().unwrap_or_default(), numbers: names.into_iter().zip(0..).collect(), busy, is_blocked })
+    }
+}
+
+fn halted(halt: &Halt) -> String {
+    let sku = word(&halt.sku);
+    if halt.kind == HaltKind::Paused {
+        format!("{sku} is paused: run `holdfast sku resume {sku}`, after `holdfast sku close {sku}` if it is not to sell yet")
+    } else {
+        format!("{sku} is called off, and takes no order")
     }
 }
 
