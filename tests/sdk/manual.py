@@ -12,7 +12,7 @@ from functools import partial
 from http.server import BaseHTTPRequestHandler, HTTPServer, SimpleHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from harness import HOST, PATIENCE_SECONDS, TOP, Checks, Site, arguments, run
+from harness import HOST, PATIENCE_SECONDS, TOP, Checks, Site, arguments, blocks, run
 from install import Installed
 from playwright.sync_api import sync_playwright
 
@@ -61,12 +61,8 @@ def first_example(site: Site, installed: Installed, checks: Checks) -> None:
 def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:
     """The blocks of a language are one program. A comment `prints: …` says what its line prints."""
     page = (TOP / "docs/sdk.md").read_text().partition(IN_A_BROWSER)[0]
-    site.run("sku", "create", "cap", "--stock", 10)
-    site.run("line", "set", "cap")
-    for coat in ("coat-s", "coat-m"):
-        site.run("sku", "create", coat, "--stock", 10)
-    plan = site.run("plan", "add", TOP / "examples/plans/train.csv")
-    site.run("sku", "create", "g1", "--plan", plan, "--stops", "Beijing,Jinan,Nanjing,Shanghai")
+    prepare = blocks("docs/sdk.md", "Prepare the examples")[0]
+    run("bash", "-ec", f'holdfast() {{ "$0" "$@"; }}\n{prepare}', site.program, cwd=TOP, env=site.environment())
     for language in ("js", "python"):
         program = "".join(examples(page, language, site))
         printed, promised = output(installed, language, program, env).splitlines(), re.findall(r" prints: (.*)", program)

@@ -29,6 +29,9 @@ const SIDE_BY_SIDE: usize = 3;
 /// A page takes some seconds on an idle machine.
 const PASTED_WITHIN: Duration = Duration::from_mins(2);
 
+/// The manual's first page tells the reader to type this before any guide. The README must work without it.
+const PUT_ON_THE_PATH: &str = "export PATH=$PWD/target/debug:$PATH";
+
 /// Printed between the outputs of two steps.
 const END: &str = "-- end of a step --";
 
@@ -46,6 +49,9 @@ async fn the_commands_that_the_manual_prints_work_when_pasted() -> Result<()> {
     }
     pages.retain(|(_, steps)| !steps.is_empty());
     ensure!(pages.len() > 1, "the manual was not found: {}", found.stderr);
+    for (_, steps) in pages.iter_mut().filter(|(page, _)| page.starts_with("docs/")) {
+        steps.insert(0, Step { command: PUT_ON_THE_PATH.to_owned(), output: String::new() });
+    }
     let runs = stream::iter(&pages).map(async |(page, steps)| paste(steps).await.err().map(|error| format!("{page}: {error:#}")));
     let failed: Vec<String> = runs.buffer_unordered(SIDE_BY_SIDE).filter_map(std::future::ready).collect().await;
     ensure!(failed.is_empty(), "{}", failed.join("\n\n"));

@@ -8,11 +8,14 @@
 //! | `layering`, `circles`, `manifests` | who may use whom, among crates and among folders; lints, versions and registries |
 //! | `order_log` | the layers of the order log |
 //! | `links`, `paths` | links and source files that documents name exist |
+//! | `guides` | the hidden lines of the manual only wait |
 //! | `suites` | manifests find all tests that they should |
 //! | `sources`, `words` | the shape of source files; one word for one thing |
 
 #[cfg(test)]
 mod circles;
+#[cfg(test)]
+mod guides;
 #[cfg(test)]
 mod layering;
 #[cfg(test)]
