@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Check a finished draw, and print its tickets in drawn order, one a line.
 
-Follows "Recompute a draw" in docs/line-calls.md.
+Follows "Recompute a draw" in docs/reference/draw-proof.md.
 Exits with 1 on a mismatch, and with 2 if there is no finished draw to read.
 """
 

@@ -1,4 +1,4 @@
-//! Recomputes a draw from public data, as `docs/line-calls.md` describes it.
+//! Recomputes a draw from public data, as `docs/reference/draw-proof.md` describes it.
 //!
 //! It shares no code with the nodes, so a mistake in their shuffle does not verify itself.
 

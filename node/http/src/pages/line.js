@@ -173,7 +173,7 @@ function clock(ms = 0) {
   return at.toLocaleString("en", { dateStyle: isToday ? undefined : "medium", timeStyle: at.getSeconds() ? "medium" : "short" });
 }
 
-/** The shuffle of docs/line-calls.md, backwards. @param {number} ticket @param {number} drawn @param {string} seed */
+/** The shuffle of docs/reference/draw-proof.md, backwards. @param {number} ticket @param {number} drawn @param {string} seed */
 export async function rankOf(ticket, drawn, seed) {
   const input = new Uint8Array(37);
   input.set(seed.match(/../g)?.map((pair) => parseInt(pair, 16)) ?? []);

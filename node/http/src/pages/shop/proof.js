@@ -1,4 +1,4 @@
-// Recomputes a draw from its public data: steps 1 to 4 of docs/line-calls.md.
+// Recomputes a draw from its public data: steps 1 to 4 of docs/reference/draw-proof.md.
 
 import { read } from "./calls.js";
 import { t } from "./language.js";

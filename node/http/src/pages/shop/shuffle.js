@@ -1,4 +1,4 @@
-// The arithmetic of a draw, as docs/line-calls.md gives it. Browsers have SHA-256 only with https.
+// The arithmetic of a draw, as docs/reference/draw-proof.md gives it. Browsers have SHA-256 only with https.
 
 const SHUFFLE_ROUNDS = 90;
 
