@@ -80,7 +80,7 @@ async fn purchases_that_are_paid_later_keep_their_holds_open_and_are_paid_in_any
 #[tokio::test(flavor = "multi_thread")]
 async fn joined_purchases_are_whole_purchases_and_the_cluster_has_them_all() -> Result<()> {
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
-    for wrong in [&["--joined", "--check"][..], &["--joined", "--open-holds", "5"], &["--buyers", "5"]] {
+    for wrong in [&["--joined", "--check"][..], &["--joined", "--purchases", "5", "--rate", "5"], &["--buyers", "5"]] {
         assert_eq!(ask(&cluster, 1, &[&["bench", "purchase"], wrong].concat()).await?.code, Some(2), "{wrong:?}");
     }
     let report = ask(&cluster, 1, &["bench", "purchase", "--joined", "--buyers", "32", "--seconds", "1", "--json"]).await?.json()?;
@@ -94,6 +94,27 @@ async fn joined_purchases_are_whole_purchases_and_the_cluster_has_them_all() -> 
     let order = &get(format!("/v1/orders?sku={sku}&limit=1")).await?["orders"][0];
     let lengths = ["buyer", "reference", "payment"].map(|field| order[field].as_str().map(str::len));
     assert_eq!((lengths, &order["metadata"]["channel"]), ([Some(36), Some(17), Some(39)], &json!("web")), "{order}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn joined_purchases_that_are_paid_later_end_after_their_number_or_keep_their_rate() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    for (pace, figure, expected) in
+        [("--purchases 300", "/counts/steps", json!(300)), ("--rate 100 --seconds 1", "/offered_per_second", json!(200.0))]
+    {
+        let line = format!("bench purchase --joined --open-holds 200 --buyers 40 --per-request 10 --json {pace}");
+        let report = ask(&cluster, 1, &line.split(' ').collect::<Vec<_>>()).await?.json()?;
+        let (point, sku) = (&report["points"][0], report["skus"][0].as_str().context("no SKU")?);
+        assert_eq!((&report["violations"], point.pointer(figure)), (&json!([]), Some(&expected)), "{report}");
+
+        let get = async |path: String| http::call(cluster.admin(1), &Call::get(&path)).await?.expect(200);
+        let shown = get(format!("/v1/skus/{sku}")).await?;
+        assert!(shown["confirmed"] == point["counts"]["steps"] && matches!(shown["held"].as_u64(), Some(200..=240)), "{shown}");
+        let order = &get(format!("/v1/orders?sku={sku}&status=confirmed&limit=1")).await?["orders"][0];
+        let lengths = ["buyer", "reference", "payment"].map(|field| order[field].as_str().map(str::len));
+        assert_eq!((lengths, &order["metadata"]["channel"]), ([Some(36), Some(17), Some(39)], &json!("web")), "{order}");
+    }
     cluster.end().await
 }
 

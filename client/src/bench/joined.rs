@@ -2,6 +2,8 @@
 //!
 //! Each thread is such a process, with a client of its own that begins at another node. Each of its buyers calls `create` and then
 //! `confirm`, with the fields of [`purchase`](super::purchase). The client repeats failed attempts, so counts and latencies are of calls.
+//!
+//! To measure the cluster instead of the client, a [`Plan`] can choose the lean generator, which writes the joined requests itself.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -17,8 +19,7 @@ use tokio::time::{sleep, sleep_until};
 use super::error::BenchError;
 use super::limits::{AMPLE_STOCK, CONNECT_PAUSE, JOINED_BUYERS, LONGEST_SLEEP, PURCHASE_BUYER_LIMIT, WARM_UP};
 use super::load::Load;
-use super::machine;
-use super::purchase::check_hold_time;
+use super::purchase::check_plan;
 use super::report::{Point, Report};
 use super::request::{METADATA, Uuids};
 use super::run::{conclude, report};
@@ -27,9 +28,10 @@ use super::settings::{Settings, Watcher};
 use super::tally::{Kind, Tally, Times, Verdict};
 use super::thread::{Pace, ThreadCost, ThreadResult, ThreadSetup};
 use super::worker::Signals;
+use super::{lean, machine};
 use crate::{ClientError, Holdfast, IdempotencyKey, OrderDraft};
 
-/// Who buys.
+/// Who buys, and how. Setting any field after `key` chooses the lean generator.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Plan {
@@ -37,20 +39,33 @@ pub struct Plan {
     pub buyers: usize,
     /// The key of their calls, such as a shop's; `None`: the key of the settings, which also creates the SKU.
     pub key: Option<Credential>,
+    /// Calls in each request, limited to 256 and to the number of buyers. Default: that limit, or with a rate enough for 500 requests a
+    /// second.
+    pub per_request: Option<usize>,
+    /// Holds that are placed before the measurement. So many stay open, and each confirm takes one of them at random.
+    pub open_holds: usize,
+    /// Purchases a second; `None`: as many as the cluster takes.
+    pub rate: Option<f64>,
+    /// Ends the run after this many purchases, rounded up to whole requests, instead of after a time. Not together with `rate`.
+    pub purchases: Option<u64>,
 }
 
 impl Default for Plan {
     fn default() -> Self {
-        Self { buyers: JOINED_BUYERS, key: None }
+        Self { buyers: JOINED_BUYERS, key: None, per_request: None, open_holds: 0, rate: None, purchases: None }
     }
 }
 
-/// Measures joined purchases, and reports them as [`purchase::run`](super::purchase::run) does. The point's `connections` are the buyers.
+/// Measures joined purchases, and reports them as [`purchase::run`](super::purchase::run) does. With the client, the point's `connections`
+/// are the buyers.
 ///
 /// The oracle needs each attempt, which the client does not show, so [`Settings::check`] is refused. It is a violation if the cluster has
 /// confirmed more or fewer orders than the buyers' answers allow.
 pub async fn run(settings: &Settings, plan: &Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
-    check_hold_time(settings)?;
+    check_plan(settings, plan.open_holds, plan.rate)?;
+    if plan.rate.is_some() && plan.purchases.is_some() {
+        return Err(ClientError::Usage { detail: "a run at a fixed rate ends after a time, not after a number of purchases".into() }.into());
+    }
     if settings.check {
         return Err(ClientError::Usage { detail: "joined calls cannot be recorded for a check".into() }.into());
     }
@@ -60,6 +75,17 @@ pub async fn run(settings: &Settings, plan: &Plan, watcher: &dyn Watcher, stop: 
 }
 
 async fn measure(session: &mut Session<'_>, plan: &Plan) -> Result<Report, BenchError> {
+    let sku = session.create_with_limit(AMPLE_STOCK, Some(PURCHASE_BUYER_LIMIT)).await?;
+    let is_lean = plan.per_request.is_some() || plan.open_holds > 0 || plan.rate.is_some() || plan.purchases.is_some();
+    let point = if is_lean { lean::point(session, plan, &sku).await? } else { through_client(session, plan, &sku).await? };
+    let (paid, open) = (point.counts.steps, point.counts.unknown_orders() + point.counts.errors);
+    let confirmed = session.client.audit(&sku).await?.confirmed;
+    let violation = (!(paid..=paid + open).contains(&confirmed))
+        .then(|| format!("{sku}: {paid} confirms succeeded and {open} calls have no definite answer, but {confirmed} units are sold"));
+    Ok(Report { violations: violation.into_iter().collect(), ..report(session, "purchase", None, vec![point]) })
+}
+
+async fn through_client(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>) -> Result<Point, BenchError> {
     let client = |thread: usize| {
         let mut config = session.settings.nodes.clone();
         let first = thread.checked_rem(config.api.len()).unwrap_or(0);
@@ -69,19 +95,13 @@ async fn measure(session: &mut Session<'_>, plan: &Plan) -> Result<Report, Bench
     };
     let clients = (0..session.settings.threads).map(client).collect::<Result<Vec<_>, _>>()?;
     let metadata: Metadata = serde_json::from_str(METADATA).map_err(|error| BenchError::Generator(error.to_string()))?;
-    let sku = session.create_with_limit(AMPLE_STOCK, Some(PURCHASE_BUYER_LIMIT)).await?;
     let (what, measured) = ("joined purchases".to_owned(), session.settings.measured);
     let load = Load { what, connections: plan.buyers, pace: Pace::Closed, warm_up: WARM_UP, measured };
     let life = |_| {
-        let (clients, sku, metadata) = (clients.clone(), Arc::clone(&sku), metadata.clone());
+        let (clients, sku, metadata) = (clients.clone(), Arc::clone(sku), metadata.clone());
         move |setup: ThreadSetup| sell(clients[setup.number].clone(), sku, metadata, setup)
     };
-    let point = Point::of_purchases(&load, &session.measure_threads(&load, life).await?);
-    let (paid, open) = (point.counts.steps, point.counts.unknown_orders() + point.counts.errors);
-    let confirmed = session.client.audit(&sku).await?.confirmed;
-    let violation = (!(paid..=paid + open).contains(&confirmed))
-        .then(|| format!("{sku}: {paid} confirms succeeded and {open} calls have no definite answer, but {confirmed} units are sold"));
-    Ok(Report { violations: violation.into_iter().collect(), ..report(session, "purchase", None, vec![point]) })
+    Ok(Point::of_purchases(&load, &session.measure_threads(&load, life).await?))
 }
 
 /// What the buyers of one thread share.

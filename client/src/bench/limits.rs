@@ -56,6 +56,10 @@ pub const MAX_OPEN_HOLDS: usize = 10_000_000;
 pub const OPEN_HOLDS_PER_SECOND: f64 = 1e9;
 /// Default for the buyers of joined purchases.
 pub const JOINED_BUYERS: usize = 2_048;
+/// Default for the requests a second into which purchases at a fixed rate are joined.
+pub(super) const JOINED_REQUESTS_PER_SECOND: f64 = 500.0;
+/// The longest call is also reported without this first part of a measurement.
+pub(super) const COLD_START: Duration = Duration::from_secs(10);
 /// Default hold of a mix, in milliseconds. Short enough for some holds to expire.
 pub const MIX_HOLD_MS: u64 = 2_000;
 /// Most requests that a point may offer. Those that were never sent are counted one by one at its end.

@@ -169,7 +169,7 @@ impl Work for Mixed {
                 let consistency = if self.recorder.is_some() { "?consistency=linearizable" } else { "" };
                 request::bare(out, host, "GET", &(paths::fill(paths::AVAILABILITY, &self.skus[*sku]) + consistency));
             }
-            Request::Batch { .. } => {}
+            Request::Batch { .. } | Request::Confirms { .. } => {}
         }
         request
     }

@@ -12,7 +12,7 @@
 //! |---|---|
 //! | `run`, `settings`, `error`, `limits` | a run from its caller's view |
 //! | `ladder`, `rate`, `flash`, `mix`, `batch` | the modes |
-//! | `purchase`, `joined` | whole purchases: as single requests, and through the client, which joins them |
+//! | `purchase`, `joined`, `lean` | whole purchases: as single requests, joined by the client, and joined by the generator itself |
 //! | `line` | one sale by button and by line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
@@ -33,6 +33,7 @@ mod generator;
 mod histogram;
 pub mod joined;
 mod ladder;
+mod lean;
 pub mod limits;
 pub mod line;
 mod link;

@@ -19,7 +19,7 @@ use super::load::Load;
 use super::outcome::Outcome;
 use super::recorder::Recorder;
 use super::report::{Point, Report};
-use super::request::{self, Uuid, Uuids};
+use super::request::{self, Names, Uuid, Uuids};
 use super::run::{conclude, report};
 use super::session::Session;
 use super::settings::{Settings, Watcher};
@@ -51,18 +51,18 @@ impl Default for Plan {
 /// Measures purchases, with the promises of [`run`](super::run()). In its point, `acknowledged_per_second` and all processor times count
 /// confirmed purchases.
 pub async fn run(settings: &Settings, plan: Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
-    check_hold_time(settings)?;
-    if plan.open_holds > MAX_OPEN_HOLDS || plan.rate.is_some_and(|rate| !(1.0..).contains(&rate)) {
-        return Err(ClientError::Usage { detail: format!("use at most {MAX_OPEN_HOLDS} open holds, and a rate of at least 1") }.into());
-    }
+    check_plan(settings, plan.open_holds, plan.rate)?;
     let mut session = Session::open(settings, watcher, stop).await?;
     let measured = point(&mut session, plan).await.map(|point| report(&mut session, "purchase", None, vec![point]));
     conclude(session, measured).await
 }
 
-pub(super) fn check_hold_time(settings: &Settings) -> Result<(), ClientError> {
+pub(super) fn check_plan(settings: &Settings, open_holds: usize, rate: Option<f64>) -> Result<(), ClientError> {
     if settings.hold_ttl_ms == Some(0) {
         return Err(ClientError::Usage { detail: "a purchase is held until it is paid, so the hold time must not be 0".into() });
+    }
+    if open_holds > MAX_OPEN_HOLDS || rate.is_some_and(|rate| !(1.0..).contains(&rate)) {
+        return Err(ClientError::Usage { detail: format!("use at most {MAX_OPEN_HOLDS} open holds, and a rate of at least 1") });
     }
     Ok(())
 }
@@ -74,36 +74,53 @@ async fn point(session: &mut Session<'_>, plan: Plan) -> Result<Point, BenchErro
         let (sku, held, recorder) = (Arc::clone(&sku), Arc::clone(&held), recorder.clone());
         Box::new(Purchases { uuids: Uuids::random(), sku, next: 0, held, open_holds, recorder })
     };
-    if open_holds > 0 {
-        let (pace, measured) =
-            (Pace::Open { per_second: OPEN_HOLDS_PER_SECOND, count: open_holds as u64 }, Duration::from_secs(MAX_SECONDS));
-        session.measure(&Load { what: "placing holds".to_owned(), connections, pace, warm_up: Duration::ZERO, measured }, work).await?;
-        let placed = held.lock().len();
-        if placed < open_holds {
-            session.notes.push(format!("only {placed} of {open_holds} holds were open at the start, so the figures include further holds"));
-        }
-    }
+    place_holds(session, &held, open_holds, connections, 1, work).await?;
     let what = if open_holds > 0 { format!("purchases, {open_holds} open holds") } else { "purchases".to_owned() };
-    // A purchase is two requests.
-    let pace = rate.map_or(Pace::Closed, |rate| Pace::Open { per_second: 2.0 * rate, count: u64::MAX });
-    let load = Load { what, connections, pace, warm_up: WARM_UP, measured: session.settings.measured };
+    let load = Load { what, connections, pace: pace(rate, 1), warm_up: WARM_UP, measured: session.settings.measured };
     Ok(Point::of_purchases(&load, &session.measure(&load, work).await?))
 }
 
-/// The ids of the orders that are not paid yet, of all threads. There are at most as many as open holds and connections together.
+/// The pace for `rate` purchases a second, each of which is two calls.
+pub(super) fn pace(rate: Option<f64>, calls_per_request: usize) -> Pace {
+    rate.map_or(Pace::Closed, |rate| Pace::Open { per_second: 2.0 * rate / calls_per_request as f64, count: u64::MAX })
+}
+
+/// Fills `held` before the measurement.
+pub(super) async fn place_holds(
+    session: &mut Session<'_>,
+    held: &Held,
+    open_holds: usize,
+    connections: usize,
+    calls_per_request: usize,
+    work: impl Fn(Names) -> Box<dyn Work>,
+) -> Result<(), BenchError> {
+    if open_holds == 0 {
+        return Ok(());
+    }
+    let pace = Pace::Open { per_second: OPEN_HOLDS_PER_SECOND, count: open_holds.div_ceil(calls_per_request) as u64 };
+    let measured = Duration::from_secs(MAX_SECONDS);
+    session.measure(&Load { what: "placing holds".to_owned(), connections, pace, warm_up: Duration::ZERO, measured }, work).await?;
+    let placed = held.lock().len();
+    if placed < open_holds {
+        session.notes.push(format!("only {placed} of {open_holds} holds were open at the start, so the figures include further holds"));
+    }
+    Ok(())
+}
+
+/// The ids of the orders that are not paid yet, of all threads. There are at most as many as open holds and calls in flight together.
 #[derive(Default)]
-struct Held(Mutex<Vec<Box<str>>>);
+pub(super) struct Held(Mutex<Vec<Box<str>>>);
 
 impl Held {
-    fn lock(&self) -> MutexGuard<'_, Vec<Box<str>>> {
+    pub(super) fn lock(&self) -> MutexGuard<'_, Vec<Box<str>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes any one of them, if there are more than `keep`.
-    fn take_beyond(&self, keep: usize) -> Option<Box<str>> {
+    /// Takes `take` of them at random, if at least `keep` remain.
+    pub(super) fn take_beyond(&self, keep: usize, take: usize) -> Option<Vec<Box<str>>> {
         let mut held = self.lock();
         let count = held.len();
-        (count > keep).then(|| held.swap_remove(rand::random_range(0..count)))
+        (count >= keep + take).then(|| (0..take).map(|taken| held.swap_remove(rand::random_range(0..count - taken))).collect())
     }
 }
 
@@ -129,7 +146,7 @@ impl Work for Purchases {
     fn next(&mut self, _: Instant, host: &str, out: &mut Vec<u8>) -> Request {
         self.next += 1;
         let [key, buyer] = self.names(self.next);
-        if let Some(order) = self.held.take_beyond(self.open_holds) {
+        if let Some(order) = self.held.take_beyond(self.open_holds, 1).and_then(|mut orders| orders.pop()) {
             request::payment(out, host, &order, &key);
             return Request::Step { order, step: Step::Confirm };
         }
@@ -153,7 +170,7 @@ impl Work for Purchases {
                 tally.note(Kind::Step, outcome.verdict(), outcome.times);
                 self.recorder.iter().for_each(|recorder| recorder.step(&order, step, outcome));
             }
-            Request::Batch { .. } | Request::Read { .. } | Request::Look { .. } => {}
+            Request::Batch { .. } | Request::Confirms { .. } | Request::Read { .. } | Request::Look { .. } => {}
         }
     }
 }

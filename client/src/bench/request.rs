@@ -62,11 +62,38 @@ pub(super) const METADATA: &str = r#"{"channel":"web","price":12900}"#;
 /// Writes `POST /v1/orders` for one unit, with a reference and metadata.
 pub(super) fn checkout(out: &mut Vec<u8>, host: &str, key: &Uuid, buyer: &Uuid, sku: &str) {
     append(out, &[b"POST /v1/orders HTTP/1.1\r\nHost: ", host.as_bytes(), b"\r\nIdempotency-Key: ", key]);
+    json(out, &checkout_fields(b"{", key, buyer, sku));
+}
+
+/// `start`, and then the JSON of a purchase's hold without its opening brace.
+fn checkout_fields<'a>(start: &'a [u8], key: &'a Uuid, buyer: &'a Uuid, sku: &'a str) -> [&'a [u8]; 10] {
     let (reference, rest) = (br#"","quantity":1}],"reference":"WEB-"#, br#"","metadata":"#);
-    json(
-        out,
-        &[br#"{"buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest, METADATA.as_bytes(), b"}"],
-    );
+    [start, br#""buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest, METADATA.as_bytes(), b"}"]
+}
+
+/// Writes a joined request with a [`checkout`] for each key and buyer. `list` is scratch space.
+pub(super) fn checkouts(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, sku: &str, names: impl Iterator<Item = [Uuid; 2]>) {
+    list.clear();
+    for [key, buyer] in names {
+        append(list, &[br#",{"idempotency_key":""#, &key]);
+        append(list, &checkout_fields(b"\",", &key, &buyer, sku));
+    }
+    joined(out, host, paths::ORDERS_BATCH, br#"{"joined":true,"orders":["#, list);
+}
+
+/// Writes a joined request with a [`payment`] for each order. `list` is scratch space.
+pub(super) fn payments<'a>(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, payments: impl Iterator<Item = (&'a str, Uuid)>) {
+    list.clear();
+    for (order, id) in payments {
+        append(list, &[br#",{"id":""#, order.as_bytes(), br#"","payment":"pi_"#, &id, br#""}"#]);
+    }
+    joined(out, host, paths::ORDERS_CONFIRMS, br#"{"confirms":["#, list);
+}
+
+/// Each item of `list` starts with a comma.
+fn joined(out: &mut Vec<u8>, host: &str, path: &str, start: &[u8], list: &[u8]) {
+    append(out, &[b"POST ", path.as_bytes(), b" HTTP/1.1\r\nHost: ", host.as_bytes()]);
+    json(out, &[start, list.get(1..).unwrap_or_default(), b"]}"]);
 }
 
 /// Writes the confirm of `order` with a payment id.

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::answer::Answer;
 use super::histogram::Histogram;
-use super::limits::{MAX_SLOTS, SLOT};
+use super::limits::{COLD_START, MAX_SLOTS, SLOT};
 
 /// Requests by outcome. The numbers are never added up: a refusal is not a sale, and an unknown outcome is neither.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -102,6 +102,8 @@ pub(super) struct Tally {
     pub(super) window: Window,
     pub(super) counts: Counts,
     pub(super) latencies: Latencies,
+    /// The longest latency of a request that was due after [`COLD_START`], and how long after the start it was due.
+    pub(super) longest_warm: Option<(Duration, Duration)>,
     /// How late requests were sent although a connection was free.
     pub(super) lag: Histogram,
     /// Orders acknowledged within the window.
@@ -123,10 +125,10 @@ pub(super) struct Tally {
 impl Verdict {
     pub(super) fn of(answer: Option<&Answer<'_>>) -> Self {
         let Some(answer) = answer else { return Self::Unknown(None) };
-        match answer.problem() {
-            _ if answer.is_success() => Self::Success { replayed: answer.replayed },
-            Some(kind) => Self::of_problem(kind),
-            None => Self::Error,
+        if answer.is_success() {
+            Self::Success { replayed: answer.replayed }
+        } else {
+            answer.problem().map_or(Self::Error, Self::of_problem)
         }
     }
 
@@ -151,6 +153,7 @@ impl Tally {
             window,
             counts: Counts::default(),
             latencies: Latencies::default(),
+            longest_warm: None,
             lag: Histogram::default(),
             acknowledged_within: 0,
             steps_within: 0,
@@ -216,6 +219,13 @@ impl Tally {
             (_, Kind::Read) => &mut self.latencies.reads,
         };
         histogram.record(times.ended.saturating_duration_since(times.intended));
+        self.note_longest(times.intended, times.ended);
+    }
+
+    fn note_longest(&mut self, intended: Instant, ended: Instant) {
+        if intended >= self.window.start + COLD_START {
+            self.longest_warm = self.longest_warm.max(Some((ended.saturating_duration_since(intended), intended - self.window.start)));
+        }
     }
 
     /// Counts a sent request.
@@ -231,6 +241,7 @@ impl Tally {
         if self.window.holds(intended) {
             self.due_within += 1;
             self.latencies.acknowledged.record(self.window.until - intended);
+            self.note_longest(intended, self.window.until);
         }
     }
 
@@ -253,6 +264,7 @@ impl Tally {
         self.latencies.steps.add(&other.latencies.steps);
         self.latencies.reads.add(&other.latencies.reads);
         self.latencies.unknown.add(&other.latencies.unknown);
+        self.longest_warm = self.longest_warm.max(other.longest_warm);
         self.lag.add(&other.lag);
         self.acknowledged_within += other.acknowledged_within;
         self.steps_within += other.steps_within;
@@ -297,6 +309,17 @@ impl Counts {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_longest_warm_call_counts_from_when_it_was_due_and_leaves_out_the_cold_start() {
+        let (start, seconds) = (Instant::now(), Duration::from_secs);
+        let mut tally = Tally::new(Window { start, from: start, until: start + seconds(60) });
+        for times in [[9, 9, 15], [11, 13, 14], [20, 20, 22]] {
+            let [intended, began, ended] = times.map(|second| start + seconds(second));
+            tally.note(Kind::Step, Verdict::Success { replayed: false }, Times { intended, began, ended });
+        }
+        assert_eq!(tally.longest_warm, Some((seconds(3), seconds(11))));
+    }
 
     #[test]
     fn what_comes_after_the_last_slot_is_counted_and_in_no_slot() {

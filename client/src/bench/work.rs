@@ -1,4 +1,4 @@
-//! The requests of a load. Each thread has one `Work`, which all its connections request for the next request.
+//! The requests of a load. Each thread has one `Work`, which all its connections ask for the next request.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -17,6 +17,8 @@ pub(super) enum Request {
     Order { number: u64, sku: usize, attempt: u8 },
     /// `count` orders from number `first` on.
     Batch { first: u64, count: u64 },
+    /// `count` joined confirms.
+    Confirms { count: u64 },
     /// A confirm or release.
     Step { order: Box<str>, step: Step },
     /// A read of an order.
@@ -32,6 +34,11 @@ pub(super) trait Work: Send {
 
     /// Counts the outcome of a request.
     fn finished(&mut self, request: Request, outcome: &Outcome<'_>, tally: &mut Tally);
+
+    /// Whether the measurement should end before its time.
+    fn is_done(&self) -> bool {
+        false
+    }
 }
 
 /// Single orders of one unit of one SKU, each from a new buyer.
@@ -91,11 +98,7 @@ impl Work for Batches {
 
     fn finished(&mut self, request: Request, outcome: &Outcome<'_>, tally: &mut Tally) {
         let Request::Batch { first, count } = request else { return };
-        match outcome.answer.filter(Answer::is_success) {
-            Some(answer) => count_results(answer.body, count, outcome, tally),
-            None => tally.count(Kind::Order, outcome.verdict(), count, outcome.times.ended),
-        }
-        tally.note_latency(Kind::Order, outcome.verdict(), outcome.times);
+        count_batch(Kind::Order, count, outcome, tally, |_| ());
         if let Some(recorder) = &self.recorder {
             let orders = (first..first + count).map(|number| (self.names.key(number), self.names.buyer(number)));
             recorder.batch(orders.collect(), &self.sku, outcome);
@@ -103,21 +106,29 @@ impl Work for Batches {
     }
 }
 
-/// Counts the results of a batch without parsing its JSON: each accepted order is an `order` in the list of results.
-fn count_results(body: &[u8], count: u64, outcome: &Outcome<'_>, tally: &mut Tally) {
-    let text = String::from_utf8_lossy(body);
-    let accepted = text.matches(r#"{"order":{"#).count() as u64;
-    tally.count(Kind::Order, Verdict::Success { replayed: false }, accepted, outcome.times.ended);
+/// Counts the results of a request with `count` calls, and passes the id of each order in them to `on_order`. Does not parse the JSON: in the
+/// responses to the generator's requests, only an order starts with an `id`.
+pub(super) fn count_batch(kind: Kind, count: u64, outcome: &Outcome<'_>, tally: &mut Tally, mut on_order: impl FnMut(&str)) {
+    tally.note_latency(kind, outcome.verdict(), outcome.times);
+    let Some(answer) = outcome.answer.filter(Answer::is_success) else {
+        return tally.count(kind, outcome.verdict(), count, outcome.times.ended);
+    };
+    let (text, mut accepted) = (str::from_utf8(answer.body).unwrap_or_default(), 0);
+    for (id, _) in text.split('{').filter_map(|object| object.strip_prefix(r#""id":""#)?.split_once('"')) {
+        on_order(id);
+        accepted += 1;
+    }
+    tally.count(kind, Verdict::Success { replayed: false }, accepted, outcome.times.ended);
     let mut problems = 0;
     // If all orders were accepted there are no problems to count.
     if accepted < count {
         for piece in text.split(r#"{"problem":{"#).skip(1) {
             let verdict = super::answer::problem_in(piece.as_bytes()).map_or(Verdict::Error, Verdict::of_problem);
-            tally.count(Kind::Order, verdict, 1, outcome.times.ended);
+            tally.count(kind, verdict, 1, outcome.times.ended);
             problems += 1;
         }
     }
-    tally.count(Kind::Order, Verdict::Error, count.saturating_sub(accepted + problems), outcome.times.ended);
+    tally.count(kind, Verdict::Error, count.saturating_sub(accepted + problems), outcome.times.ended);
 }
 
 #[cfg(test)]

@@ -166,6 +166,9 @@ impl Worker {
         let mut out = self.out.borrow_mut();
         out.clear();
         let request = self.work.borrow_mut().next(now, &place.target.head.0, &mut out);
+        if self.work.borrow().is_done() {
+            self.signals.stop.store(true, Ordering::Relaxed);
+        }
         let mut tally = running.tally.borrow_mut();
         tally.note_sent(intended, now);
         if waited {

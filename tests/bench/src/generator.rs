@@ -16,9 +16,26 @@ use crate::compare::wrk::Told;
 /// The name of the serial part that sets the ceiling, whichever it is.
 pub const LONGEST: &str = "longest";
 
+/// The name of the processor time of all nodes together.
+pub const NODES: &str = "nodes";
+
+/// The name of the 99.9th percentile in [`Measured::more`].
+pub const P99_9: &str = "p99.9, ms";
+
+/// The name of the highest latency.
+pub const LONGEST_CALL: &str = "longest call, ms";
+
+/// The name of the highest latency without the start of the run.
+pub const LONGEST_WARM_CALL: &str = "longest call after the first 10 s, ms";
+
 /// Runs `holdfast bench` with this line of words against `nodes`, and returns its report. It sells SKUs of its own.
 pub async fn run(program: &str, nodes: &[Node], line: &str, seconds: u32) -> Result<Value> {
-    let line = format!("bench {line} --seconds {seconds} --json");
+    run_within(program, nodes, &format!("{line} --seconds {seconds}"), seconds).await
+}
+
+/// The same for a line that says itself when the load ends, which should be within `seconds`.
+pub async fn run_within(program: &str, nodes: &[Node], line: &str, seconds: u32) -> Result<Value> {
+    let line = format!("bench {line} --json");
     let mut command = against(program, nodes, &line.split_whitespace().collect::<Vec<_>>());
     for (variable, listener) in nodes.iter().take(1).flat_map(|node| [("HOLDFAST_KEY", node.admin), ("HOLDFAST_SHOP_KEY", node.api)]) {
         command.envs(Admission::at(listener).key.map(|key| (variable, key)));
@@ -47,22 +64,35 @@ pub async fn fill(program: &str, nodes: &[Node], orders: f64) -> Result<f64> {
     Ok(added)
 }
 
-/// Purchases with these options. Each latency is that of the slower step, and processor times are those that the generator has read.
+/// Purchases with these options.
 pub async fn purchases(program: &str, nodes: &[Node], options: &str, seconds: u32) -> Result<Measured> {
-    let report = run(program, nodes, &format!("purchase {options}"), seconds).await?;
-    report["notes"].as_array().into_iter().flatten().filter_map(Value::as_str).for_each(|note| eprintln!("  note: {note}"));
-    let of = |pointer: &str| figure(&report, &format!("/points/0/{pointer}"));
+    read_purchases(&run(program, nodes, &format!("purchase {options}"), seconds).await?)
+}
+
+/// The figures in a report of purchases. Each latency is that of the slower step, and processor times are those that the generator has read.
+pub fn read_purchases(report: &Value) -> Result<Measured> {
+    let notes = || report["notes"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    notes().for_each(|note| eprintln!("  note: {note}"));
+    let of = |pointer: &str| figure(report, &format!("/points/0/{pointer}"));
     let slower = |name: &str| anyhow::Ok(Some(of(&format!("latency/acknowledged/{name}"))?.max(of(&format!("latency/steps/{name}"))?)));
-    let processor_us = [("nodes", of("nodes/cpu_us_per_request")?), (GENERATOR, of("generator/cpu_us_per_request")?)];
-    let mut serial_us = serial_us(&report);
+    let processor_us = [(NODES, of("nodes/cpu_us_per_request")?), (GENERATOR, of("generator/cpu_us_per_request")?)];
+    let mut serial_us = serial_us(report);
     serial_us.extend(of("serial/ceiling_per_second").ok().map(|ceiling| (LONGEST.to_owned(), 1e6 / ceiling)));
+    let longest = ["acknowledged", "steps", "refused", "unknown"].into_iter().filter_map(|kind| of(&format!("latency/{kind}/max_ms")).ok());
+    let warm = notes().find_map(|note| note.split_once("the longest call took ")?.1.split(' ').next()?.parse().ok());
+    let more = [(P99_9, slower("p99_9_ms")?), (LONGEST_CALL, longest.reduce(f64::max)), (LONGEST_WARM_CALL, warm)];
+    let unexpected = told(report)?.unexpected;
+    if unexpected > 0 {
+        eprintln!("  outcomes: {}", report["points"][0]["counts"]);
+    }
     Ok(Measured {
         per_second: of("acknowledged_per_second")?,
         p50_ms: slower("p50_ms")?,
         p99_ms: slower("p99_ms")?,
-        unexpected: told(&report)?.unexpected,
+        unexpected,
         processor_us: processor_us.map(|(name, us)| (name.to_owned(), us)).into(),
         serial_us,
+        more: more.into_iter().filter_map(|(name, ms)| Some((name, ms?))).collect(),
         ..Measured::default()
     })
 }

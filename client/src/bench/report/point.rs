@@ -141,7 +141,10 @@ impl Quantiles {
 impl Little {
     /// For a closed loop with `per_second` answers after `mean_ms` each.
     pub(in crate::bench) fn of(connections: usize, per_second: f64, mean_ms: f64) -> Self {
-        let expected = per_second * mean_ms / 1e3;
+        Self::expecting(connections, per_second * mean_ms / 1e3)
+    }
+
+    fn expecting(connections: usize, expected: f64) -> Self {
         let holds = (expected / connections.max(1) as f64 - 1.0).abs() <= LITTLE_TOLERANCE;
         Self { expected_connections: expected, holds }
     }
@@ -190,8 +193,7 @@ impl Point {
     /// The figures of a measurement of batches. Rates and processor time count each order, latencies each request.
     pub(in crate::bench) fn of_batch(load: &Load, measured: &Measured, size: u64) -> Self {
         let point = Self::for_each_of(measured.tally.sent.saturating_mul(size), load, measured);
-        let little = point.little.map(|_| Little::of(load.connections, point.answered_per_second / size as f64, mean_ms(&measured.tally)));
-        Self { little, batch_size: Some(size), ..point }
+        Self { batch_size: Some(size), ..point.with_calls_per_request(size) }
     }
 
     /// The figures of a measurement of purchases. The acknowledged rate and processor time count each confirm, latencies each request.
@@ -199,6 +201,14 @@ impl Point {
         let point = Self::for_each_of(measured.tally.counts.steps, load, measured);
         let acknowledged_per_second = if point.seconds > 0.0 { measured.tally.steps_within as f64 / point.seconds } else { 0.0 };
         Self { acknowledged_per_second, ..point }
+    }
+
+    /// Corrects the figures that compare requests with answers, for requests that each had `size` calls.
+    pub(in crate::bench) fn with_calls_per_request(self, size: u64) -> Self {
+        let offered_per_second = self.offered_per_second.map(|requests| requests * size as f64);
+        let saturated = offered_per_second.map(|offered| self.answered_per_second < offered * ACHIEVED_LEAST);
+        let little = self.little.map(|little| Little::expecting(self.connections, little.expected_connections / size as f64));
+        Self { offered_per_second, saturated, little, ..self }
     }
 
     /// Shares the processor time among `orders` instead of requests.

@@ -1,6 +1,7 @@
 //! The options of `holdfast bench purchase`.
 
 use clap::Args;
+use holdfast_client::api::limits::MAX_BATCH_CONFIRMS;
 use holdfast_client::bench::limits::{JOINED_BUYERS, MAX_OPEN_HOLDS, PURCHASE_CONNECTIONS};
 use holdfast_client::bench::{joined, purchase};
 
@@ -22,12 +23,19 @@ pub(super) struct PurchaseArgs {
     /// Purchases per second. Default: each connection sends its next request after an answer.
     #[arg(long, value_parser = rate)]
     rate: Option<f64>,
-    /// Buy through the Rust client, which joins concurrent calls. Each thread has one client. It uses the key in `HOLDFAST_SHOP_KEY`, if set.
-    #[arg(long, conflicts_with_all = ["connections", "open_holds", "rate", "check"])]
+    /// Join concurrent calls into few requests, with the key in `HOLDFAST_SHOP_KEY` if it is set. Each thread buys through one Rust client.
+    /// With --open-holds, --rate, --purchases or --per-request, a lean generator writes the requests instead.
+    #[arg(long, conflicts_with_all = ["connections", "check"])]
     joined: bool,
     /// Number of buyers with --joined. Each makes one purchase after the other.
     #[arg(long, default_value_t = JOINED_BUYERS, value_parser = connections, requires = "joined")]
     buyers: usize,
+    /// Calls in each request with --joined. Default: 256, or with --rate enough for 500 requests per second.
+    #[arg(long, value_name = "CALLS", value_parser = |text: &str| within(text, MAX_BATCH_CONFIRMS), requires = "joined")]
+    per_request: Option<usize>,
+    /// With --joined, end after this many purchases instead of after --seconds.
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..), requires = "joined", conflicts_with_all = ["rate", "seconds"])]
+    purchases: Option<u64>,
     #[command(flatten)]
     pub(super) common: Common,
 }
@@ -37,6 +45,8 @@ impl PurchaseArgs {
         if self.joined {
             let mut plan = joined::Plan::default();
             (plan.buyers, plan.key) = (self.buyers, credential_in(SHOP_KEY_VARIABLE));
+            (plan.open_holds, plan.rate) = (self.open_holds.unwrap_or(0), self.rate);
+            (plan.per_request, plan.purchases) = (self.per_request, self.purchases);
             return Load::Joined(plan);
         }
         let mut plan = purchase::Plan::default();

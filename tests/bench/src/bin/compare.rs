@@ -9,8 +9,8 @@ use std::process::ExitCode;
 use std::thread;
 
 use anyhow::{Context, Result};
-use clap::Parser;
-use holdfast_bench::compare::{Compare, Growth, Part, bare, stack};
+use clap::{Parser, ValueEnum};
+use holdfast_bench::compare::{Compare, Growth, Part, Side, bare, stack};
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::proc;
 use tokio::signal::unix::{SignalKind, signal};
@@ -40,7 +40,7 @@ struct Args {
     skus: u64,
     #[command(flatten)]
     program: Program,
-    /// The `holdfast` that `purchases`, `paid-later` and the parts `builds…` divide by.
+    /// The `holdfast` that `purchases`, `paid-later`, `joined` and the parts `builds…` divide by.
     #[arg(long)]
     against: Option<String>,
     /// Connections at which `builds` compares.
@@ -52,15 +52,27 @@ struct Args {
     /// Lets `builds` and `builds-lone` ask a follower instead of the leader.
     #[arg(long)]
     follower: bool,
-    /// Lets `purchases` and `sustained` ask only the leader instead of all nodes. `purchases` then shows a follower's processor time.
+    /// Lets `purchases`, `joined` and `sustained` ask only the leader. `purchases` then shows a follower's processor time.
     #[arg(long)]
     leader: bool,
-    /// Holds that stay open in `paid-later`.
+    /// Holds that stay open in `paid-later` and `joined`.
     #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(1..))]
     open_holds: u32,
     /// Purchases a second of each build in `builds-sustained`.
     #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
     rate: u32,
+    /// What `joined` measures in each round. Default: all sides.
+    #[arg(long, value_delimiter = ',')]
+    sides: Vec<Side>,
+    /// Purchases in each run of `joined` that pays later. Its other sides run for --seconds.
+    #[arg(long, default_value_t = 1_200_000, value_parser = clap::value_parser!(u32).range(1..))]
+    purchases: u32,
+    /// Purchases a second of the sides `rate` and `other-rate`.
+    #[arg(long, default_value_t = 15_000, value_parser = clap::value_parser!(u32).range(1..))]
+    joined_rate: u32,
+    /// Clients of each database in `joined` and `purchases`. Default: a ladder finds the best number.
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
+    clients: Option<u32>,
     /// The command of a shop for `sdks`, up to the folder of its SDK. Can be repeated. `tests/sdk/compare.py` passes them.
     #[arg(long, value_name = "COMMAND")]
     shop: Vec<String>,
@@ -162,6 +174,10 @@ async fn whole(args: &Args) -> Result<Verdict> {
         slower,
         open_holds,
         rate,
+        sides: if args.sides.is_empty() { Side::value_variants().to_vec() } else { args.sides.clone() },
+        purchases: args.purchases,
+        joined_rate: args.joined_rate,
+        clients: args.clients,
         shops: args.shop.clone(),
         crowd: args.crowd.clone().unwrap_or_default(),
         rounds,

@@ -151,6 +151,8 @@ pub struct Measured {
     pub processor_us: BTreeMap<String, f64>,
     /// The same by serial part, at the node where each is longest. Only for batches and long runs of purchases.
     pub serial_us: BTreeMap<String, f64>,
+    /// Figures that only some loads have, by their names in the table.
+    pub more: BTreeMap<&'static str, f64>,
     /// How it was asked, where that was chosen: connections, batches in flight.
     pub how: String,
     /// Threads of `wrk` that asked; none if something else did.

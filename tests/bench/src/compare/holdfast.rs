@@ -40,17 +40,19 @@ struct Lead {
     term: u64,
 }
 
-/// Three nodes of the product. Dropped: killed.
+/// A cluster of the product. Dropped: killed.
 #[derive(Debug)]
 pub struct Holdfast {
     dev: Dev,
+    /// The number of nodes.
+    count: u16,
     /// At the start.
     lead: Lead,
     dir: TempDir,
 }
 
 impl Holdfast {
-    /// How many nodes.
+    /// The usual number of nodes.
     pub const NODES: u16 = 3;
 
     /// Starts them from `program` with one SKU on sale and one sold out.
@@ -60,15 +62,21 @@ impl Holdfast {
 
     /// The same on `disk`.
     pub async fn start_on(turn: &Turn, program: &str, disk: &Disk) -> Result<Holdfast> {
+        Holdfast::start_nodes(turn, program, disk, Self::NODES).await
+    }
+
+    /// The same with `count` nodes, at most three.
+    pub(super) async fn start_nodes(turn: &Turn, program: &str, disk: &Disk, count: u16) -> Result<Holdfast> {
+        let more = ["--nodes", &count.to_string()];
         let dir = TempDir::with_prefix("holdfast-compare-")?;
-        let dev = Dev::start_by(turn, disk.command(program), &dir.path().join("dev"), ports::free_base(Self::NODES)?, &[]).await?;
+        let dev = Dev::start_by(turn, disk.command(program), &dir.path().join("dev"), ports::free_base(count)?, &more).await?;
         let lead = lead(&dev).await?;
         // As `holdfast sku create` makes one: orders are held.
         operator::create_sku_with(dev.admin(lead.node), &json!({ "sku": SKU, "stock": STOCK })).await?;
         operator::create_sku_with(dev.admin(lead.node), &json!({ "sku": SOLD_OUT, "stock": 1 })).await?;
         http::call(dev.api(lead.node), &refusals::order("first")).await?.expect(201)?;
-        operator::granted(dev.admin(lead.node), SKU, Self::NODES.into()).await?;
-        Ok(Holdfast { dev, lead, dir })
+        operator::granted(dev.admin(lead.node), SKU, count.into()).await?;
+        Ok(Holdfast { dev, count, lead, dir })
     }
 
     /// It, asked at the leader, at a follower, or at all three.
@@ -76,16 +84,16 @@ impl Holdfast {
         let asked: Vec<u16> = match system {
             System::Leader => vec![self.lead.node],
             System::Follower => vec![self.follower()],
-            _ => (1..=Self::NODES).collect(),
+            _ => (1..=self.count).collect(),
         };
         let targets = asked.into_iter().map(|id| self.dev.api(id)).collect();
-        let watched = (1..=Self::NODES).map(|id| Ok((self.role(id).to_owned(), self.dev.pid(id)?))).collect::<Result<_>>()?;
+        let watched = (1..=self.count).map(|id| Ok((self.role(id).to_owned(), self.dev.pid(id)?))).collect::<Result<_>>()?;
         Ok(Subject { system, targets, watched })
     }
 
     /// All nodes, or only the leader.
     pub fn nodes(&self, system: System) -> Vec<Node> {
-        let ids = (1..=Self::NODES).filter(|id| system != System::Leader || *id == self.lead.node);
+        let ids = (1..=self.count).filter(|id| system != System::Leader || *id == self.lead.node);
         ids.map(|id| Node { id: id.into(), api: self.dev.api(id), admin: self.dev.admin(id) }).collect()
     }
 
@@ -116,7 +124,7 @@ impl Holdfast {
     /// The node that leads at this moment, or one that follows it.
     pub async fn subject_now(&self, follower: bool) -> Result<Subject> {
         let leader = lead(&self.dev).await?.node;
-        let targets = vec![self.dev.api(if follower { leader % Self::NODES + 1 } else { leader })];
+        let targets = vec![self.dev.api(if follower { leader % self.count + 1 } else { leader })];
         Ok(Subject { targets, ..self.subject(System::Leader)? })
     }
 
@@ -151,7 +159,7 @@ impl Holdfast {
     /// The warnings and errors that the nodes have logged, each with its node.
     pub fn warnings(&self) -> Result<Vec<String>> {
         let mut warnings = Vec::new();
-        for id in 1..=Self::NODES {
+        for id in 1..=self.count {
             let log = std::fs::read_to_string(self.data().join(format!("node-{id}.log")))?;
             let lines = log.lines().filter(|line| matches!(line.split_whitespace().nth(1), Some("WARN" | "ERROR")));
             warnings.extend(lines.map(|line| format!("node {id}: {line}")));
@@ -170,11 +178,11 @@ impl Holdfast {
         self.dev.kill_nodes().await?;
         let dev = Dev::start(turn, program, &data, base).await?;
         let lead = lead(&dev).await?;
-        Ok(Holdfast { dev, lead, dir: self.dir })
+        Ok(Holdfast { dev, count: self.count, lead, dir: self.dir })
     }
 
     fn follower(&self) -> u16 {
-        self.lead.node % Self::NODES + 1
+        self.lead.node % self.count + 1
     }
 
     fn role(&self, id: u16) -> &'static str {

@@ -56,6 +56,18 @@ pub const PURCHASE_CONNECTIONS: u32 = 512;
 /// Buyers of joined purchases.
 pub const JOINED_BUYERS: u32 = 2048;
 
+/// The same at a fixed rate, so that calls are still sent on time during a stall.
+pub const FIXED_RATE_BUYERS: u32 = 8192;
+
+/// A run of joined purchases times out if it makes fewer than this many a second.
+pub const SLOWEST_JOINED_RATE: u32 = 2000;
+
+/// How often the nodes' files are listed during that run.
+pub const FILES_LISTED_EVERY: Duration = Duration::from_millis(500);
+
+/// Longest wait after that run for a sealing to end.
+pub const SEALED_WITHIN: Duration = Duration::from_mins(3);
+
 /// Buyers of one shop process with an SDK.
 pub const SHOP_BUYERS: u32 = 512;
 

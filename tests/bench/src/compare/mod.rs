@@ -58,5 +58,6 @@ pub mod wrk;
 
 pub use self::growth::Growth;
 pub use self::part::Part;
+pub use self::purchases::Side;
 pub use self::results::Results;
 pub use self::run::Compare;

@@ -29,7 +29,7 @@ pub enum Part {
     Purchases,
     /// Purchases that are paid in random order among --open-holds, with their serial time, ÷ the build of --against. Not in a usual run.
     PaidLater,
-    /// Purchases that the Rust client joins ÷ those of both databases, single and joined. Not in a usual run.
+    /// Joined purchases of each of --sides ÷ the build of --against, and ÷ the databases. Not in a usual run.
     Joined,
     /// Purchases of one process of each --shop. Not in a usual run.
     Sdks,

@@ -1,4 +1,4 @@
-//! One `PostgreSQL` with one hot row, with a row for each unit, or with many purchases in a statement, driven by its own `pgbench`.
+//! `PostgreSQL` with one hot row, with a row for each unit, or with many purchases in a statement, driven by its own `pgbench`.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -48,15 +48,19 @@ pub type SkipLocked = PostgreSql<true>;
 /// With one row for the stock, which each statement locks once for all its purchases.
 pub type JoinedPostgreSql = PostgreSql<false, JOINED_IN_A_STATEMENT>;
 
+/// The same with three copies. A commit waits until either standby has synced it, like a majority of three nodes.
+pub type ReplicatedPostgreSql = PostgreSql<false, JOINED_IN_A_STATEMENT, 2>;
+
 /// A server with its data in a temporary directory. Dropped: killed.
 #[derive(Debug)]
-pub struct PostgreSql<const HAS_UNIT_ROWS: bool, const JOINED: u32 = 1> {
+pub struct PostgreSql<const HAS_UNIT_ROWS: bool, const JOINED: u32 = 1, const STANDBYS: usize = 0> {
     server: Process,
+    standbys: Vec<Process>,
     programs: PathBuf,
     dir: TempDir,
 }
 
-impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> Peer for PostgreSql<HAS_UNIT_ROWS, JOINED> {
+impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> Peer for PostgreSql<HAS_UNIT_ROWS, JOINED, STANDBYS> {
     const SYSTEM: System = Self::FORM.0;
     const LADDER: &'static [u32] = Self::FORM.1;
 
@@ -68,18 +72,15 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> Peer for PostgreSql<HAS_UNIT_
     async fn start(site: &Site<'_>) -> Result<Self> {
         let (programs, owner) = (programs()?, owner()?);
         let dir = TempDir::with_prefix("holdfast-postgresql-")?;
-        let data = dir.path().join("data");
-        std::fs::create_dir(&data)?;
         std::fs::set_permissions(dir.path(), Permissions::from_mode(0o755))?;
-        std::fs::set_permissions(&data, Permissions::from_mode(0o700))?;
-        if let Some((user, group)) = owner {
-            chown(&data, Some(user), Some(group))?;
-        }
+        let data = create_data_dir(dir.path().join("data"), owner)?;
         let mut command = as_owner(&Disk::default(), &programs.join("initdb"), &data, owner);
         command.args(["--username", USER, "--auth", "trust", "--no-locale", "--encoding", "UTF8"]);
         succeed(&mut command, READY_WITHIN).await?;
-        let mut command = as_owner(site.disk, &programs.join("postgres"), &data, owner);
-        command.args(SETTINGS.map(|setting| format!("--{setting}"))).arg(format!("--unix_socket_directories={}", data.display()));
+        let mut command = server_command(site.disk, &programs, &data, owner);
+        if STANDBYS > 0 {
+            command.arg("--synchronous_standby_names=ANY 1 (*)");
+        }
         if HAS_UNIT_ROWS {
             // A commit waits a quarter of a slow sync for others to share it. On a hot row there are no others.
             command.arg(format!("--commit_delay={}", (site.disk.added_ms * 250).min(100_000)));
@@ -89,8 +90,9 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> Peer for PostgreSql<HAS_UNIT_
             command.arg("--enable_seqscan=off");
         }
         let server = Process::start(command, &dir.path().join("postgresql.log"))?;
-        let started = PostgreSql { server, programs, dir };
+        let mut started = PostgreSql { server, standbys: Vec::new(), programs, dir };
         wait::until("postgresql", READY_WITHIN, async || succeed(&mut started.client("pg_isready"), READY_WITHIN).await.ok()).await?;
+        started.start_standbys(site.disk, owner).await?;
         let mut command = started.client("psql");
         command.args(["--quiet", "--set", "ON_ERROR_STOP=1", "--file"]).arg(bench_file("postgresql-schema.sql"));
         succeed(&mut command, READY_WITHIN).await?;
@@ -112,28 +114,57 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> Peer for PostgreSql<HAS_UNIT_
         command.arg("--file").arg(bench_file(Self::FORM.2));
         let load = async {
             let said = run_within(command, Duration::from_secs(lasting.into()) + LOAD_OVERTIME).await?;
+            self.wait_for_standbys().await?;
             let told = read(&said.stdout, &said.stderr, warm_up).filter(|_| said.code == Some(0));
             told.map(|told| Told { expected: told.expected * u64::from(JOINED), ..told })
                 .with_context(|| format!("pgbench failed: {said:?}"))
         };
-        let measured = watch(&vec![("server".to_owned(), self.server.id())], load).await?;
+        let standbys = self.standbys.iter().map(|standby| ("standbys".to_owned(), standby.id()));
+        let measured = watch(&standbys.chain([("server".to_owned(), self.server.id())]).collect(), load).await?;
         Ok(Measured { how: format!("{clients} clients of pgbench"), ..measured })
     }
 
     async fn end(mut self) -> Result<()> {
-        // What it calls a fast shutdown.
-        self.server.signal(Signal::INT)?;
-        self.server.wait(STOPPED_WITHIN).await.map(drop)
+        for server in self.standbys.iter_mut().chain([&mut self.server]) {
+            // An immediate shutdown writes no checkpoint of the data that is about to be removed.
+            server.signal(Signal::QUIT)?;
+            server.wait(STOPPED_WITHIN).await?;
+        }
+        Ok(())
     }
 }
 
-impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> PostgreSql<HAS_UNIT_ROWS, JOINED> {
+impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> PostgreSql<HAS_UNIT_ROWS, JOINED, STANDBYS> {
     /// Who it is, its ladder and its script.
     const FORM: (System, &'static [u32], &'static str) = match (HAS_UNIT_ROWS, JOINED) {
         (true, _) => (System::SkipLocked, &SKIP_LOCKED_LADDER, "skip-locked.sql"),
         (false, 1) => (System::HotRow, &HOT_ROW_LADDER, "hot-row.sql"),
         (false, _) => (System::JoinedPostgreSql, &JOINED_POSTGRESQL_LADDER, "joined.sql"),
     };
+
+    async fn start_standbys(&mut self, disk: &Disk, owner: Option<(u32, u32)>) -> Result<()> {
+        for number in 0..STANDBYS {
+            let data = create_data_dir(self.dir.path().join(format!("standby-{number}")), owner)?;
+            let mut copy = as_owner(&Disk::default(), &self.programs.join("pg_basebackup"), &data, owner);
+            copy.arg("--host").arg(self.dir.path().join("data")).args(["--username", USER, "--write-recovery-conf", "--checkpoint=fast"]);
+            succeed(&mut copy, READY_WITHIN).await?;
+            self.standbys.push(Process::start(server_command(disk, &self.programs, &data, owner), &data.with_extension("log"))?);
+        }
+        self.wait_for_standbys().await
+    }
+
+    /// Waits until every standby belongs to the quorum and has replayed the whole log, so that its processor time is complete.
+    async fn wait_for_standbys(&self) -> Result<()> {
+        if STANDBYS == 0 {
+            return Ok(());
+        }
+        let query = "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum' AND replay_lsn >= pg_current_wal_flush_lsn()";
+        wait::until("the standbys of postgresql", READY_WITHIN, async || {
+            let count = succeed(self.client("psql").args(["--tuples-only", "-c", query]), READY_WITHIN).await.ok()?;
+            (count.trim().parse() == Ok(STANDBYS)).then_some(())
+        })
+        .await
+    }
 
     /// A new table of units, as after the best vacuum: no dead rows, and fresh statistics.
     async fn restock(&self, units: u32) -> Result<()> {
@@ -148,6 +179,22 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32> PostgreSql<HAS_UNIT_ROWS, JOI
         command.env("PGDATABASE", USER);
         command
     }
+}
+
+fn create_data_dir(data: PathBuf, owner: Option<(u32, u32)>) -> Result<PathBuf> {
+    std::fs::create_dir(&data)?;
+    std::fs::set_permissions(&data, Permissions::from_mode(0o700))?;
+    if let Some((user, group)) = owner {
+        chown(&data, Some(user), Some(group))?;
+    }
+    Ok(data)
+}
+
+/// A server that listens only on a socket in `data`.
+fn server_command(disk: &Disk, programs: &Path, data: &Path, owner: Option<(u32, u32)>) -> Command {
+    let mut command = as_owner(disk, &programs.join("postgres"), data, owner);
+    command.args(SETTINGS.map(|setting| format!("--{setting}"))).arg(format!("--unix_socket_directories={}", data.display()));
+    command
 }
 
 /// A program of the server, which owns its data. The user changes last, so that the disk's helper keeps the priority that root gives it.

@@ -13,11 +13,26 @@ use super::peer::{Peer, Site};
 /// What purchases buy. It has a limit per buyer.
 pub const LIMITED_SKU: &str = "limited";
 
-/// Three nodes in mode `keys`.
+/// A cluster in mode `keys`.
 #[derive(Debug)]
 pub struct Recommended {
     pub(super) holdfast: Holdfast,
     _admissions: Admissions,
+}
+
+impl Recommended {
+    /// Starts a cluster of `nodes` nodes.
+    pub(super) async fn start_nodes(site: &Site<'_>, nodes: u16) -> Result<Recommended> {
+        let holdfast = Holdfast::start_nodes(site.turn, site.holdfast, site.disk, nodes).await?;
+        ensure!(peers_encrypted(holdfast.admin()).await?, "the nodes do not encrypt their traffic");
+        create_sku_with(holdfast.admin(), &json!({ "sku": LIMITED_SKU, "stock": STOCK, "per_buyer_limit": BUYER_LIMIT })).await?;
+        granted(holdfast.admin(), LIMITED_SKU, nodes.into()).await?;
+        let (mut admissions, shop) = holdfast.require_keys(site.holdfast).await?;
+        for node in holdfast.nodes(System::Spread) {
+            admissions.set(node.api, Admission { tls: None, key: Some(shop.clone()) });
+        }
+        Ok(Recommended { holdfast, _admissions: admissions })
+    }
 }
 
 impl Peer for Recommended {
@@ -29,15 +44,7 @@ impl Peer for Recommended {
     }
 
     async fn start(site: &Site<'_>) -> Result<Recommended> {
-        let holdfast = Holdfast::start_on(site.turn, site.holdfast, site.disk).await?;
-        ensure!(peers_encrypted(holdfast.admin()).await?, "the nodes do not encrypt their traffic");
-        create_sku_with(holdfast.admin(), &json!({ "sku": LIMITED_SKU, "stock": STOCK, "per_buyer_limit": BUYER_LIMIT })).await?;
-        granted(holdfast.admin(), LIMITED_SKU, Holdfast::NODES.into()).await?;
-        let (mut admissions, shop) = holdfast.require_keys(site.holdfast).await?;
-        for node in holdfast.nodes(System::Spread) {
-            admissions.set(node.api, Admission { tls: None, key: Some(shop.clone()) });
-        }
-        Ok(Recommended { holdfast, _admissions: admissions })
+        Recommended::start_nodes(site, Holdfast::NODES).await
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {

@@ -19,6 +19,7 @@ use super::limits::BATCH_ORDERS;
 use super::part::Part;
 use super::peer::{Peer, Site};
 use super::postgresql::{HotRow, SkipLocked};
+use super::purchases::Side;
 use super::recommended::Recommended;
 use super::results::Results;
 use super::row::{BARE, CONNECTIONS, Target, USUAL_CONNECTIONS};
@@ -51,6 +52,14 @@ pub struct Compare {
     pub open_holds: u32,
     /// Purchases a second of each of two builds that run at once.
     pub rate: u32,
+    /// What the part `joined` measures.
+    pub sides: Vec<Side>,
+    /// Purchases in each of its runs that pay later.
+    pub purchases: u32,
+    /// Purchases a second of its sides with a fixed rate.
+    pub joined_rate: u32,
+    /// Clients of a database in long runs of purchases; `None`: a ladder finds the best number.
+    pub clients: Option<u32>,
     /// The commands of the shops with an SDK.
     pub shops: Vec<String>,
     /// Only the crowds that have this text in their name are measured.
@@ -145,7 +154,7 @@ impl Run<'_> {
             Part::Overload => overload::measure(turn, &asked.holdfast, asked.rounds, asked.seconds).await,
             Part::Purchases => purchases::compared(asked, turn).await,
             Part::PaidLater => purchases::paid_later(asked, turn).await,
-            Part::Joined => purchases::joined(asked, turn).await,
+            Part::Joined => purchases::joined::measure(asked, turn).await,
             Part::Sdks => purchases::shops(asked, turn).await,
             Part::Sustained => purchases::sustained::measure(asked, turn).await,
             Part::Growth => asked.growth.measure(turn, &asked.holdfast, &self.bares).await,

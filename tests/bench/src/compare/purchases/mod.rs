@@ -6,9 +6,12 @@
 //! | module | holds |
 //! |---|---|
 //! | `side` | how each side of a round is measured |
+//! | `joined`, `long_run` | the table of joined purchases; one run through snapshots and a sealing |
 //! | `shop` | one process with an SDK |
 //! | `sustained` | one long run: its end ÷ its start |
 
+pub(super) mod joined;
+mod long_run;
 mod shop;
 mod side;
 pub(super) mod sustained;
@@ -16,7 +19,8 @@ pub(super) mod sustained;
 use anyhow::{Result, ensure};
 use holdfast_harness::turn::Turn;
 
-use self::side::{Round, Side, WRITER, rounds};
+pub use self::side::Side;
+use self::side::{Round, WRITER, rounds};
 use super::cell::{GENERATOR, Measured};
 use super::extra::Extra;
 use super::holdfast::FOLLOWERS;
@@ -79,31 +83,6 @@ pub(super) async fn paid_later(asked: &Compare, turn: &Turn) -> Result<Vec<Extra
     Ok(table.finish(figures.into_iter().flat_map(|(name, figure)| table.of_builds(name, sides, figure)).collect()))
 }
 
-/// Purchases that the Rust client joins, beside both forms of `PostgreSQL` and of Redis.
-pub(super) async fn joined(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
-    let peers = [
-        (Side::PostgreSql, "PostgreSQL, a purchase at a time", Some(Target::AtLeast(5.0))),
-        (Side::JoinedPostgreSql, "PostgreSQL, many in a statement", None),
-        (Side::Redis, "axum + Redis, single requests", None),
-        (Side::JoinedRedis, "Redis, pipelined, no HTTP", None),
-    ];
-    let sides: Vec<Side> = [Side::Joined].into_iter().chain(peers.map(|(side, ..)| side)).collect();
-    let table = Table(rounds(asked, turn, &sides).await?);
-    let mut rows = vec![
-        table.of("joined purchases a second", Side::Joined, RATE),
-        Extra { target: Some(Target::AtMost(250.0)), ..table.of("… p99 of their calls, ms", Side::Joined, P99) },
-        table.of("… µs each, all nodes", Side::Joined, NODES),
-        table.of("… µs each, the client", Side::Joined, CLIENT),
-    ];
-    for (side, name, aim) in peers {
-        rows.push(table.over(&format!("joined purchases ÷ {name}"), [Side::Joined, side], RATE, aim));
-        rows.extend(
-            [("… a second", RATE), ("… p99, ms", P99), ("… µs each, its client", CLIENT)].map(|(name, of)| table.of(name, side, of)),
-        );
-    }
-    Ok(table.finish(rows))
-}
-
 /// One process of each shop.
 pub(super) async fn shops(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     ensure!(!asked.shops.is_empty(), "name the command of each shop with --shop");
@@ -125,7 +104,7 @@ impl Table {
     }
 
     fn over(&self, name: &str, [over, under]: [Side; 2], figure: Figure, aim: Option<Target>) -> Extra {
-        let ratio = |round: &Round| Some(figure(round.get(&over)?)? / figure(round.get(&under)?)?);
+        let ratio = |round: &Round| Some(figure(round.get(&over)?)? / figure(round.get(&under)?).filter(|under| *under != 0.0)?);
         Extra::new(name, self.0.iter().filter_map(ratio).collect(), aim)
     }
 

@@ -8,12 +8,13 @@ use holdfast_harness::turn::Turn;
 use holdfast_harness::{proc, skip, wait};
 use tokio::time::sleep;
 
-use super::shop;
+use super::{long_run, shop};
 use crate::compare::cell::{Load, Measured, System};
 use crate::compare::disk::{self, Disk};
+use crate::compare::holdfast::Holdfast;
 use crate::compare::limits::{JOINED_BUYERS, PURCHASE_CONNECTIONS, RUSH_CONNECTIONS, RUSH_SECONDS, WRITER_RESTS_FOR};
 use crate::compare::peer::{Peer, Site};
-use crate::compare::postgresql::{JoinedPostgreSql, SkipLocked};
+use crate::compare::postgresql::{JoinedPostgreSql, ReplicatedPostgreSql, SkipLocked};
 use crate::compare::recommended::Recommended;
 use crate::compare::run::{Compare, in_turn};
 use crate::compare::stack::{JoinedRedis, Redis};
@@ -23,56 +24,101 @@ use crate::generator;
 /// The name of the thread that writes the order log, in every release.
 pub(super) const WRITER: &str = "order-writer";
 
-/// What is measured in a round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Side {
+/// What is measured in a round. `--sides` chooses among those of the part `joined`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+pub enum Side {
+    /// Three nodes and the lean generator. Holds are paid later.
+    Three,
+    /// The same with the nodes of --against.
+    OtherThree,
+    /// One node under the same load.
+    One,
+    /// The same with the node of --against.
+    OtherOne,
+    /// Three nodes under that load at --joined-rate.
+    Rate,
+    /// The same with the nodes of --against.
+    OtherRate,
+    /// Three nodes and the Rust client. Holds are paid at once.
+    Client,
+    /// The same nodes with the client of --against.
+    OtherClient,
+    /// Many purchases in a statement, with two standbys. A commit waits for one of them.
+    #[value(name = "postgresql-three")]
+    ReplicatedPostgreSql,
+    /// The same without standbys.
+    #[value(name = "postgresql-one")]
+    JoinedPostgreSql,
+    /// One purchase at a time, with SKIP LOCKED.
+    #[value(name = "postgresql-single")]
+    PostgreSql,
+    /// Pipelined calls without HTTP.
+    #[value(name = "redis-one")]
+    JoinedRedis,
+    /// Single requests to a service before Redis.
+    #[value(name = "redis-single")]
+    Redis,
+    /// Single requests from `wrk`.
+    #[value(skip)]
     Purchases,
+    /// The same with the other build.
+    #[value(skip)]
     OtherBuild,
+    /// Single requests without reference, metadata and payment.
+    #[value(skip)]
     BarePurchases,
     /// Holds that nobody confirms, for some seconds.
+    #[value(skip)]
     Rush,
+    /// Single requests among open holds.
+    #[value(skip)]
     PaidLater,
+    /// The same with the other build.
+    #[value(skip)]
     OtherBuildPaidLater,
-    Joined,
-    /// The shop at this place of `--shop`.
+    /// The shop at this position of `--shop`.
+    #[value(skip)]
     Shop(usize),
-    PostgreSql,
-    JoinedPostgreSql,
-    Redis,
-    JoinedRedis,
 }
 
 pub(super) type Round = BTreeMap<Side, Measured>;
 
 impl Side {
     pub(super) fn is_other_build(self) -> bool {
-        matches!(self, Side::OtherBuild | Side::OtherBuildPaidLater)
+        matches!(
+            self,
+            Side::OtherBuild | Side::OtherBuildPaidLater | Side::OtherThree | Side::OtherOne | Side::OtherRate | Side::OtherClient
+        )
     }
 }
 
 /// Leaves out the other build if none is named, and a peer that is not installed.
 pub(super) async fn rounds(asked: &Compare, turn: &Turn, sides: &[Side]) -> Result<Vec<Round>> {
     let sides: Vec<Side> = sides.iter().copied().filter(|side| asked.against.is_some() || !side.is_other_build()).collect();
+    ensure!(!sides.is_empty(), "name the other build with --against");
     let (disk, mut rounds, mut plateaus) = (Disk::default(), Vec::new(), BTreeMap::new());
     for number in 0..asked.rounds as usize {
         let mut round = Round::new();
         for side in in_turn(&sides, number) {
-            let holdfast = if side.is_other_build() { asked.builds()?[1] } else { &asked.holdfast };
-            let (site, clients) = (Site { turn, program: &asked.program, holdfast, disk: &disk }, plateaus.entry(side).or_default());
+            let holdfast = if side.is_other_build() && side != Side::OtherClient { asked.builds()?[1] } else { &asked.holdfast };
+            let (site, clients) =
+                (Site { turn, program: &asked.program, holdfast, disk: &disk }, plateaus.entry(side).or_insert(asked.clients));
             let measured = match side {
                 Side::PostgreSql => peer::<SkipLocked>(&site, clients, asked.seconds).await?,
                 Side::JoinedPostgreSql => peer::<JoinedPostgreSql>(&site, clients, asked.seconds).await?,
+                Side::ReplicatedPostgreSql => peer::<ReplicatedPostgreSql>(&site, clients, asked.seconds).await?,
                 Side::Redis => peer::<Redis>(&site, clients, asked.seconds).await?,
                 Side::JoinedRedis => peer::<JoinedRedis>(&site, clients, asked.seconds).await?,
                 _ => {
-                    let cluster = Recommended::start(&site).await?;
+                    let nodes = if matches!(side, Side::One | Side::OtherOne) { 1 } else { Holdfast::NODES };
+                    let cluster = Recommended::start_nodes(&site, nodes).await?;
                     let measured = cluster.holdfast.with_testimony(own(asked, side, &cluster).await).await?;
                     cluster.end().await.map(|()| Some(measured))?
                 }
             };
             let Some(measured) = measured else { continue };
-            let Measured { per_second, unexpected, processor_us, .. } = &measured;
-            eprintln!("  {side:?}: {per_second:.0}/s, {unexpected} failed requests; µs: {processor_us:.1?}");
+            let Measured { per_second, unexpected, processor_us, more, .. } = &measured;
+            eprintln!("  {side:?}: {per_second:.0}/s, {unexpected} failed requests; µs: {processor_us:.1?} {more:.1?}");
             ensure!(*per_second > 0.0, "{side:?}: no request succeeded");
             round.insert(side, measured);
         }
@@ -100,13 +146,16 @@ async fn peer<P: Peer>(site: &Site<'_>, clients: &mut Option<u32>, seconds: u32)
     disk::settle().await.map(|()| Some(measured))
 }
 
-/// A side of the product. `holdfast bench` is always that of `--program`.
+/// A side of the product. `holdfast bench` is that of `--program`, unless the other build's client is measured.
 async fn own(asked: &Compare, side: Side, cluster: &Recommended) -> Result<Measured> {
     let nodes = cluster.holdfast.nodes(System::Spread);
-    let bench = async |options: String| generator::purchases(&asked.holdfast, &nodes, &options, asked.seconds).await;
+    let program = if side == Side::OtherClient { asked.builds()?[1] } else { &asked.holdfast };
+    let bench = async |options: String| generator::purchases(program, &nodes, &options, asked.seconds).await;
     match side {
         Side::PaidLater | Side::OtherBuildPaidLater => bench(format!("--open-holds {}", asked.open_holds)).await,
-        Side::Joined => bench(format!("--joined --buyers {JOINED_BUYERS}")).await,
+        Side::Three | Side::OtherThree | Side::One | Side::OtherOne => long_run::measure(asked, &cluster.holdfast, None).await,
+        Side::Rate | Side::OtherRate => long_run::measure(asked, &cluster.holdfast, Some(asked.joined_rate)).await,
+        Side::Client | Side::OtherClient => bench(format!("--joined --buyers {JOINED_BUYERS}")).await,
         Side::Shop(place) => shop::measure(&asked.shops[place], &nodes, asked.seconds).await,
         Side::BarePurchases => sell(asked, cluster, Load::BarePurchases(PURCHASE_CONNECTIONS), asked.seconds).await,
         Side::Rush => sell(asked, cluster, Load::Orders(RUSH_CONNECTIONS), RUSH_SECONDS).await,
