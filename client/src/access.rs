@@ -1,4 +1,4 @@
-//! Calls of operators: who may ask.
+//! Operator calls for authentication: the mode, keys and the audit log.
 
 use holdfast_api::{AccessInfo, ActPage, ActQuery, GivenKeyInfo, NewKey, PatchAccess, RotateKey, paths};
 use http::Method;
@@ -17,7 +17,7 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, paths::ACCESS.to_owned())).await
     }
 
-    /// Changes the mode, and whose tokens are refused.
+    /// Changes the access mode and the list of refused tokens.
     pub async fn patch_access_info(&self, patch: &PatchAccess) -> Result<AccessInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS.to_owned()).with_body(patch)?;
         call.request.method = Method::PATCH;
@@ -42,7 +42,7 @@ impl Client {
     }
 
     /// One page of what operators did, newest first. Pass the answer's `next` as `before` of the next page. The page names the accepted
-    /// gaps in history that may have taken some entries.
+    /// gaps in history in which entries may be missing.
     pub async fn act_page(&self, query: ActQuery) -> Result<ActPage, ClientError> {
         let values = [("before", query.before.map(|index| index.to_string())), ("limit", query.limit.map(|limit| limit.to_string()))];
         self.answer(&Call::read(Listener::Admin, with_query(paths::ACCESS_LOG, &values))).await

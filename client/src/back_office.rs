@@ -12,7 +12,7 @@ use crate::orders::with_query;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Who this client is to the cluster, and which operations it may use: on the admin listener if it knows one, otherwise on the api listener.
+    /// This client's identity and permitted operations. Asks the admin listener if one is configured, otherwise the api listener.
     pub async fn me(&self) -> Result<CallerInfo, ClientError> {
         let listener = if self.shared.endpoints(Listener::Admin).current().is_some() { Listener::Admin } else { Listener::Api };
         self.answer(&Call::read(listener, paths::ME.to_owned())).await

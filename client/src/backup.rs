@@ -55,7 +55,7 @@ impl Client {
         call.request.authorization.clone_from(&self.authorization);
         let endpoints = self.shared.endpoints(Listener::Admin);
         let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
-        // A node's reason says more than a later node's silence.
+        // Prefer one node's error message to a later node's timeout.
         let mut answered = None;
         loop {
             let (position, node) =

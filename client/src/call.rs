@@ -32,11 +32,11 @@ pub(crate) struct Call {
     pub(crate) request: NodeRequest,
     /// How long the node is asked to delay its answer.
     pub(crate) wait: Duration,
-    /// What makes another call a repetition of this one, if that is not the same request.
+    /// Identifies repetitions of this call. `None`: only an identical request is one.
     pub(crate) identity: Option<Identity>,
 }
 
-/// What every success of a bounded call has.
+/// The log index, which every successful response to a call with a deadline has.
 #[derive(serde::Deserialize)]
 struct Indexed {
     index: u64,
@@ -45,7 +45,7 @@ struct Indexed {
 /// One attempt and its result.
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
-    /// The place of its node among the endpoints.
+    /// The index of its node among the endpoints.
     pub(crate) node_index: usize,
     pub(crate) apply_before: Option<u64>,
     pub(crate) answer: Result<Reply, Fault>,
@@ -53,9 +53,9 @@ pub(crate) struct Attempt {
 
 /// The first attempt of a call.
 pub(crate) enum First {
-    /// It is still to be sent, and holds this slot meanwhile.
+    /// Not sent yet. The attempt holds this slot until it ends.
     Unsent(Option<Slot>),
-    /// It was a part of a joined request. The fate is that from before it.
+    /// Already sent in a joined request. Has the call's fate from before that request.
     Made(Fate, Box<Attempt>),
 }
 
@@ -97,7 +97,7 @@ impl Client {
         read_body(&self.reply(call, tracked.fate).await?)
     }
 
-    /// What repetitions of a call with a deadline have in common.
+    /// The identity that a call shares with its repetitions, if it has a deadline.
     fn identity(&self, call: &Call) -> Option<Identity> {
         call.identity.or_else(|| (call.effect == Effect::Bounded).then(|| self.same_request(call)))
     }
@@ -197,7 +197,7 @@ impl Client {
         repeated_deadline: Option<u64>,
         mut sending: impl FnMut(&mut NodeRequest, Option<u64>),
     ) -> Result<Attempt, ClientError> {
-        // The attempt gets its node and its time after the wait. Reads that a node delays must not hold orders up.
+        // Choose the node and start the timeout only after the wait. Long polls take no permit, so that they cannot block orders.
         let turn = if call.wait.is_zero() { self.shared.transport.turn(turn_deadline).await.map(Some) } else { Ok(None) };
         let deadline = Instant::now() + self.shared.config.attempt_timeout + call.wait;
         let endpoints = self.shared.endpoints(call.listener);

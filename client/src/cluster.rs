@@ -38,7 +38,7 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, paths::MEMBERS.to_owned())).await
     }
 
-    /// Changes what is wanted of a member. The cluster then carries it out by itself: [`members`](Self::members) shows how far it is. A
+    /// Changes a member's desired state. The cluster then carries it out by itself: [`members`](Self::members) shows the progress. A
     /// repeated call has no further effect. A node may take 15 s to answer: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout)
     /// accordingly.
     pub async fn patch_member(&self, member: u64, patch: &PatchMember) -> Result<MemberChanged, ClientError> {

@@ -25,9 +25,9 @@ pub struct ClientConfig {
     /// No attempt starts later than this after its call. The last one may take another `attempt_timeout`: cutting it short would turn a
     /// certain failure into an unknown outcome.
     pub retry_for: Duration,
-    /// Longest pause before the first retry. Doubles for each further one.
+    /// Longest backoff before the first retry. Doubles for each further one.
     pub pause_first: Duration,
-    /// Longest pause before any retry, unless the node asks for a longer one.
+    /// Longest backoff before any retry, unless the node asks for a longer one.
     pub pause_longest: Duration,
     /// Retries that all calls together may use before new calls have earned more.
     pub retry_burst: u32,

@@ -12,7 +12,7 @@ use crate::limits::{FOREIGN_REQUEST_MS, RECHECK_PAUSE};
 use crate::transport::Reply;
 use crate::verdict::{AnswerContext, Verdict, judge};
 
-/// Conflicts that a copy meets too, because orders and places never return to an earlier state.
+/// Conflicts that a copy of the request would get too, because orders and places never return to an earlier state.
 const LASTING: [&str; 7] =
     ["hold-expired", "order-state", "order-replaced", "more-than-left", "order-erased", "place-state", "older-member"];
 

@@ -102,7 +102,7 @@ impl OrderDraft {
         self
     }
 
-    /// Notes whatever the shop wants to find on the order again, in at most 1 KiB.
+    /// Stores up to 1 KiB of the shop's own data with the order.
     #[must_use]
     pub fn metadata(mut self, metadata: Metadata) -> Self {
         self.order.metadata = Some(metadata);
@@ -140,7 +140,7 @@ impl OrderDraft {
         self
     }
 
-    /// Keeps off sale what the confirmed order that it [replaces](Self::replacing) has, and this one lacks.
+    /// When it [replaces](Self::replacing) a confirmed order, the units that the buyer gives up do not go back on sale.
     #[must_use]
     pub fn without_restock(mut self) -> Self {
         self.order.restock = Some(false);
@@ -177,7 +177,7 @@ impl OrderDraft {
         &self.key
     }
 
-    /// Each buyer has keys of their own, and a key is the same in a batch.
+    /// An idempotency key is scoped to its buyer, and identifies the same order alone and in a batch.
     pub(crate) fn identity(&self, successes: &Successes) -> Identity {
         successes.identify((&self.order.buyer, &self.key))
     }
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn only_keys_are_keys() {
+    fn invalid_keys_are_refused() {
         assert!(IdempotencyKey::new("\"quoted").is_ok());
         for bad in ["", "a b", "é", &"k".repeat(256)] {
             assert!(IdempotencyKey::new(bad).is_err(), "{bad}");

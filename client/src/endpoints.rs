@@ -1,4 +1,4 @@
-//! The nodes of one kind of listener, and which of them is asked.
+//! The addresses of one kind of listener, and the one that gets the next request.
 
 use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -72,7 +72,7 @@ impl Endpoints {
         self.leave(node_index, false);
     }
 
-    /// Like [`fail_over`](Self::fail_over). With `avoids` the node is passed over for a while, so that it costs one attempt and not
+    /// Like [`fail_over`](Self::fail_over). With `avoids` the node is skipped for a while, so that it costs one attempt and not
     /// one in each round.
     pub(crate) fn leave(&self, node_index: usize, avoids: bool) {
         let mut avoided_since = self.avoided_since.lock().unwrap_or_else(PoisonError::into_inner);

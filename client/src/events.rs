@@ -126,7 +126,7 @@ impl EventStream {
                     }
                     Ok(None) => {
                         self.disconnect();
-                        // A node begins with an id. A proxy without nodes sends an empty feed, so that browsers come back.
+                        // A node sends an id first. A proxy that reaches no node sends an empty feed, so that browsers reconnect.
                         let now = Instant::now();
                         if now - *empty_since.get_or_insert(now) > self.client.shared.config.retry_for {
                             return Err(ClientError::Unavailable { problem: None, detail: "no node serves the feed".into() }.into());

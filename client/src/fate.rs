@@ -14,12 +14,12 @@ pub(crate) enum Effect {
 /// The attempts of one request whose outcome is open. Lives as long as the request's key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Fate {
-    /// None: no attempt was sent, or each of them certainly had no effect.
+    /// No attempt is open: none was sent, or each of them certainly had no effect.
     #[default]
     Settled,
-    /// Some. None of them can be applied from this cluster time on, in milliseconds.
+    /// Some attempts are open. None can be applied from this cluster time on, in milliseconds.
     OpenUntil(u64),
-    /// Some, and no stamp shows when they are over.
+    /// Some attempts are open, and they have no deadline.
     Open,
 }
 
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_settles_only_at_or_past_the_last_death() {
+    fn a_refusal_settles_only_at_or_past_the_last_deadline() {
         let mut fate = Fate::default();
         assert!(fate.is_settled_at(None));
         fate.note_sent(Effect::Bounded, Some(100));
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_death_is_never_settled_by_a_stamp() {
+    fn an_attempt_without_a_deadline_is_never_settled_by_a_stamp() {
         let mut fate = Fate::default();
         fate.note_sent(Effect::Unbounded, Some(5));
         fate.note_sent(Effect::Bounded, Some(5));

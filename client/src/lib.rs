@@ -95,7 +95,7 @@
 //! Each attempt to place or change an order names the cluster time until which it may be applied (`Apply-Before`). A refusal is final once
 //! its stamp has reached that time for every earlier unanswered attempt; until then the client keeps asking. It also asks again
 //! if a node that lags refuses what has just succeeded. Retries use exponential
-//! pauses with full jitter, honour `Retry-After`, and are bounded in time for each call and in number for each client.
+//! backoff with full jitter, honour `Retry-After`, and are bounded in time for each call and in number for each client.
 //!
 //! A proxy may have sent an attempt to several nodes. Unless it answers with `Holdfast-Delivery: once`, the attempt counts as unanswered, and
 //! a refusal such as "sold out" takes about three seconds.

@@ -35,7 +35,7 @@ pub(crate) const MAX_SUCCESSES: usize = 1 << 20;
 /// A backup fails if its node sends nothing for this long.
 pub const BACKUP_SILENCE: Duration = Duration::from_mins(1);
 
-/// How long a node that did not answer in time, or is drained, is passed over, while there are others.
+/// How long a node that did not answer in time, or is drained, is skipped if there are others.
 pub(crate) const AVOIDED_FOR: Duration = Duration::from_secs(10);
 
 /// Most orders, confirms and other steps whose open attempts are remembered. With this many, the older half is forgotten.
@@ -44,10 +44,10 @@ pub(crate) const MAX_OPEN_STEPS: usize = 100_000;
 /// Pause between two reads that wait for a place, in case a node answers at once.
 pub(crate) const POLL_PAUSE: Duration = Duration::from_millis(100);
 
-/// Hashes of a puzzle between which other tasks run.
+/// The puzzle solver yields to other tasks after this many hashes.
 pub(crate) const PUZZLE_ROUND: u64 = 512;
 
-/// Unanswered requests with orders, and with confirms, from which on further calls wait and are joined.
+/// With this many requests in flight, further calls wait and are joined. Orders and confirms count separately.
 pub(crate) const JOIN_SLOTS: usize = 2;
 /// A request that is unanswered for this long no longer makes calls wait.
 pub(crate) const JOIN_SLOT_TIME: Duration = Duration::from_millis(100);

@@ -36,7 +36,7 @@ impl Client {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::LINE, sku))).await
     }
 
-    /// One page of receipts, with what became of each ticket. Start at 0, and pass the answer's `next` for the next page.
+    /// One page of receipts, with the outcome of each ticket. Start at 0, and pass the answer's `next` for the next page.
     pub async fn roll_page(&self, sku: &str, from: u32) -> Result<RollPage, ClientError> {
         self.answer(&Call::read(Listener::Api, format!("{}?from={from}", paths::fill(paths::ROLL, sku)))).await
     }

@@ -9,7 +9,7 @@ use crate::fate::Effect;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Reports how far a backup, or its copy at another site, is done.
+    /// Reports the progress of a backup, or of its copy at another site.
     pub async fn report_backup(&self, report: &BackupReport) -> Result<MonitorsChanged, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::BACKUP_MONITORS.to_owned()).with_body(report)?).await
     }

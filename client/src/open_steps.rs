@@ -14,14 +14,14 @@ use crate::successes::Identity;
 #[derive(Debug, Default)]
 pub(crate) struct OpenSteps(Mutex<HashMap<Identity, u64>>);
 
-/// What was remembered of a request when its call began.
+/// The deadline of a request's earlier open attempts, as read at the start of a call.
 #[derive(Clone, Copy)]
 pub(crate) struct Recalled {
     request: Identity,
     until: Option<u64>,
 }
 
-/// The fate of one request during a call. It is kept when this is dropped, so also if the call is.
+/// The fate of one request during a call. Dropping this saves the fate, so a cancelled call saves it too.
 pub(crate) struct Tracked<'a> {
     pub(crate) fate: &'a mut Fate,
     recalled: Recalled,

@@ -1,4 +1,4 @@
-//! Calls of operators: how much callers may order.
+//! Operator calls for the rate limits on orders.
 
 use holdfast_api::{Limits, PatchLimits, paths};
 use http::Method;

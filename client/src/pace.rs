@@ -1,4 +1,4 @@
-//! Pauses between the attempts of a call, and their limits: the call's time and the client's retry budget.
+//! Backoff between the attempts of a call. The call's time limit and the client's retry budget bound it.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -44,7 +44,7 @@ impl RetryBudget {
 }
 
 /// How many retries the budget has granted to each call of a joined request. They pay for their first retries together, then for their
-/// second ones, and so on. Alone, at most `max_in_flight` calls would have met a fault at once, and they would have reached a rate limit
+/// second ones, and so on. Alone, at most `max_in_flight` calls would have failed at once, and they would have reached a rate limit
 /// more slowly.
 pub(crate) type SharedRetries = Arc<Mutex<u32>>;
 
@@ -57,7 +57,7 @@ pub(crate) struct Pace<'a> {
     retries: u32,
     /// Pays for retries, until a request of the call's own fails.
     pub(crate) shared_retries: Option<SharedRetries>,
-    /// The retries that were no rechecks.
+    /// The number of retries that were charged to the budget. Rechecks are free.
     paid: u32,
 }
 
@@ -67,7 +67,7 @@ impl<'a> Pace<'a> {
         Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0, shared_retries: None, paid: 0 }
     }
 
-    /// For a call that waits at the node: an attempt that breaks late is still repeated.
+    /// Extends the time limit for a long poll, so that an attempt that fails late is still retried.
     pub(crate) fn longer(self, by: Duration) -> Self {
         Self { last_begin: self.last_begin + by, ..self }
     }
@@ -77,7 +77,7 @@ impl<'a> Pace<'a> {
         Instant::now() + self.config.attempt_timeout
     }
 
-    /// Until when an attempt may wait for its turn. Also a call without time for retries may wait.
+    /// The deadline for getting one of the `max_in_flight` permits. A call may wait for one even if `retry_for` is zero.
     pub(crate) fn turn_deadline(&self) -> Instant {
         self.last_begin + self.config.attempt_timeout.saturating_sub(self.config.retry_for)
     }
@@ -87,7 +87,7 @@ impl<'a> Pace<'a> {
         self.last_begin.saturating_duration_since(Instant::now())
     }
 
-    /// Waits before the next attempt: `wait`, plus a random part of the growing pause, so that calls that failed together do not return
+    /// Waits before the next attempt: `wait`, plus a random part of the backoff, so that calls that failed together do not return
     /// together. Returns false at once if the call's time or the retry budget is used up.
     pub(crate) async fn pause(&mut self, wait: Option<Duration>) -> bool {
         self.pause_before(wait, false).await

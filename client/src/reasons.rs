@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 #[derive(Default)]
 pub(crate) struct Reasons {
     problem: Option<String>,
-    /// By the node's place among the endpoints.
+    /// By the node's index among the endpoints.
     faults: BTreeMap<usize, String>,
 }
 

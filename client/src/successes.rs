@@ -21,12 +21,12 @@ pub(crate) struct Successes {
     periods: Mutex<Periods>,
 }
 
-/// The successes since `turned_at`, and those of the period before.
+/// The successes since `rotated_at`, and those of the period before.
 #[derive(Debug, Default)]
 struct Periods {
     recent: HashMap<Identity, u64>,
     older: HashMap<Identity, u64>,
-    turned_at: Option<Instant>,
+    rotated_at: Option<Instant>,
 }
 
 impl Successes {
@@ -47,11 +47,11 @@ impl Successes {
     fn current(&self) -> MutexGuard<'_, Periods> {
         let mut periods = self.periods.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
-        let age = now - *periods.turned_at.get_or_insert(now);
+        let age = now - *periods.rotated_at.get_or_insert(now);
         if age >= SUCCESS_KEPT || periods.recent.len() >= MAX_SUCCESSES {
             let recent = std::mem::take(&mut periods.recent);
             periods.older = if age < 2 * SUCCESS_KEPT { recent } else { HashMap::new() };
-            periods.turned_at = Some(now);
+            periods.rotated_at = Some(now);
         }
         periods
     }
@@ -67,7 +67,7 @@ mod tests {
         let (ours, other) = (successes.identify("a"), successes.identify("b"));
         successes.note(ours, 7);
         for kept in [Some(7), None] {
-            successes.periods.lock().unwrap().turned_at = Instant::now().checked_sub(SUCCESS_KEPT);
+            successes.periods.lock().unwrap().rotated_at = Instant::now().checked_sub(SUCCESS_KEPT);
             assert_eq!((successes.index_of(ours), successes.index_of(other)), (kept, None));
         }
     }

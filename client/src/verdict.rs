@@ -49,7 +49,7 @@ pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) 
     if problem.retry_may_help() {
         let asked = problem.retry_after_ms.map(Duration::from_millis).or(context.retry_after);
         if problem.kind() == Some(ProblemType::RateLimited) && !fate.is_settled() {
-            // The open attempt may have emptied the bucket itself. Once its order exists, no limit refuses the key.
+            // The open attempt may have used up the rate limit itself. Once its order exists, no limit refuses the key.
             return Verdict::Retry { wait: asked.map(|wait| wait.min(Duration::from_millis(OPEN_ATTEMPT_WAIT_MS))) };
         }
         return Verdict::Retry { wait: asked };

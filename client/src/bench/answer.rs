@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_length_or_is_no_http_is_nonsense() {
+    fn a_response_without_a_length_or_in_another_protocol_is_invalid() {
         assert_eq!(parse(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"), Parsed::Invalid);
         assert_eq!(parse(b"HTTP/1.1 200 OK\r\nContent-Length: 99999999999\r\n\r\n"), Parsed::Invalid);
         assert_eq!(parse(b"SSH-2.0-OpenSSH\r\n\r\n"), Parsed::Invalid);

@@ -97,11 +97,11 @@ async fn through_client(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>) 
     let metadata: Metadata = serde_json::from_str(METADATA).map_err(|error| BenchError::Generator(error.to_string()))?;
     let (what, measured) = ("joined purchases".to_owned(), session.settings.measured);
     let load = Load { what, connections: plan.buyers, pace: Pace::Closed, warm_up: WARM_UP, measured };
-    let life = |_| {
+    let thread_main = |_| {
         let (clients, sku, metadata) = (clients.clone(), Arc::clone(sku), metadata.clone());
         move |setup: ThreadSetup| sell(clients[setup.number].clone(), sku, metadata, setup)
     };
-    Ok(Point::of_purchases(&load, &session.measure_threads(&load, life).await?))
+    Ok(Point::of_purchases(&load, &session.measure_threads(&load, thread_main).await?))
 }
 
 /// What the buyers of one thread share.
@@ -113,7 +113,7 @@ struct Shop {
     tally: RefCell<Tally>,
 }
 
-/// The life of one thread.
+/// Runs the buyers of one thread.
 async fn sell(client: Holdfast, sku: Arc<str>, metadata: Metadata, mut setup: ThreadSetup) -> Option<ThreadResult> {
     setup.ready.send(Ok(())).await.ok()?;
     let window = (*setup.go.wait_for(Option::is_some).await.ok()?)?;
@@ -140,7 +140,7 @@ impl Shop {
         self.signals.stop.load(Ordering::Relaxed) || Instant::now() >= self.tally.borrow().window.until
     }
 
-    /// The life of one buyer.
+    /// Makes one purchase after the other until the measurement ends.
     async fn buy(self: Rc<Self>) {
         while !self.is_over() {
             if self.purchase().await.is_none() {

@@ -32,11 +32,11 @@ struct RunningThreads {
 impl Session<'_> {
     /// Measures `load`. `make` creates the work of each thread.
     pub(super) async fn measure(&mut self, load: &Load, make: impl Fn(Names) -> Box<dyn Work>) -> Result<Measured, BenchError> {
-        let life = |names| {
+        let thread_main = |names| {
             let work = make(names);
             move |setup| thread::send(setup, work)
         };
-        self.measure_threads(load, life).await
+        self.measure_threads(load, thread_main).await
     }
 
     /// Measures `load`. `make` creates what each thread runs.
@@ -94,8 +94,8 @@ impl Session<'_> {
                 ready: ready.clone(),
                 go: start.clone(),
             };
-            let life = make(self.names());
-            running.threads.spawn_blocking(move || thread::run(setup, life));
+            let thread_main = make(self.names());
+            running.threads.spawn_blocking(move || thread::run(setup, thread_main));
         }
         drop(ready);
         for _ in 0..threads {

@@ -1,4 +1,4 @@
-//! What became of one request.
+//! The outcome of one request.
 
 use super::answer::Answer;
 use super::tally::{Times, Verdict};

@@ -1,4 +1,4 @@
-//! Writes requests directly into a reused buffer: whatever the generator uses on a shared machine is missing for the nodes.
+//! Writes requests directly into a reused buffer: on a shared machine, the generator takes processor time from the nodes.
 //!
 //! `host` is the text of a [`Head`](super::target::Head), which may have a second header line.
 

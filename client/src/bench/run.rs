@@ -156,9 +156,9 @@ async fn find_plateau(session: &mut Session<'_>, given: Option<f64>) -> Result<P
 
 /// Notes on what makes the figures unreliable.
 fn limits_of<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<String> {
-    let spoilt =
+    let generator_limit =
         |point: &Point| point.generator.limit.as_ref().map(|why| format!("{}: the generator may be the bottleneck: {why}", point.what));
-    let lawless = |point: &Point| {
+    let little_mismatch = |point: &Point| {
         let little = point.little.filter(|little| !little.holds)?;
         let (found, expected) = (point.connections, little.expected_connections);
         Some(format!(
@@ -173,7 +173,7 @@ fn limits_of<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<String> {
             point.what, unknown.count, unknown.max_ms
         ))
     };
-    points.into_iter().flat_map(|point| [spoilt(point), lawless(point), unanswered(point)]).flatten().collect()
+    points.into_iter().flat_map(|point| [generator_limit(point), little_mismatch(point), unanswered(point)]).flatten().collect()
 }
 
 pub(super) fn report(session: &mut Session<'_>, mode: &'static str, plateau: Option<Plateau>, points: Vec<Point>) -> Report {

@@ -1,4 +1,4 @@
-//! The life of one generator thread.
+//! One generator thread: connects, sends, and waits for the last responses.
 
 use std::io;
 use std::rc::Rc;
@@ -27,7 +27,7 @@ pub(super) enum Pace {
     Open { per_second: f64, count: u64 },
 }
 
-/// What one thread gets.
+/// The input of one thread.
 pub(super) struct ThreadSetup {
     pub(super) number: usize,
     pub(super) threads: usize,
@@ -46,7 +46,7 @@ pub(super) struct ThreadResult {
     pub(super) cost: ThreadCost,
 }
 
-/// What one thread used.
+/// The processor time of one thread.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ThreadCost {
     /// While requests were sent: shows whether the thread could keep up.
@@ -55,14 +55,14 @@ pub(super) struct ThreadCost {
     pub(super) whole: ThreadUse,
 }
 
-/// Runs `life` on the calling thread. Returns `None` if it could not start, after reporting why to `ready`.
+/// Runs `thread_main` on the calling thread. Returns `None` if it could not start, after reporting why to `ready`.
 pub(super) fn run<F: Future<Output = Option<ThreadResult>>>(
     setup: ThreadSetup,
-    life: impl FnOnce(ThreadSetup) -> F,
+    thread_main: impl FnOnce(ThreadSetup) -> F,
 ) -> Option<ThreadResult> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime {
-        Ok(runtime) => LocalSet::new().block_on(&runtime, life(setup)),
+        Ok(runtime) => LocalSet::new().block_on(&runtime, thread_main(setup)),
         Err(error) => {
             setup.ready.try_send(Err(error)).ok();
             None

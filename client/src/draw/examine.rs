@@ -24,12 +24,12 @@ pub enum Objection {
     /// The line could be run down to any rank.
     #[error("an offer was held for a shorter time than the saved board promises")]
     OfferShortened,
-    /// The record says something else of this ticket than the list of served tickets, or has it twice.
+    /// The record contradicts the list of served tickets for this ticket, or lists it twice.
     #[error("the record of ticket {0} contradicts the roll")]
     Record(u32),
 }
 
-/// A draw that follows from its public data, and what became of its tickets.
+/// A draw that follows from its public data, and the outcomes of its tickets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Examined {
@@ -143,7 +143,7 @@ impl Examiner {
     }
 }
 
-/// The counts, with `rest` as the fate of what they lack of `total`. So a record that leaves tickets out hides nothing.
+/// Fills the counts up to `total` with the fate `rest`, so that tickets missing from the record still show.
 fn filled(mut counts: Counts, total: usize, rest: TicketFate) -> Vec<FateCount> {
     if let lacking @ 1.. = total.saturating_sub(counts.values().sum()) {
         *counts.entry((rest, None)).or_default() += lacking;

@@ -5,7 +5,7 @@ use thiserror::Error;
 
 use crate::{ClientError, EventStream};
 
-/// The change feed. It goes on at another node when its own ends.
+/// The change feed. It reconnects to another node when its connection ends.
 ///
 /// ```no_run
 /// # use holdfast_client::{Holdfast, api::{EventId, EventQuery, FeedEvent}};

@@ -23,7 +23,7 @@ pub struct Places<'a>(pub(super) &'a Client);
 pub struct WaitOptions {
     /// Default: no limit.
     pub timeout: Option<Duration>,
-    /// Go on when the place is final, for a cancellation or new stock.
+    /// Keep waiting when the place is final: a cancellation or new stock may still serve it.
     pub past_final: bool,
 }
 
@@ -65,7 +65,7 @@ impl<'a> Places<'a> {
         self.0.read_place(id, Duration::ZERO).await
     }
 
-    /// The place when it waits no more or is final, or as it is after the timeout. For a few buyers: a crowd reads the board instead.
+    /// Returns the place once it stops waiting or is final, or after the timeout. For a few buyers: a crowd reads the board instead.
     pub async fn wait(self, id: &str, options: WaitOptions) -> Result<LinePlace, ClientError> {
         let began = Instant::now();
         let left = || options.timeout.map_or(Duration::MAX, |timeout| timeout.saturating_sub(began.elapsed()));

@@ -1,4 +1,4 @@
-//! When the waiting calls of one kind go out: as soon as a slot is free, or when they fill a request. No timer gathers calls.
+//! Queues the calls of one kind. They are sent as soon as a slot is free, or when they fill a request. No timer gathers calls.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -22,7 +22,7 @@ pub(super) struct Lane {
 struct State {
     slots: [SlotState; JOIN_SLOTS],
     waiting: Option<Group>,
-    /// Whether a task waits for a slot for them.
+    /// Whether a dispatcher task is waiting for a free slot.
     has_dispatcher: bool,
     paused_until: Option<Instant>,
 }
@@ -37,16 +37,16 @@ struct SlotState {
 /// The calls of one request.
 #[derive(Debug)]
 pub(super) struct Group {
-    /// The JSON of each, and the way to its caller.
+    /// Each call's JSON, and the channel for its outcome.
     pub(super) calls: Vec<(Vec<u8>, oneshot::Sender<Outcome>)>,
     pub(super) bytes: usize,
     /// Until when its oldest call may wait for a turn.
     pub(super) turn_deadline: Instant,
-    /// Its attempt, from just before that is sent.
+    /// The request's attempt, which is recorded just before it is sent.
     pub(super) sent: Arc<Mutex<Fate>>,
 }
 
-/// The way of a new call.
+/// Whether a new call is sent alone or waits to be joined.
 pub(super) enum Entry {
     Alone(Option<Slot>),
     Waits(oneshot::Receiver<Outcome>, Arc<Mutex<Fate>>),
@@ -57,11 +57,11 @@ pub(super) enum Entry {
 pub(crate) struct Slot {
     joiner: Arc<Joiner>,
     kind: Kind,
-    node_index: usize,
+    index: usize,
     take: u64,
 }
 
-/// The right to send the waiting calls. If its runtime drops it too early, they go alone.
+/// The task that sends the waiting calls. If its runtime drops it too early, each call is sent alone.
 struct Dispatcher {
     joiner: Arc<Joiner>,
     kind: Kind,
@@ -104,7 +104,7 @@ impl Joiner {
         entry
     }
 
-    /// Sends all calls of this kind alone for a while, also those that wait. A later try may meet an upgraded node.
+    /// Sends all calls of this kind alone for a while, also those that wait. The node may be upgraded by the next try.
     pub(super) fn pause(&self, kind: Kind) {
         let mut state = locked(&self.lane(kind).state);
         (state.paused_until, state.waiting) = (Some(Instant::now() + JOIN_PAUSE), None);
@@ -119,12 +119,12 @@ impl State {
     /// A free slot, or the time at which one is free at the latest.
     fn take_slot(&mut self, joiner: &Arc<Joiner>, kind: Kind) -> Result<Slot, Instant> {
         let now = Instant::now();
-        let (node_index, slot) = self.slots.iter_mut().enumerate().min_by_key(|(_, slot)| slot.taken_until).ok_or(now)?;
+        let (index, slot) = self.slots.iter_mut().enumerate().min_by_key(|(_, slot)| slot.taken_until).ok_or(now)?;
         if let Some(until) = slot.taken_until.filter(|until| now < *until) {
             return Err(until);
         }
         *slot = SlotState { takes: slot.takes + 1, taken_until: Some(now + JOIN_SLOT_TIME) };
-        Ok(Slot { joiner: Arc::clone(joiner), kind, node_index, take: slot.takes })
+        Ok(Slot { joiner: Arc::clone(joiner), kind, index, take: slot.takes })
     }
 }
 
@@ -167,8 +167,8 @@ impl Drop for Slot {
     fn drop(&mut self) {
         let lane = self.joiner.lane(self.kind);
         let mut state = locked(&lane.state);
-        if state.slots[self.node_index].takes == self.take {
-            state.slots[self.node_index].taken_until = None;
+        if state.slots[self.index].takes == self.take {
+            state.slots[self.index].taken_until = None;
             lane.changed.notify_one();
         }
     }

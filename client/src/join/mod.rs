@@ -39,20 +39,20 @@ pub(crate) struct Joiner {
     gather: AtomicUsize,
 }
 
-/// What a waiting call gets.
+/// The result of a call that waited to be joined.
 #[derive(Debug)]
 enum Outcome {
     /// It must go alone. A joined attempt, if there was one, may have taken effect.
     Alone(Option<Slot>),
     /// It must go alone, and the joined attempt had no effect.
-    TurnedAway,
+    Rejected,
     /// The JSON of its order.
     Order { json: Bytes, replayed: bool },
     /// A problem, or no answer.
     Failed(Box<Attempt>, SharedRetries),
 }
 
-/// A waiting call. When this is dropped, so also if the call is, either its fate has the joined attempt or it will never be sent.
+/// A waiting call. After this is dropped, either the call's fate includes the joined attempt, or the call will never be sent.
 struct Waiting<'a> {
     outcome: oneshot::Receiver<Outcome>,
     sent: Arc<Mutex<Fate>>,
@@ -60,7 +60,7 @@ struct Waiting<'a> {
 }
 
 impl Joiner {
-    /// None for a buyer's token, which no batch accepts. Between its points a key has a number, and a token its claims.
+    /// None for a buyer's token, which no batch accepts. Between the dots, an API key has a number and a token has its claims.
     pub(crate) fn of(authorization: Option<&HeaderValue>) -> Option<Arc<Self>> {
         let middle = authorization.and_then(|value| value.as_bytes().split(|byte| *byte == b'.').nth(1));
         middle.is_none_or(|middle| middle.iter().all(u8::is_ascii_digit)).then(Arc::default)
@@ -111,7 +111,7 @@ impl Client {
                 return Ok(PlacedInfo { order, replayed });
             }
             Outcome::Alone(slot) => First::Unsent(slot),
-            Outcome::TurnedAway => {
+            Outcome::Rejected => {
                 *tracked.fate = before;
                 First::Unsent(None)
             }

@@ -32,7 +32,7 @@ struct OneResult<'a> {
     replayed: bool,
 }
 
-/// What a single answer has in its head.
+/// The fields of a problem that a single response has in its status line and headers.
 #[derive(Deserialize)]
 struct ProblemHead {
     status: u16,
@@ -102,7 +102,7 @@ impl Client {
                 self.joiner.iter().for_each(|joiner| joiner.pause(kind));
                 // A proxy may have given a copy to a node that serves such requests.
                 let had_no_effect = reply.status.is_client_error() && was_delivered_once(reply);
-                for_all(&|| if had_no_effect { Outcome::TurnedAway } else { Outcome::Alone(None) })
+                for_all(&|| if had_no_effect { Outcome::Rejected } else { Outcome::Alone(None) })
             }
         }
     }

@@ -76,7 +76,7 @@ pub enum Step {
     Extend,
 }
 
-/// A hash of what no status changes in an order: buyer, lines, creation time and node. Only a partial return changes the lines,
+/// A hash of the fields that a change of status keeps: buyer, lines, creation time and node. Only a partial return changes the lines,
 /// and only an erasure the buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Content {
@@ -99,7 +99,7 @@ impl Content {
         Self { buyer, rest: hasher.finish() }
     }
 
-    /// Whether both are the same, unless an erasure took the buyer from one of them.
+    /// Whether both are the same, unless an erasure removed the buyer from one of them.
     pub fn matches(self, other: Self) -> bool {
         self.rest == other.rest && (self.buyer == other.buyer || self.is_erased() || other.is_erased())
     }

@@ -1,4 +1,4 @@
-//! Judges a line over a sale by what its buyers heard and by the change feed. Nobody places its orders, so [`judge`](super::judge) must not
+//! Judges a line over a sale by its buyers' responses and by the change feed. Nobody places its orders, so [`judge`](super::judge) must not
 //! get their events.
 //!
 //! A place gets one order, of its first choice with room, and a buyer has one such order at a time (I7, I11). No SKU on the path is
@@ -13,7 +13,7 @@ use holdfast_api::{Change, Event, Order, OrderStatus};
 use super::judgement::{Invariant, Violation};
 use crate::draw::Shuffle;
 
-/// A line over a sale that is open throughout, and what its buyers asked for and heard. They return whole orders only, and reach no limit.
+/// A line over a sale that is open throughout, and its buyers' requests and responses. They return whole orders only, and reach no limit.
 #[derive(Clone, Debug, Default)]
 pub struct ChoiceLine {
     skus: BTreeMap<String, Units>,
@@ -121,7 +121,7 @@ impl ChoiceLine {
     }
 }
 
-/// The line as the feed tells it, up to some event.
+/// The line according to the feed, up to some event.
 struct Replay<'a> {
     line: &'a ChoiceLine,
     shuffle: Option<&'a Shuffle>,

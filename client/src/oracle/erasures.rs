@@ -42,7 +42,7 @@ impl<'a> Erasures<'a> {
         Self { asked, orders: erased.map(|(number, _)| number).collect() }
     }
 
-    /// The ledger with the buyers of its erased orders. An order that nobody heard of goes to a key of an erased buyer with an unknown
+    /// The ledger with the buyers of its erased orders. An unacknowledged order is assigned to a key of an erased buyer with an unknown
     /// outcome. If there is none it keeps its empty name, and counts as invented.
     pub(super) fn named<'l>(&self, history: &History, ledger: &'l Ledger, known: &KnownIndexes) -> Cow<'l, Ledger> {
         if self.orders.is_empty() {

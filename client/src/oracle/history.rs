@@ -89,7 +89,7 @@ impl History {
     /// A call in one readable line.
     pub fn tell(&self, call: &Call) -> String {
         let (from, to) = (call.began_us as f64 / 1e6, call.ended_us as f64 / 1e6);
-        format!("[{from:.6}–{to:.6} s, node {}] {} → {}", call.node, self.asked_text(call.asked), self.heard_text(call.heard))
+        format!("[{from:.6}–{to:.6} s, node {}] {} → {}", call.node, self.asked_text(call.asked), self.response_text(call.heard))
     }
 
     /// An act in one readable line.
@@ -123,7 +123,7 @@ impl History {
         }
     }
 
-    fn heard_text(&self, heard: Heard) -> String {
+    fn response_text(&self, heard: Heard) -> String {
         match heard {
             Heard::Order { id, index, status, replayed, .. } => {
                 let again = if replayed { ", replayed" } else { "" };

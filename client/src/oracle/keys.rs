@@ -1,4 +1,4 @@
-//! Checks what the attempts of each key were answered against the key's order (I5, I6, I7, I8, I10).
+//! Compares the responses to each idempotency key with that key's order (I5, I6, I7, I8, I10).
 
 use std::cell::LazyCell;
 use std::collections::HashSet;

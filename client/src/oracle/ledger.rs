@@ -9,7 +9,7 @@ use super::call::Content;
 use super::names::{Name, Names};
 use super::reductions::Reduction;
 
-/// A place in the log: the index, and the position within the entry.
+/// A position in the log: the index, and the position within the entry.
 pub type Place = (u64, u16);
 
 /// An order of the ledger, as it was accepted.

@@ -50,7 +50,7 @@ pub(super) struct Phase {
 pub(super) struct Replay {
     /// The numbers of every SKU, in log order. The first is from its creation.
     pub(super) moments: HashMap<Name, Vec<Moment>>,
-    /// For SKUs with a limit or an opening: how many units each buyer had, from which index on.
+    /// For SKUs with a limit or an opening: each buyer's units after every change, with its log index.
     bought: HashMap<(Name, Name), Vec<(u64, u64)>>,
     /// All statuses, by order, then in log order.
     phases: Vec<Phase>,

@@ -90,7 +90,7 @@ impl Settled {
         for key in 0..settled.keys.len() {
             settled.claim_acknowledged(case, key, judgement);
         }
-        settled.claim_told_keys(case, judgement);
+        settled.claim_answered_keys(case, judgement);
         settled.claim_open(case, judgement);
         settled
     }
@@ -147,7 +147,7 @@ impl Settled {
     }
 
     /// Assigns orders whose key the ledger knows.
-    fn claim_told_keys(&mut self, case: &Case<'_>, judgement: &mut Judgement) {
+    fn claim_answered_keys(&mut self, case: &Case<'_>, judgement: &mut Judgement) {
         for (number, order) in (0u32..).zip(case.ledger.orders()) {
             let Some(name) = order.key else { continue };
             let known = self.keys.binary_search_by_key(&name, |key| self.attempts[key.attempts.start].key);

@@ -54,7 +54,7 @@ fn at_once(plan: Plan, buyers: u32) -> Crowd {
     Crowd { buyers, within: Duration::ZERO, connections: plan.connections }
 }
 
-/// Sets the draw and the opening, and returns when that is.
+/// Schedules the draw and the opening, and returns the time of the opening.
 async fn announce(session: &Session<'_>, sku: &str, plan: Plan) -> Result<Instant, BenchError> {
     let (client, until_draw) = (&session.client, plan.joining + LINE_PAUSE);
     let (asked, now_ms) = (Instant::now(), client.time().await?.now_ms);

@@ -1,4 +1,4 @@
-//! Judges seats by what buyers asked for and heard, and by the change feed. [`judge_with_sales`](super::judge_with_sales) counts the same
+//! Judges seats by the buyers' requests and responses, and by the change feed. [`judge_with_sales`](super::judge_with_sales) counts the same
 //! orders as units.
 //!
 //! On each leg a seat has one live order at most, and none if it is blocked (I2). An order has one seat for each unit, and returns its own
@@ -27,7 +27,7 @@ use self::replay::Replay;
 use super::answer::Answer;
 use super::judgement::Judgement;
 
-/// The SKUs with a plan, and what their buyers asked for and heard. No other SKU may take the name of one of them.
+/// The SKUs with a plan, and their buyers' requests and responses. No other SKU may take the name of one of them.
 #[derive(Clone, Debug, Default)]
 pub struct SeatBook {
     /// Empty maps, by the SKU that has the plan.

@@ -8,7 +8,7 @@ use super::map::{Legs, Map, Use};
 use super::{Asked, SeatBook};
 use crate::oracle::judgement::{Invariant, Judgement};
 
-/// The maps and orders as the feed tells them, up to some event.
+/// The maps and orders according to the feed, up to some event.
 pub(super) struct Replay<'a> {
     pub(super) book: &'a SeatBook,
     pub(super) maps: BTreeMap<String, Map>,
@@ -25,7 +25,7 @@ pub(super) struct Replay<'a> {
 pub(super) struct Life<'a> {
     number: usize,
     used: Use,
-    /// Its lines as they were accepted and after each partial return, with the index from which on it had them.
+    /// Its lines as they were accepted and after each partial return, each with the log index of that change.
     pub(super) lines: Vec<(u64, &'a [LineInfo])>,
 }
 
