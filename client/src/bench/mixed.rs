@@ -189,7 +189,7 @@ impl Work for Mixed {
                 tally.note(Kind::Read, outcome.verdict(), outcome.times);
                 self.recorder.iter().for_each(|recorder| recorder.look(&self.skus[sku], outcome));
             }
-            Request::Batch { .. } => {}
+            Request::Batch { .. } | Request::Confirms { .. } => {}
         }
     }
 }

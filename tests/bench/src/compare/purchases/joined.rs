@@ -30,7 +30,7 @@ const FIGURES: [(&str, Figure); 13] = [
 /// Measures the sides of `--sides`.
 pub(in crate::compare) async fn measure(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let (table, mut rows) = (Table(rounds(asked, turn, &asked.sides).await?), Vec::new());
-    let builds = [
+    let builds: [(&str, [Side; 2]); 4] = [
         ("three nodes", [Side::Three, Side::OtherThree]),
         ("one node", [Side::One, Side::OtherOne]),
         (&format!("at {} a second", asked.joined_rate), [Side::Rate, Side::OtherRate]),
