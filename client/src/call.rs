@@ -102,7 +102,7 @@ impl Client {
         call.identity.or_else(|| (call.effect == Effect::Bounded).then(|| self.same_request(call)))
     }
 
-    pub(crate) fn same_request(&self, call: &Call) -> Identity {
+    fn same_request(&self, call: &Call) -> Identity {
         self.shared.successes.identify((&call.request.method, &call.request.target, &call.key, &call.request.body))
     }
 

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 /// Longest answer that is read, in bytes. A full batch of orders is shorter.
 pub const MAX_ANSWER_BYTES: usize = 16 << 20;
+/// Most memory that is reserved for a response before it has arrived, in bytes.
+pub(crate) const MAX_RESERVED_BYTES: usize = 256 << 10;
 /// Most levels of objects and lists in an answer: those of stored metadata, and those around it.
 pub(crate) const MAX_ANSWER_DEPTH: usize = holdfast_api::limits::MAX_STORED_METADATA_DEPTH + 8;
 /// Longest time that one read waits for a place to be served. Proxies often give up after 30 s.
@@ -55,6 +57,8 @@ pub(crate) const JOIN_SLOT_TIME: Duration = Duration::from_millis(100);
 pub(crate) const MAX_JOINED_CALLS: usize = holdfast_api::limits::MAX_BATCH_CONFIRMS;
 /// Most bytes of those calls. Nodes and proxies accept 64 KiB in any request.
 pub(crate) const MAX_JOINED_BYTES: usize = 60 << 10;
+/// Most joined calls fit into this many bytes.
+pub(crate) const USUAL_ITEM_BYTES: usize = 256;
 /// Longest confirm that is joined, in bytes. Every valid one fits.
 pub(crate) const MAX_JOINED_CONFIRM_BYTES: usize = 1 << 10;
 /// Calls go alone for this long after a node or a proxy did not serve a joined request.

@@ -5,7 +5,7 @@ use holdfast_api::{CancelOrder, ConfirmOrder, OrderInfo, OrderPage, OrderSearch,
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::{Effect, Fate};
-use crate::join::Kind;
+use crate::join::{self, Kind};
 use crate::{Client, ClientError, IdempotencyKey};
 
 impl Client {
@@ -20,7 +20,7 @@ impl Client {
     /// After [`ClientError::Unknown`] call again. This client remembers the open attempt. For another one a refusal before `until_ms` is
     /// not final.
     pub async fn confirm_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
-        self.confirm_call(step(paths::CONFIRM, id), id, None).await
+        self.confirm_order(id, &ConfirmOrder::default()).await
     }
 
     /// Like [`confirm_info`](Self::confirm_info), and names the payment. The order keeps its first payment and refuses any other. Refund a
@@ -30,12 +30,14 @@ impl Client {
     }
 
     pub(crate) async fn confirm_order(&self, id: &str, body: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
-        self.confirm_call(step(paths::CONFIRM, id).with_body(body)?, id, body.payment.as_deref()).await
-    }
-
-    async fn confirm_call(&self, call: Call, id: &str, payment: Option<&str>) -> Result<OrderInfo, ClientError> {
-        let is_own = |order: &OrderInfo| order.id == id && order.payment.as_deref() == payment;
-        Ok(self.order_call(&call, Some((Kind::Confirm, id)), is_own, &mut Fate::Settled).await?.order)
+        let identity = self.shared.successes.identify((Kind::Confirm, id, &body.payment));
+        let single = || {
+            let call = step(paths::CONFIRM, id);
+            // Older nodes refuse a body.
+            if *body == ConfirmOrder::default() { Ok(call) } else { call.with_body(body) }
+        };
+        let is_own = |order: &OrderInfo| order.id == id && order.payment == body.payment;
+        Ok(self.order_call(identity, || join::item(Kind::Confirm, id, body), single, is_own, &mut Fate::Settled).await?.order)
     }
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm_info`].

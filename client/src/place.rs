@@ -5,7 +5,7 @@ use holdfast_api::{LineInfo, OrderInfo, headers, paths};
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
-use crate::join::Kind;
+use crate::join::{self, Kind};
 use crate::{Client, ClientError, OrderDraft};
 
 /// An accepted order: it is durable on a majority of nodes.
@@ -24,19 +24,21 @@ impl Client {
     /// Returns [`ClientError::Refused`] only if no attempt of this draft, in this call or an earlier one, can still take effect. After
     /// [`ClientError::Unknown`], or if the call was dropped, place the same draft again.
     pub async fn place_info(&self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
-        // Without a key, only the admin listener takes an order that staff enter.
-        let is_for_admin = draft.order.entered.is_some() && self.shared.endpoints(Listener::Admin).current().is_some();
-        let mut call = Call::write(if is_for_admin { Listener::Admin } else { Listener::Api }, Effect::Bounded, paths::ORDERS.to_owned())
-            .with_body(&draft.order)?
-            .with_header(headers::IDEMPOTENCY_KEY, draft.key.header());
-        call.key = Some(draft.key.as_str().to_owned());
-        call.identity = Some(draft.identity(&self.shared.successes));
-        let joinable = draft.fits_batch().then_some((Kind::Order, draft.key.as_str()));
+        let (identity, fits_batch) = (draft.identity(&self.shared.successes), draft.fits_batch());
+        let item = || fits_batch.then(|| join::item(Kind::Order, draft.key.as_str(), &draft.order))?;
+        let single = || {
+            // Without an API key, only the admin listener takes an order that staff enter.
+            let is_for_admin = draft.order.entered.is_some() && self.shared.endpoints(Listener::Admin).current().is_some();
+            let mut call =
+                Call::write(if is_for_admin { Listener::Admin } else { Listener::Api }, Effect::Bounded, paths::ORDERS.to_owned());
+            call.key = Some(draft.key.as_str().to_owned());
+            call.with_header(headers::IDEMPOTENCY_KEY, draft.key.header()).with_body(&draft.order)
+        };
         let (buyer, reference, lines) = (&*draft.order.buyer, draft.order.reference.as_deref(), &draft.order.lines);
         let is_own = |order: &OrderInfo| {
             let is_asked = |line: &LineInfo| lines.iter().any(|asked| asked.sku == line.sku);
             order.buyer == buyer && order.reference.as_deref() == reference && order.lines.iter().all(is_asked)
         };
-        self.order_call(&call, joinable, is_own, &mut draft.fate).await
+        self.order_call(identity, item, single, is_own, &mut draft.fate).await
     }
 }

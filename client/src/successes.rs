@@ -4,7 +4,7 @@
 //! refusal names a lower index, which is how the client knows to ask again.
 
 use std::collections::HashMap;
-use std::hash::{BuildHasher, Hash, RandomState};
+use std::hash::{BuildHasher, BuildHasherDefault, Hash, Hasher, RandomState};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::time::Instant;
@@ -24,9 +24,25 @@ pub(crate) struct Successes {
 /// The successes since `rotated_at`, and those of the period before.
 #[derive(Debug, Default)]
 struct Periods {
-    recent: HashMap<Identity, u64>,
-    older: HashMap<Identity, u64>,
+    recent: Indexes,
+    older: Indexes,
     rotated_at: Option<Instant>,
+}
+
+type Indexes = HashMap<Identity, u64, BuildHasherDefault<Prehashed>>;
+
+/// Passes an [`Identity`] through, which is a keyed hash already.
+#[derive(Default)]
+struct Prehashed(u64);
+
+impl Hasher for Prehashed {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 = bytes.iter().fold(self.0, |hash, byte| hash.rotate_left(8) ^ u64::from(*byte));
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
 }
 
 impl Successes {
@@ -50,7 +66,7 @@ impl Successes {
         let age = now - *periods.rotated_at.get_or_insert(now);
         if age >= SUCCESS_KEPT || periods.recent.len() >= MAX_SUCCESSES {
             let recent = std::mem::take(&mut periods.recent);
-            periods.older = if age < 2 * SUCCESS_KEPT { recent } else { HashMap::new() };
+            periods.older = if age < 2 * SUCCESS_KEPT { recent } else { Indexes::default() };
             periods.rotated_at = Some(now);
         }
         periods

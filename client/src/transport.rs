@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Incoming;
+use hyper::body::{Body as _, Incoming};
 use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::{Client as Connections, connect::HttpConnector};
 use hyper_util::rt::{TokioExecutor, TokioTimer};
@@ -15,7 +15,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::ClientConfig;
 use crate::endpoints::Authority;
-use crate::limits::{IDLE_CONNECTIONS, IDLE_KEPT, MAX_ANSWER_BYTES};
+use crate::limits::{IDLE_CONNECTIONS, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_RESERVED_BYTES};
 use crate::trust::explained;
 
 /// A request to any node.
@@ -104,7 +104,8 @@ impl Transport {
 
 /// Reads an answer of at most [`MAX_ANSWER_BYTES`]. Copies each piece: a list of pieces of one byte would take many times as much.
 pub(crate) async fn gather(body: Incoming) -> Result<Bytes, Box<dyn std::error::Error + Send + Sync>> {
-    let (mut body, mut bytes) = (Limited::new(body, MAX_ANSWER_BYTES), Vec::new());
+    let announced = usize::try_from(body.size_hint().lower()).unwrap_or(0).min(MAX_RESERVED_BYTES);
+    let (mut body, mut bytes) = (Limited::new(body, MAX_ANSWER_BYTES), Vec::with_capacity(announced));
     while let Some(frame) = body.frame().await {
         bytes.extend_from_slice(&frame?.into_data().unwrap_or_default());
     }

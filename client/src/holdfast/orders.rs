@@ -59,8 +59,7 @@ impl<'a> Orders<'a> {
     /// Sells a held order, usually [`paid_by`](ConfirmOrder::paid_by) a payment. The order keeps its first payment and refuses any other.
     /// Refund a payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
     pub async fn confirm(self, id: &str, confirm: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
-        // Older nodes refuse a body.
-        if *confirm == ConfirmOrder::default() { self.0.confirm_info(id).await } else { self.0.confirm_order(id, confirm).await }
+        self.0.confirm_order(id, confirm).await
     }
 
     /// Extends a hold, once.

@@ -5,6 +5,7 @@
 
 mod lane;
 mod request;
+mod results;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -17,14 +18,16 @@ use tokio::time::timeout_at;
 
 pub(crate) use self::lane::Slot;
 use self::lane::{Entry, Lane, locked};
+pub(crate) use self::request::item;
 use crate::call::{Attempt, Call, First, check_subject, read_body, read_json};
 use crate::fate::{Effect, Fate};
-use crate::limits::{JOIN_SLOT_TIME, MAX_JOINED_CONFIRM_BYTES};
+use crate::limits::JOIN_SLOT_TIME;
 use crate::pace::{Pace, SharedRetries};
+use crate::successes::Identity;
 use crate::{Client, ClientError, PlacedInfo};
 
 /// What can be joined.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
     Order,
     Confirm,
@@ -46,8 +49,8 @@ enum Outcome {
     Alone(Option<Slot>),
     /// It must go alone, and the joined attempt had no effect.
     Rejected,
-    /// The JSON of its order.
-    Order { json: Bytes, replayed: bool },
+    /// The JSON of its order, and the order if it is parsed already.
+    Order { json: Bytes, plain: Option<Box<OrderInfo>>, replayed: bool },
     /// A problem, or no answer.
     Failed(Box<Attempt>, SharedRetries),
 }
@@ -87,23 +90,23 @@ impl Client {
         }
     }
 
-    /// Makes a call whose answer is an order. `joinable` has its key or its order's id, if a batch can take it. `is_own` may say that an
-    /// order plainly belongs to the call, which saves the general check.
+    /// Makes a call whose response is an order. `item` writes it for a joined request. `single` builds its own request, which most joined
+    /// calls never need. `is_own` may say that an order clearly belongs to the call, which saves the general check.
     pub(crate) async fn order_call(
         &self,
-        call: &Call,
-        joinable: Option<(Kind, &str)>,
+        identity: Identity,
+        item: impl FnOnce() -> Option<(Kind, Vec<u8>)>,
+        single: impl FnOnce() -> Result<Call, ClientError>,
         is_own: impl Fn(&OrderInfo) -> bool,
         fate: &mut Fate,
     ) -> Result<PlacedInfo, ClientError> {
-        let identity = call.identity.unwrap_or_else(|| self.same_request(call));
         let tracked = self.shared.open_steps.track(identity, fate);
         let (mut pace, before) = (Pace::start(&self.shared.config, &self.shared.budget), *tracked.fate);
-        let first = match self.join(call, joinable, &pace, tracked.fate).await {
-            Outcome::Order { json, replayed } => {
-                let order = read_json::<OrderInfo>(StatusCode::OK, &json);
+        let first = match self.join(item, &pace, tracked.fate).await {
+            Outcome::Order { json, plain, replayed } => {
+                let order = plain.map_or_else(|| read_json(StatusCode::OK, &json), |order| Ok(*order));
                 if !order.as_ref().is_ok_and(is_own) {
-                    check_subject(call, &json)?;
+                    check_subject(&single()?, &json)?;
                 }
                 *tracked.fate = Fate::Settled;
                 let order = order?;
@@ -120,20 +123,17 @@ impl Client {
                 First::Made(before, attempt)
             }
         };
-        // Boxed, because every waiting call would have the memory for it.
-        let reply = Box::pin(self.reply_from(first, call, pace, tracked.fate)).await?;
+        // Boxed, so that waiting calls do not reserve the memory for it.
+        let alone = async { self.reply_from(first, &Call { identity: Some(identity), ..single()? }, pace, tracked.fate).await };
+        let reply = Box::pin(alone).await?;
         Ok(PlacedInfo { order: read_body(&reply)?, replayed: reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true") })
     }
 
-    async fn join(&self, call: &Call, joinable: Option<(Kind, &str)>, pace: &Pace<'_>, fate: &mut Fate) -> Outcome {
-        let Some((joiner, (kind, name))) = self.joiner.as_ref().filter(|_| self.join_calls).zip(joinable) else {
+    async fn join(&self, item: impl FnOnce() -> Option<(Kind, Vec<u8>)>, pace: &Pace<'_>, fate: &mut Fate) -> Outcome {
+        let Some((joiner, (kind, item))) = self.joiner.as_ref().filter(|_| self.join_calls).and_then(|joiner| Some((joiner, item()?)))
+        else {
             return Outcome::Alone(None);
         };
-        let item = request::item(kind, name, call.request.body.as_deref());
-        // A far too long text would fail the whole request, and an empty id is another path for a single one.
-        if kind == Kind::Confirm && (name.is_empty() || item.len() > MAX_JOINED_CONFIRM_BYTES) {
-            return Outcome::Alone(None);
-        }
         let mut waiting = match joiner.enter(self, kind, item, pace.turn_deadline()) {
             Entry::Alone(slot) => return Outcome::Alone(slot),
             Entry::Waits(outcome, sent) => Waiting { outcome, sent, fate },

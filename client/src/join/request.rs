@@ -2,35 +2,19 @@
 
 use holdfast_api::{headers, paths};
 use http::{HeaderValue, StatusCode};
-use serde::Deserialize;
-use serde_json::value::RawValue;
+use serde::{Deserialize, Serialize};
 
 use super::lane::{Group, Slot, locked};
+use super::results::{OneResult, split};
 use super::{Kind, Outcome};
 use crate::Client;
 use crate::call::{Attempt, Call};
 use crate::copies::was_delivered_once;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
+use crate::limits::{MAX_JOINED_CONFIRM_BYTES, USUAL_ITEM_BYTES};
 use crate::pace::SharedRetries;
 use crate::transport::{NodeRequest, Reply};
-
-#[derive(Deserialize)]
-struct Results<'a> {
-    #[serde(borrow)]
-    results: Vec<OneResult<'a>>,
-}
-
-/// Each call parses its own part, so that one faulty result does not fail the others.
-#[derive(Deserialize)]
-struct OneResult<'a> {
-    #[serde(borrow)]
-    order: Option<&'a RawValue>,
-    #[serde(borrow)]
-    problem: Option<&'a RawValue>,
-    #[serde(default)]
-    replayed: bool,
-}
 
 /// The fields of a problem that a single response has in its status line and headers.
 #[derive(Deserialize)]
@@ -40,18 +24,20 @@ struct ProblemHead {
 }
 
 /// A call as an item of a batch: its key or its order's id, and the fields of its single body.
-pub(super) fn item(kind: Kind, name: &str, body: Option<&[u8]>) -> Vec<u8> {
-    let start: &[u8] = if kind == Kind::Order { b"{\"idempotency_key\":" } else { b"{\"id\":" };
-    let fields = body.and_then(|body| body.strip_prefix(b"{")).unwrap_or(b"}");
-    let mut item = Vec::with_capacity(start.len() + name.len() + "\"\",".len() + fields.len());
-    item.extend_from_slice(start);
-    // Serializing text into memory cannot fail.
-    drop(serde_json::to_writer(&mut item, name));
-    if fields != b"}" {
-        item.push(b',');
+/// `None` if the call must be sent alone.
+pub(crate) fn item(kind: Kind, name: &str, body: &impl Serialize) -> Option<(Kind, Vec<u8>)> {
+    let mut item = Vec::with_capacity(USUAL_ITEM_BYTES);
+    item.extend_from_slice(if kind == Kind::Order { b"{\"idempotency_key\":" } else { b"{\"id\":" });
+    serde_json::to_writer(&mut item, name).ok()?;
+    let brace = item.len();
+    serde_json::to_writer(&mut item, body).ok()?;
+    if item[brace..] == *b"{}" {
+        item.remove(brace);
+    } else {
+        item[brace] = b',';
     }
-    item.extend_from_slice(fields);
-    item
+    // A far too long text would fail the whole request. A single request with an empty id has another path.
+    (kind == Kind::Order || (!name.is_empty() && item.len() <= MAX_JOINED_CONFIRM_BYTES)).then_some((kind, item))
 }
 
 impl Client {
@@ -93,9 +79,9 @@ impl Client {
             Ok(reply) if !reply.status.is_server_error() && reply.status != StatusCode::TOO_MANY_REQUESTS => reply,
             _ => return for_all(&|| Outcome::Failed(Box::new(attempt.clone()), retries.clone())),
         };
-        match serde_json::from_slice::<Results<'_>>(&reply.body) {
-            Ok(Results { results }) if reply.status == StatusCode::OK && results.len() == count => {
-                results.iter().map(|result| self.outcome(attempt, reply, result, &retries)).collect()
+        match split(&reply.body) {
+            Some(results) if reply.status == StatusCode::OK && results.len() == count => {
+                results.into_iter().map(|result| self.outcome(attempt, reply, result, &retries)).collect()
             }
             _ => {
                 tracing::debug!(?kind, status = reply.status.as_u16(), "a joined request was not served, so its calls go alone");
@@ -107,10 +93,10 @@ impl Client {
         }
     }
 
-    fn outcome(&self, attempt: &Attempt, whole: &Reply, result: &OneResult<'_>, retries: &SharedRetries) -> Outcome {
-        let part = |json: &RawValue| whole.body.slice_ref(json.get().as_bytes());
+    fn outcome(&self, attempt: &Attempt, whole: &Reply, result: OneResult<'_>, retries: &SharedRetries) -> Outcome {
+        let part = |json: &str| whole.body.slice_ref(json.as_bytes());
         let Some(body) = result.problem.map(part) else {
-            return Outcome::Order { json: result.order.map(part).unwrap_or_default(), replayed: result.replayed };
+            return Outcome::Order { json: result.order.map(part).unwrap_or_default(), plain: result.plain, replayed: result.replayed };
         };
         let head = serde_json::from_slice::<ProblemHead>(&body).ok().filter(|head| head.status >= 400);
         let Some((status, stamp)) = head.and_then(|head| Some((StatusCode::from_u16(head.status).ok()?, head.stamp_ms))) else {
