@@ -6,13 +6,13 @@ use clap::{Args, ValueEnum as _};
 use holdfast_node_process::terminal;
 use serde::Serialize;
 
-use crate::checks::{self, Case, Check, Finding, Look, Verdict};
+use crate::checks::{self, Case, Check, ClusterState, Finding, Verdict};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted};
 use crate::sku;
 
-/// Say what would go wrong in a sale, and how to fix it.
+/// Check that the cluster is ready for a sale, and show how to fix each problem.
 ///
 /// It changes nothing, and a viewer's key is enough. The exit code is 1 if a check finds a fault or cannot be made.
 #[derive(Debug, Args)]
@@ -53,8 +53,8 @@ struct Outcome {
 
 pub(crate) async fn run(args: DoctorArgs) -> Result<(), Failure> {
     let client = args.endpoints.health_client()?;
-    let (look, skus) = tokio::join!(Look::take(&args.endpoints, &client, &client), sku::all(&client));
-    let case = Case { look: look?, skus: skus.map_err(|failure| failure.detail()), orders: args.orders, now: checks::now() };
+    let (state, skus) = tokio::join!(ClusterState::read(&args.endpoints, &client, &client), sku::all(&client));
+    let case = Case { state: state?, skus: skus.map_err(|failure| failure.detail()), orders: args.orders, now: checks::now() };
     let report = Report::of(&case, &args.skip);
     if args.json() { output::json(&report) } else { output::lines(&report.lines()) }?;
     report.failure().map_or(Ok(()), |text| Err(Failure::Unsound(text)))
@@ -69,7 +69,7 @@ impl Report {
             let findings = check.run(case);
             Outcome { check, verdict: findings.iter().map(|finding| finding.verdict).max().unwrap_or(Verdict::Ok), findings }
         };
-        let (set_up, not_set_up): (Vec<Check>, _) = Check::value_variants().iter().partition(|check| check.is_set_up(&case.look));
+        let (set_up, not_set_up): (Vec<Check>, _) = Check::value_variants().iter().partition(|check| check.is_set_up(&case.state));
         Self { expected_orders: case.expected_orders(), checks: set_up.iter().map(outcome).collect(), not_set_up }
     }
 

@@ -26,13 +26,13 @@ enum PresaleCommand {
     /// Add a presale, or change one. Settings that you leave out stay as they are.
     Set(SetArgs),
     /// Remove a presale. Its orders stay.
-    Remove(Which),
+    Remove(OnePresale),
     /// List presales, with the units that each can still sell.
     List(ListArgs),
 }
 
 #[derive(Debug, Args)]
-struct Which {
+struct OnePresale {
     /// Name of the sale, or of a SKU that is in no sale.
     sale: String,
     /// Name of the presale: up to 64 letters, digits, points, hyphens and underscores.
@@ -59,7 +59,7 @@ struct SetArgs {
     #[arg(long)]
     any_name: bool,
     #[command(flatten)]
-    which: Which,
+    which: OnePresale,
 }
 
 #[derive(Debug, Args)]
@@ -154,7 +154,7 @@ impl SetArgs {
     }
 }
 
-impl Which {
+impl OnePresale {
     fn removal(&self, sale: &SkuInfo) -> Result<SkuPatch, Failure> {
         let (mut patch, mut presales) = (SkuPatch::default(), presales(sale));
         presales.retain(|presale| presale.name != self.name);

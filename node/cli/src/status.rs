@@ -7,7 +7,7 @@ use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, CapacityUse, Clust
 use holdfast_node_process::stop;
 use serde::Serialize;
 
-use crate::checks::{self, Look, PeerTraffic, Unscrubbed};
+use crate::checks::{self, ClusterState, PeerTraffic, Unscrubbed};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::STATUS_WATCH_PAUSE;
@@ -91,10 +91,10 @@ async fn watch(endpoints: &Endpoints, clients: &(Client, Client)) -> Result<(), 
 }
 
 async fn read(endpoints: &Endpoints, (client, for_health): &(Client, Client)) -> Result<Status, Failure> {
-    let mut look = Look::take(endpoints, client, for_health).await?;
-    look.alarms.extend(checks::ended_certificates(&look, checks::now()));
-    let (peer_traffic, unscrubbed) = (checks::peer_traffic(&look), checks::unscrubbed(&look));
-    let Look { cluster, audits, alarms, changes, access, health, .. } = look;
+    let mut state = ClusterState::read(endpoints, client, for_health).await?;
+    state.alarms.extend(checks::ended_certificates(&state, checks::now()));
+    let (peer_traffic, unscrubbed) = (checks::peer_traffic(&state), checks::unscrubbed(&state));
+    let ClusterState { cluster, audits, alarms, changes, access, health, .. } = state;
     let alarms = alarms.into_iter().map(|alarm| alarm.text).collect();
     let access = access.filter(|access| access.mode != AccessMode::Open);
     let capacities = health.iter().flat_map(|health| &health.capacities);

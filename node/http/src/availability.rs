@@ -19,7 +19,7 @@ use holdfast_api::{
 use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp, StoppedGoods};
 
 use crate::app::App;
-use crate::app::builds::{Built, Question};
+use crate::app::builds::{BuildKind, SharedResponse};
 use crate::gate::Caller;
 use crate::gate::endpoints;
 use crate::limits::UNCACHED_BEFORE_OPENING;
@@ -53,7 +53,7 @@ pub(crate) async fn availability<P: Port>(caller: Caller<P>, name: PathParam, qu
 async fn run<P: Port>(caller: &Caller<P>, name: &str, query: &JourneyQuery) -> Result<Response, Reply> {
     let read = |sku, complete_until| built(caller, sku, query, complete_until);
     let (now, is_local) = read_as_asked(caller, name, query.consistency, read, |now| now.has_sold_out).await?;
-    Ok(Built { cached_for: if is_local { now.cached_for } else { NO_STORE }, ..now }.into_response())
+    Ok(SharedResponse { cached_for: if is_local { now.cached_for } else { NO_STORE }, ..now }.into_response())
 }
 
 /// Whether the availability of a SKU costs no more than an order: it is neither a sale nor on a train.
@@ -104,18 +104,18 @@ async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     read(app.port.fresh_as_of().unwrap_or_default()).await
 }
 
-async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, complete_until: Stamp) -> Result<Built, Reply> {
+async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, complete_until: Stamp) -> Result<SharedResponse, Reply> {
     let (app, from, to) = (Arc::clone(caller), query.from.clone(), query.to.clone());
     let build = move |complete_until| {
         let now = read(&app, sku, Ends { from: from.as_deref(), to: to.as_deref() }, complete_until)?;
-        Ok(Built { has_sold_out: has_sold_out(&now), ..Built::new(&now, Some(Stamp(now.as_of_ms)), cached_for(&now)) })
+        Ok(SharedResponse { has_sold_out: has_sold_out(&now), ..SharedResponse::new(&now, Some(Stamp(now.as_of_ms)), cached_for(&now)) })
     };
     if !is_large_sale(&caller.port.inventory(), sku) {
         return build(complete_until);
     }
     caller.admit_costly_read()?;
     // Boxed, because its state is many times larger than that of the other reads.
-    Box::pin(caller.builds.next((sku, Question::Availability { from: query.from.clone(), to: query.to.clone() }), complete_until, build))
+    Box::pin(caller.builds.next((sku, BuildKind::Availability { from: query.from.clone(), to: query.to.clone() }), complete_until, build))
         .await
 }
 

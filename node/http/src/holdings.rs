@@ -9,7 +9,7 @@ use http::StatusCode;
 
 use crate::gate::{Caller, endpoints};
 use crate::limits::MAX_HELD_SHOWN;
-use crate::line::place::Seen;
+use crate::line::place::PlaceView;
 use crate::orders::list;
 use crate::port::Port;
 use crate::reply::{Reply, json_answer};
@@ -44,7 +44,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Holdings, 
         holdings.units = inventory.buyer_units(inventory.buyer_hash(&holdings.buyer), sku);
         holdings.index = inventory.last_index().0;
         let place = inventory.path(sku).last().and_then(|top| inventory.place_of(*top, &holdings.buyer));
-        place.map(|at| Seen::in_state(&inventory, at)).transpose()?
+        place.map(|at| PlaceView::in_state(&inventory, at)).transpose()?
     };
     if let Some(place) = place {
         holdings.place = Some(place.with_order(caller).await?);

@@ -98,7 +98,7 @@ pub trait Port: Send + Sync + 'static {
     fn report_readiness(&self, readiness: Readiness);
 
     /// What each member says about itself, ordered by id. Waits at most `within` for each. Needs no leader.
-    fn health(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, Heard)>> + Send;
+    fn health(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, HealthReply)>> + Send;
 
     /// The set-up and the machine of each member that answers `within` that time. Needs no leader.
     fn facts(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, NodeFacts)>> + Send;
@@ -149,12 +149,12 @@ pub struct Answered {
     /// The answer.
     pub answer: Answer,
     /// The seats of the order that it accepts.
-    pub given: Given,
+    pub assigned: AssignedSeats,
 }
 
 /// The seats that an entry gave to a new order.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Given {
+pub enum AssignedSeats {
     /// The order has none, or the answer accepts no order.
     NoSeats,
     /// These.
@@ -166,12 +166,12 @@ pub enum Given {
 impl Answered {
     /// The answer with the seats from `entries`, which are those that the Desk is settling, in order.
     pub fn new(answer: Answer, entries: &[Applied]) -> Self {
-        let Answer::Accepted { order, .. } = answer else { return Self { answer, given: Given::NoSeats } };
-        let given = match entries.binary_search_by_key(&order.index, |applied| applied.index) {
-            Ok(entry) => entries[entry].seats_of(order).cloned().map_or(Given::NoSeats, Given::Seats),
-            Err(_) => Given::Unread,
+        let Answer::Accepted { order, .. } = answer else { return Self { answer, assigned: AssignedSeats::NoSeats } };
+        let assigned = match entries.binary_search_by_key(&order.index, |applied| applied.index) {
+            Ok(entry) => entries[entry].seats_of(order).cloned().map_or(AssignedSeats::NoSeats, AssignedSeats::Seats),
+            Err(_) => AssignedSeats::Unread,
         };
-        Self { answer, given }
+        Self { answer, assigned }
     }
 }
 
@@ -187,13 +187,13 @@ pub type Readiness = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
 
 /// The answer of a member that was asked about itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Heard {
+pub enum HealthReply {
     /// It did not answer in time.
-    Nothing,
+    Missing,
     /// Its build does not know the question.
     OlderBuild,
     /// It has answered.
-    Said(Condition),
+    Received(Condition),
 }
 
 /// What a member says about itself. Sent between nodes as it is: never add a field.

@@ -12,7 +12,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::give_way::GiveWay;
 use crate::limits::{ACCEPT_PAUSE, FULL_WARNING_EVERY, IDLE_AFTER, ROOM_MADE_WITHIN};
-use crate::room::{Doing, Room};
+use crate::room::{ConnectionState, Room};
 use crate::signal::Signal;
 use crate::socket::Socket;
 use crate::tls::Handshakes;
@@ -115,7 +115,7 @@ impl Acceptor {
         let activity = self.room.activity();
         let serving = Arc::clone(&activity).of(async move {
             let Some((stream, place)) = entry.into_place(stream, config.tls.is_some()).await else { return };
-            Doing::Waiting.note();
+            ConnectionState::Waiting.note();
             // Not inside the `match`, where its future would take memory until the connection ends.
             let opened = Socket::open(stream, &config, &handshakes, &mut finish).await;
             match opened {

@@ -14,7 +14,7 @@ use tokio::time::{Sleep, sleep};
 use crate::ListenConfig;
 use crate::memory::Claim;
 use crate::phase::Phase;
-use crate::room::Doing;
+use crate::room::ConnectionState;
 
 /// The body of a request did not arrive in time.
 #[derive(Debug, Error)]
@@ -43,7 +43,7 @@ pub(crate) fn bounded(body: Incoming, claim: &Arc<Claim>, config: &ListenConfig)
 pub(crate) fn announced(body: Body, phase: Phase) -> Body {
     if body.size_hint().exact().is_some() {
         phase.request_ended();
-        Doing::Waiting.note();
+        ConnectionState::Waiting.note();
         return body;
     }
     Body::new(AnswerStream { body, phase })
@@ -65,8 +65,8 @@ impl HttpBody for TimedBody {
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
         // A request has no effect before its body is complete.
-        let doing = if frame.is_ready() { Doing::Working } else { Doing::Waiting };
-        if !doing.begin() {
+        let state = if frame.is_ready() { ConnectionState::Working } else { ConnectionState::Waiting };
+        if !state.begin() {
             return Poll::Pending;
         }
         if let Poll::Ready(Some(Ok(piece))) = &frame {
@@ -115,6 +115,6 @@ impl HttpBody for AnswerStream {
 impl Drop for AnswerStream {
     fn drop(&mut self) {
         self.phase.request_ended();
-        Doing::Waiting.note();
+        ConnectionState::Waiting.note();
     }
 }

@@ -19,7 +19,7 @@ use crate::limits::{IDLE_AFTER, LOOKS_PER_GRACE};
 
 /// What a connection does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Doing {
+pub(crate) enum ConnectionState {
     /// It waits for its client: to send a request or the rest of one, or to take an answer.
     Waiting,
     /// It serves a read or an event stream, which its client can repeat or resume.
@@ -28,12 +28,12 @@ pub(crate) enum Doing {
     Working,
 }
 
-const DOING_BITS: u32 = 2;
+const STATE_BITS: u32 = 2;
 const EVICTED: u64 = u64::MAX;
 
 /// What one connection does, and since when.
 pub(crate) struct Activity {
-    /// Microseconds since `epoch`, then the bits of [`Doing`].
+    /// Microseconds since `epoch`, then the bits of [`ConnectionState`].
     word: AtomicU64,
     epoch: Instant,
 }
@@ -55,7 +55,7 @@ tokio::task_local! {
     static ACTIVITY: Arc<Activity>;
 }
 
-impl Doing {
+impl ConnectionState {
     /// While a handler has a request with this method.
     pub(crate) fn serving(method: &Method) -> Self {
         if method.is_safe() { Self::Reading } else { Self::Working }
@@ -73,7 +73,7 @@ impl Doing {
     }
 
     fn is_in(self, word: u64) -> bool {
-        word % (1 << DOING_BITS) == self as u64
+        word % (1 << STATE_BITS) == self as u64
     }
 }
 
@@ -83,10 +83,10 @@ impl Activity {
         ACTIVITY.scope(self, serving)
     }
 
-    fn set(&self, doing: Doing) -> bool {
+    fn set(&self, state: ConnectionState) -> bool {
         // The age of work decides nothing, so an order reads the clock only once.
-        let since = if doing == Doing::Working { 0 } else { u64::try_from(self.epoch.elapsed().as_micros()).unwrap_or(0) };
-        self.word.fetch_update(Relaxed, Relaxed, |word| (word != EVICTED).then_some(since << DOING_BITS | doing as u64)).is_ok()
+        let since = if state == ConnectionState::Working { 0 } else { u64::try_from(self.epoch.elapsed().as_micros()).unwrap_or(0) };
+        self.word.fetch_update(Relaxed, Relaxed, |word| (word != EVICTED).then_some(since << STATE_BITS | state as u64)).is_ok()
     }
 }
 
@@ -99,7 +99,7 @@ impl Room {
 
     /// The activity of a new connection. It counts as working until it has a place.
     pub(crate) fn activity(&self) -> Arc<Activity> {
-        Arc::new(Activity { word: AtomicU64::new(Doing::Working as u64), epoch: self.epoch })
+        Arc::new(Activity { word: AtomicU64::new(ConnectionState::Working as u64), epoch: self.epoch })
     }
 
     /// Adds the connection that `task` serves.
@@ -133,11 +133,13 @@ impl Room {
     }
 
     fn look(&mut self, now: Duration) {
-        let age = |word: u64| now.saturating_sub(Duration::from_micros(word >> DOING_BITS));
-        let may_close = |word: u64| (Doing::Waiting.is_in(word) || Doing::Reading.is_in(word)) && age(word) >= self.grace;
+        let age = |word: u64| now.saturating_sub(Duration::from_micros(word >> STATE_BITS));
+        let may_close =
+            |word: u64| (ConnectionState::Waiting.is_in(word) || ConnectionState::Reading.is_in(word)) && age(word) >= self.grace;
         let words = self.known.iter().map(|(activity, _)| activity.word.load(Relaxed));
         self.candidates = words.zip(0..).filter(|(word, _)| may_close(*word)).collect();
         // A new connection waits too. If all that wait went first, readers that connect again would push out each newcomer.
-        self.candidates.sort_unstable_by_key(|(word, _)| (Doing::Waiting.is_in(*word) && age(*word) >= IDLE_AFTER, Reverse(*word)));
+        self.candidates
+            .sort_unstable_by_key(|(word, _)| (ConnectionState::Waiting.is_in(*word) && age(*word) >= IDLE_AFTER, Reverse(*word)));
     }
 }

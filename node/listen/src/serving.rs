@@ -32,7 +32,7 @@ use crate::limits::{FAST_PATH_BYTES, MAX_UNSERVED_BYTES};
 use crate::pauses::Pauses;
 use crate::plain::PlainRequest;
 use crate::requests::{End, Next, Requests};
-use crate::room::Doing;
+use crate::room::ConnectionState;
 use crate::signal::SignalReceiver;
 use crate::{FastPath, ListenConfig, current, linger};
 
@@ -54,11 +54,11 @@ pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
     loop {
         let mut throttled = None;
         let sent = match requests.next(stream).await {
-            Next::Fast(_) if !Doing::Working.begin() => return End::Closed,
-            Next::Plain(plain) if !Doing::serving(plain.request.method()).begin() => return End::Closed,
+            Next::Fast(_) if !ConnectionState::Working.begin() => return End::Closed,
+            Next::Plain(plain) if !ConnectionState::serving(plain.request.method()).begin() => return End::Closed,
             Next::Fast(request) => {
                 let answer = fast.answer(request).await;
-                Doing::Waiting.note();
+                ConnectionState::Waiting.note();
                 throttled = fast.throttled(&answer);
                 let last = requests.answered();
                 send(stream, |out| fast.write(answer, last, out)).await.map(|()| last)
@@ -110,7 +110,7 @@ async fn serve_plain<T: Stream, S: Ordinary, F: FastPath>(
     if answer.body().size_hint().exact().is_none() {
         return Ok(Served::Begun(requests.hand_over_answered(&method, is_last, answer)));
     }
-    Doing::Waiting.note();
+    ConnectionState::Waiting.note();
     let (head, body) = answer.into_parts();
     let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
     let last = requests.answered() || is_last;

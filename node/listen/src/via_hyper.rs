@@ -18,7 +18,7 @@ use hyper_util::rt::TokioIo;
 use crate::kinds::{Ordinary, Stream};
 use crate::phase::Phase;
 use crate::requests::HandOver;
-use crate::room::Doing;
+use crate::room::ConnectionState;
 use crate::signal::SignalReceiver;
 use crate::stream::TimedStream;
 use crate::{ListenConfig, body, current, plain, refusal};
@@ -51,7 +51,7 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
         let claim = Arc::new(config.memory.claim());
         let request = request.map(|incoming| body::bounded(incoming, &claim, &config));
         async move {
-            if !Doing::serving(request.method()).begin() {
+            if !ConnectionState::serving(request.method()).begin() {
                 pending::<()>().await;
             }
             let mut answer = match given {
@@ -68,10 +68,10 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
             }
             if answer.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == EVENT_STREAM) {
                 phase.watch_client();
-                Doing::Reading.note();
+                ConnectionState::Reading.note();
             } else {
                 // No other stream can be resumed.
-                Doing::Working.note();
+                ConnectionState::Working.note();
             }
             Ok::<_, Infallible>(answer.map(|content| body::announced(content, phase)))
         }

@@ -12,7 +12,7 @@ use crate::endpoints::{Endpoints, KEY_VARIABLE, credential};
 use crate::failure::Failure;
 use crate::output;
 
-/// Show and change who may ask.
+/// Turn authentication on or off, and block buyers.
 ///
 /// A cluster of `holdfast init` always asks for keys. In any other, everybody who reaches a node may make its calls at first. To ask for keys: make the access secret and give it to all nodes, make a key for
 /// each shop and operator, look with `observe` who still has none, and then run `keys`.
@@ -100,11 +100,11 @@ fn init(args: &InitArgs) -> Result<(), Failure> {
 
 async fn change(endpoints: &Endpoints, patch: PatchAccess) -> Result<(), Failure> {
     let access = endpoints.patient_client()?.patch_access_info(&patch).await.map_err(Failure::of_newer_call)?;
-    if endpoints.json { output::json(&access) } else { output::line(&said(&patch, &access)) }
+    if endpoints.json { output::json(&access) } else { output::line(&describe(&patch, &access)) }
 }
 
 /// What is true now, and what the operator should do next.
-fn said(patch: &PatchAccess, access: &AccessInfo) -> String {
+fn describe(patch: &PatchAccess, access: &AccessInfo) -> String {
     if let Some(buyer) = patch.refuse_buyers.first() {
         return format!("the tokens of {buyer} are refused; shops may still order for this buyer");
     }
@@ -138,13 +138,13 @@ mod tests {
 
     #[test]
     fn an_operator_who_locks_the_shops_out_is_told() {
-        let said = |mode| {
+        let describe = |mode| {
             let mut access = AccessInfo::default();
             access.mode = mode;
-            said(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, &access)
+            describe(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, &access)
         };
-        assert!(said(AccessMode::Keys).contains("no shop has one"));
-        assert!(said(AccessMode::Open).starts_with("open: "));
+        assert!(describe(AccessMode::Keys).contains("no shop has one"));
+        assert!(describe(AccessMode::Open).starts_with("open: "));
     }
 
     #[test]

@@ -1,14 +1,14 @@
-//! The checks of `holdfast status` and `holdfast doctor`. Both take one [`Look`], and every check is a pure function of what was read.
+//! The checks of `holdfast status` and `holdfast doctor`. Both take one [`ClusterState`], and every check is a pure function of what was read.
 //!
 //! `status` shows what is wrong now: the alarms. `doctor` shows those too, and what would go wrong later, each with its fix. A check that lacks
 //! its data says so: it never passes for want of an answer.
 
-mod look;
 mod monitors;
 mod nodes;
 mod pods;
 mod room;
 mod security;
+mod state;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -21,8 +21,8 @@ use clap::ValueEnum;
 use holdfast_client::api::{MonitorKind, SkuInfo, Time};
 use serde::Serialize;
 
-pub(crate) use self::look::Look;
 pub(crate) use self::security::{PeerTraffic, ended_certificates, peer_traffic};
+pub(crate) use self::state::ClusterState;
 pub(crate) use self::upkeep::{Unscrubbed, unscrubbed};
 
 /// One check of `doctor`. Scripts know these names.
@@ -73,7 +73,7 @@ pub(crate) enum Verdict {
 /// All that `doctor` judges.
 #[derive(Debug)]
 pub(crate) struct Case {
-    pub(crate) look: Look,
+    pub(crate) state: ClusterState,
     /// All SKUs, or why they could not be read.
     pub(crate) skus: Result<Vec<SkuInfo>, String>,
     /// The orders that the operator expects.
@@ -84,37 +84,37 @@ pub(crate) struct Case {
 
 impl Check {
     pub(crate) fn run(self, case: &Case) -> Vec<Finding> {
-        let look = &case.look;
-        let mut findings = nodes::alarms(look, self);
+        let state = &case.state;
+        let mut findings = nodes::alarms(state, self);
         findings.extend(match self {
             Self::Nodes | Self::Bases | Self::BackupFiles | Self::Webhooks => Vec::new(),
-            Self::Offsite => monitors::first_copies(look),
-            Self::Voters => nodes::voters(look),
-            Self::Access => security::access(look),
-            Self::Traffic => security::traffic(look),
-            Self::Certificates => security::certificates(look, case.now),
-            Self::Clocks => nodes::clocks(look),
-            Self::Sync => nodes::sync(look),
-            Self::RoundTrips => nodes::round_trips(look),
+            Self::Offsite => monitors::first_copies(state),
+            Self::Voters => nodes::voters(state),
+            Self::Access => security::access(state),
+            Self::Traffic => security::traffic(state),
+            Self::Certificates => security::certificates(state, case.now),
+            Self::Clocks => nodes::clocks(state),
+            Self::Sync => nodes::sync(state),
+            Self::RoundTrips => nodes::round_trips(state),
             Self::Cap => room::capacities(case),
             Self::Memory => room::for_orders(case, room::memory),
             Self::Disk => room::for_orders(case, room::disk),
-            Self::Level => upkeep::level(look),
-            Self::Settings => upkeep::settings(look),
-            Self::Backup => upkeep::backup(look, case.now),
-            Self::Scrub => upkeep::scrub(look),
+            Self::Level => upkeep::level(state),
+            Self::Settings => upkeep::settings(state),
+            Self::Backup => upkeep::backup(state, case.now),
+            Self::Scrub => upkeep::scrub(state),
             Self::Tokens => tokens::unlimited(case),
         });
-        findings.extend(self.monitored().into_iter().flat_map(|kind| monitors::overdue(look, kind)));
+        findings.extend(self.monitored().into_iter().flat_map(|kind| monitors::overdue(state, kind)));
         for finding in &mut findings {
-            finding.fix = pods::translated(&finding.fix, &look.cluster.members);
+            finding.fix = pods::translated(&finding.fix, &state.cluster.members);
         }
         findings
     }
 
     /// False if the check is only about a kind of program that has never reported.
-    pub(crate) fn is_set_up(self, look: &Look) -> bool {
-        self == Self::Backup || self.monitored().is_none_or(|kind| monitors::of_kind(look, kind).next().is_some())
+    pub(crate) fn is_set_up(self, state: &ClusterState) -> bool {
+        self == Self::Backup || self.monitored().is_none_or(|kind| monitors::of_kind(state, kind).next().is_some())
     }
 
     fn monitored(self) -> Option<MonitorKind> {
@@ -167,8 +167,8 @@ impl Finding {
     }
 
     /// For the members that have reported no facts, if there are any.
-    fn unknown(look: &Look) -> Vec<Self> {
-        let (down, older): (Vec<u64>, Vec<u64>) = look.unknown().into_iter().partition(|node| look.is_down(*node));
+    fn unknown(state: &ClusterState) -> Vec<Self> {
+        let (down, older): (Vec<u64>, Vec<u64>) = state.unknown().into_iter().partition(|node| state.is_down(*node));
         let reasons = [
             (down, "no answer", "repeat when all nodes run"),
             (older, "not reported, as by an older build", "upgrade every node to this build: docs/operating/upgrading.md"),

@@ -2,23 +2,23 @@
 
 use holdfast_client::api::{Monitor, MonitorKind};
 
-use super::{Finding, Look};
+use super::{ClusterState, Finding};
 use crate::output::word;
 
 /// The overdue monitors of this kind.
-pub(super) fn overdue(look: &Look, kind: MonitorKind) -> Vec<Finding> {
-    of_kind(look, kind).filter(|monitor| monitor.overdue).map(finding).collect()
+pub(super) fn overdue(state: &ClusterState, kind: MonitorKind) -> Vec<Finding> {
+    of_kind(state, kind).filter(|monitor| monitor.overdue).map(finding).collect()
 }
 
 /// The copies at another site that have never succeeded, and are not overdue yet.
-pub(super) fn first_copies(look: &Look) -> Vec<Finding> {
-    let first = of_kind(look, MonitorKind::Offsite).filter(|monitor| monitor.done_at.is_none() && !monitor.overdue);
+pub(super) fn first_copies(state: &ClusterState) -> Vec<Finding> {
+    let first = of_kind(state, MonitorKind::Offsite).filter(|monitor| monitor.done_at.is_none() && !monitor.overdue);
     let problem = |monitor: &Monitor| format!("the copy {} at another site has not succeeded yet", monitor.name);
     first.map(|monitor| Finding::unchecked(problem(monitor), "wait for its first run, or read `journalctl -u holdfast-restic`")).collect()
 }
 
-pub(super) fn of_kind(look: &Look, kind: MonitorKind) -> impl Iterator<Item = &Monitor> {
-    look.health.iter().flat_map(|health| &health.monitors).filter(move |monitor| monitor.kind == kind)
+pub(super) fn of_kind(state: &ClusterState, kind: MonitorKind) -> impl Iterator<Item = &Monitor> {
+    state.health.iter().flat_map(|health| &health.monitors).filter(move |monitor| monitor.kind == kind)
 }
 
 fn finding(monitor: &Monitor) -> Finding {

@@ -5,19 +5,19 @@ use std::time::Duration;
 use holdfast_api::alarms::{Alarm, Cause};
 use holdfast_client::api::{Member, MonitorKind, Role};
 
-use super::{Check, Finding, Look, REPEAT_WITH_LEADER, monitors, named};
+use super::{Check, ClusterState, Finding, REPEAT_WITH_LEADER, monitors, named};
 use crate::limits::{DOCTOR_ROUND_TRIP, DOCTOR_SYNC};
 use crate::output::counted;
 
 /// The alarms of `status` that belong to `check`, each with its fix.
-pub(super) fn alarms(look: &Look, check: Check) -> Vec<Finding> {
+pub(super) fn alarms(state: &ClusterState, check: Check) -> Vec<Finding> {
     let finding =
-        |alarm: &Alarm| Some(treatment(look, alarm.cause)).filter(|(of, _)| *of == check).map(|(_, fix)| Finding::fault(&alarm.text, fix));
-    look.alarms.iter().filter_map(finding).collect()
+        |alarm: &Alarm| Some(treatment(state, alarm.cause)).filter(|(of, _)| *of == check).map(|(_, fix)| Finding::fault(&alarm.text, fix));
+    state.alarms.iter().filter_map(finding).collect()
 }
 
-fn treatment(look: &Look, cause: Cause) -> (Check, String) {
-    let member = |node| look.members().find(move |member| member.id == node);
+fn treatment(state: &ClusterState, cause: Cause) -> (Check, String) {
+    let member = |node| state.members().find(move |member| member.id == node);
     match cause {
         Cause::Down(node) => (
             Check::Nodes,
@@ -41,20 +41,20 @@ fn is_standby(member: &Member) -> bool {
     member.drained && member.role == Role::Learner
 }
 
-pub(super) fn voters(look: &Look) -> Vec<Finding> {
-    let (voters, learners): (Vec<&Member>, Vec<&Member>) = look.members().partition(|member| member.role == Role::Voter);
-    let down: Vec<u64> = voters.iter().map(|voter| voter.id).filter(|node| look.is_down(*node)).collect();
-    let stuck: Vec<u64> = voters.iter().filter(|voter| !down.contains(&voter.id) && is_stuck(look, voter)).map(|voter| voter.id).collect();
+pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
+    let (voters, learners): (Vec<&Member>, Vec<&Member>) = state.members().partition(|member| member.role == Role::Voter);
+    let down: Vec<u64> = voters.iter().map(|voter| voter.id).filter(|node| state.is_down(*node)).collect();
+    let stuck: Vec<u64> = voters.iter().filter(|voter| !down.contains(&voter.id) && is_stuck(state, voter)).map(|voter| voter.id).collect();
     let (running, majority) = (voters.len() - down.len() - stuck.len(), voters.len() / 2 + 1);
     if running == 1 && voters.len() == 1 && learners.iter().all(|learner| is_standby(learner)) {
-        return one_machine(look);
+        return one_machine(state);
     }
     if running > majority {
         // Without a leader an older build does not know who runs.
-        let is_known = look.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
+        let is_known = state.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
         return (!is_known).then(|| Finding::unchecked("it is not known which voters run", REPEAT_WITH_LEADER)).into_iter().collect();
     }
-    let fix = match learners.iter().find(|learner| !is_standby(learner) && !look.is_down(learner.id)) {
+    let fix = match learners.iter().find(|learner| !is_standby(learner) && !state.is_down(learner.id)) {
         _ if !down.is_empty() => format!("start {}, or replace a lost node: `holdfast serve --join --replace ID`", named(&down)),
         _ if !stuck.is_empty() => {
             format!("repair {}, or replace a node that stays stuck: `holdfast serve --join --replace ID`", named(&stuck))
@@ -67,12 +67,12 @@ pub(super) fn voters(look: &Look) -> Vec<Finding> {
 }
 
 /// One voter is a choice, unlike a voter that is down, or a growth that was left half done.
-fn one_machine(look: &Look) -> Vec<Finding> {
+fn one_machine(state: &ClusterState) -> Vec<Finding> {
     let stop = Finding::risk(
         "one machine: nothing sells while it is down or restarts",
         "grow to three while it sells: `holdfast setup --join --vote HOST HOST`",
     );
-    let is_copied = monitors::of_kind(look, MonitorKind::Offsite).any(|monitor| monitor.done_at.is_some() && !monitor.overdue);
+    let is_copied = monitors::of_kind(state, MonitorKind::Offsite).any(|monitor| monitor.done_at.is_some() && !monitor.overdue);
     let loss = if is_copied {
         Finding::risk("one machine: losing it loses the orders since the last copy at another site", "grow to three")
     } else {
@@ -85,21 +85,21 @@ fn one_machine(look: &Look) -> Vec<Finding> {
 }
 
 /// Whether a running voter may not keep up with the log. Without a leader none is ready, and that says nothing about it.
-fn is_stuck(look: &Look, voter: &Member) -> bool {
-    let has = |cause| look.alarms.iter().any(|alarm| alarm.cause == cause);
-    has(Cause::Behind(voter.id)) || (has(Cause::Unready(voter.id)) && !voter.drained && look.cluster.leader.is_some())
+fn is_stuck(state: &ClusterState, voter: &Member) -> bool {
+    let has = |cause| state.alarms.iter().any(|alarm| alarm.cause == cause);
+    has(Cause::Behind(voter.id)) || (has(Cause::Unready(voter.id)) && !voter.drained && state.cluster.leader.is_some())
 }
 
 /// Wrong clocks are alarms. This names those that were not compared.
-pub(super) fn clocks(look: &Look) -> Vec<Finding> {
-    let unmeasured: Vec<u64> = look.members().filter(|member| member.clock_offset_ms.is_none()).map(|member| member.id).collect();
+pub(super) fn clocks(state: &ClusterState) -> Vec<Finding> {
+    let unmeasured: Vec<u64> = state.members().filter(|member| member.clock_offset_ms.is_none()).map(|member| member.id).collect();
     not_measured(&unmeasured).into_iter().collect()
 }
 
 /// Only of voters: no order waits for a learner's disk.
-pub(super) fn sync(look: &Look) -> Vec<Finding> {
-    let (mut findings, mut unmeasured) = (Finding::unknown(look), Vec::new());
-    for (node, facts) in look.facts().filter(|(node, _)| look.votes(*node)) {
+pub(super) fn sync(state: &ClusterState) -> Vec<Finding> {
+    let (mut findings, mut unmeasured) = (Finding::unknown(state), Vec::new());
+    for (node, facts) in state.facts().filter(|(node, _)| state.votes(*node)) {
         match facts.sync_us.map(Duration::from_micros) {
             Some(sync) if sync > DOCTOR_SYNC => findings.push(Finding::fault(
                 format!("node {node}: a sync of its log takes {} ms, and every order that needs its vote waits as long", sync.as_millis()),
@@ -114,11 +114,11 @@ pub(super) fn sync(look: &Look) -> Vec<Finding> {
 }
 
 /// Only the leader measures them. Only those to voters count: a standby is meant to be far away.
-pub(super) fn round_trips(look: &Look) -> Vec<Finding> {
-    let Some(leader) = look.cluster.leader else { return vec![Finding::unchecked("only a leader measures them", REPEAT_WITH_LEADER)] };
-    let Some(facts) = look.facts_of(leader) else { return Finding::unknown(look) };
+pub(super) fn round_trips(state: &ClusterState) -> Vec<Finding> {
+    let Some(leader) = state.cluster.leader else { return vec![Finding::unchecked("only a leader measures them", REPEAT_WITH_LEADER)] };
+    let Some(facts) = state.facts_of(leader) else { return Finding::unknown(state) };
     let (mut findings, mut unmeasured) = (Vec::new(), Vec::new());
-    for node in look.members().map(|member| member.id).filter(|node| *node != leader && look.votes(*node)) {
+    for node in state.members().map(|member| member.id).filter(|node| *node != leader && state.votes(*node)) {
         match facts.round_trips.iter().find(|trip| trip.node == node).map(|trip| Duration::from_micros(trip.us)) {
             Some(trip) if trip > DOCTOR_ROUND_TRIP => findings.push(Finding::fault(
                 format!(

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
 
-use super::{Case, Finding, Look, Verdict, named};
+use super::{Case, ClusterState, Finding, Verdict, named};
 use crate::limits::{DOCTOR_BUFFER_BYTES, DOCTOR_ORDER_DISK_BYTES, DOCTOR_ORDER_MEMORY_BYTES};
 
 const OR_FEWER: &str = "If you expect fewer orders, say so with --orders";
@@ -34,22 +34,22 @@ fn for_sale<'a>(under: &mut Under<'a>, sale: Option<&'a str>) -> Option<u64> {
     })
 }
 
-pub(super) fn for_orders(case: &Case, check: fn(&Look, u64) -> Vec<Finding>) -> Vec<Finding> {
-    expected(case).map_or_else(|unchecked| vec![unchecked], |orders| check(&case.look, orders))
+pub(super) fn for_orders(case: &Case, check: fn(&ClusterState, u64) -> Vec<Finding>) -> Vec<Finding> {
+    expected(case).map_or_else(|unchecked| vec![unchecked], |orders| check(&case.state, orders))
 }
 
 /// The cap on orders has one finding at most: that of the expected orders names a number.
 pub(super) fn capacities(case: &Case) -> Vec<Finding> {
     let mut findings = for_orders(case, cap);
     let has_orders = findings.iter().any(|finding| finding.verdict == Verdict::Fault);
-    let others = case.look.health.iter().flat_map(|health| &health.capacities).filter(|capacity| !has_orders || capacity.name != "orders");
+    let others = case.state.health.iter().flat_map(|health| &health.capacities).filter(|capacity| !has_orders || capacity.name != "orders");
     findings.extend(others.filter_map(|capacity| Some(Finding::fault(capacity.warning.as_ref()?, &capacity.way_out))));
     findings
 }
 
 /// The numbers are replicated, so one node's are enough.
-fn cap(look: &Look, orders: u64) -> Vec<Finding> {
-    let Some((_, facts)) = look.facts().max_by_key(|(_, facts)| facts.remembered_orders) else { return Finding::unknown(look) };
+fn cap(state: &ClusterState, orders: u64) -> Vec<Finding> {
+    let Some((_, facts)) = state.facts().max_by_key(|(_, facts)| facts.remembered_orders) else { return Finding::unknown(state) };
     let (room, needed) = (facts.max_orders.saturating_sub(facts.remembered_orders), facts.remembered_orders.saturating_add(orders));
     if room >= orders.max(1) {
         return Vec::new();
@@ -60,16 +60,17 @@ fn cap(look: &Look, orders: u64) -> Vec<Finding> {
     )]
 }
 
-pub(super) fn memory(look: &Look, orders: u64) -> Vec<Finding> {
+pub(super) fn memory(state: &ClusterState, orders: u64) -> Vec<Finding> {
     let needed = orders.saturating_mul(DOCTOR_ORDER_MEMORY_BYTES).saturating_add(DOCTOR_BUFFER_BYTES);
-    let mut findings = Finding::unknown(look);
-    for (node, free) in look.facts().filter_map(|(node, facts)| Some((node, facts.memory_free_bytes?))).filter(|(_, free)| *free < needed) {
+    let mut findings = Finding::unknown(state);
+    for (node, free) in state.facts().filter_map(|(node, facts)| Some((node, facts.memory_free_bytes?))).filter(|(_, free)| *free < needed)
+    {
         findings.push(Finding::fault(
             format!("node {node}: {} of memory are free, and {orders} orders need {}, so it would be killed", size(free), size(needed)),
             format!("add memory, or raise its limit: `systemctl set-property holdfast@{node} MemoryMax=infinity`. {OR_FEWER}"),
         ));
     }
-    let silent = look.with(|facts| facts.memory_free_bytes.is_none());
+    let silent = state.with(|facts| facts.memory_free_bytes.is_none());
     if !silent.is_empty() {
         let fix = format!("check that {} are free there, and repeat with `--skip memory`", size(needed));
         findings.push(Finding::unchecked(format!("{}: the system does not tell its free memory", named(&silent)), fix));
@@ -77,11 +78,11 @@ pub(super) fn memory(look: &Look, orders: u64) -> Vec<Finding> {
     findings
 }
 
-pub(super) fn disk(look: &Look, orders: u64) -> Vec<Finding> {
+pub(super) fn disk(state: &ClusterState, orders: u64) -> Vec<Finding> {
     let needed = orders.saturating_mul(DOCTOR_ORDER_DISK_BYTES);
-    let mut findings = Finding::unknown(look);
+    let mut findings = Finding::unknown(state);
     // No free byte is an alarm already: the disk is full, or the data directory is gone.
-    for (node, facts) in look.facts().filter(|(_, facts)| facts.disk_free_bytes > 0) {
+    for (node, facts) in state.facts().filter(|(_, facts)| facts.disk_free_bytes > 0) {
         let room = facts.disk_free_bytes.saturating_sub(facts.disk_reserve_bytes);
         if room < needed {
             findings.push(Finding::fault(

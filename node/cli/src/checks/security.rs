@@ -8,7 +8,7 @@ use holdfast_client::api::{AccessMode, Time};
 use holdfast_inventory::Level;
 use serde::Serialize;
 
-use super::{Finding, Look};
+use super::{ClusterState, Finding};
 use crate::limits::DOCTOR_CERTIFICATE_LEFT;
 
 /// Whether the nodes talk to each other by TLS.
@@ -26,16 +26,16 @@ pub(crate) enum PeerTraffic {
     Unknown,
 }
 
-pub(crate) fn peer_traffic(look: &Look) -> PeerTraffic {
-    let is_below = look.cluster.level < Level::L9_YEARS.0;
-    if look.facts().next().is_none() {
-        return if is_below && look.is_older { PeerTraffic::Plain } else { PeerTraffic::Unknown };
+pub(crate) fn peer_traffic(state: &ClusterState) -> PeerTraffic {
+    let is_below = state.cluster.level < Level::L9_YEARS.0;
+    if state.facts().next().is_none() {
+        return if is_below && state.is_older { PeerTraffic::Plain } else { PeerTraffic::Unknown };
     }
-    if !look.with(|facts| !facts.has_cluster_secret).is_empty() {
+    if !state.with(|facts| !facts.has_cluster_secret).is_empty() {
         PeerTraffic::Plain
-    } else if is_below && look.unknown().into_iter().any(|node| !look.is_down(node)) {
+    } else if is_below && state.unknown().into_iter().any(|node| !state.is_down(node)) {
         PeerTraffic::PartlyPlain
-    } else if look.with(|facts| !facts.peers_encrypted).is_empty() {
+    } else if state.with(|facts| !facts.peers_encrypted).is_empty() {
         PeerTraffic::Encrypted
     } else {
         PeerTraffic::PlainAllowed
@@ -54,52 +54,52 @@ impl fmt::Display for PeerTraffic {
     }
 }
 
-pub(super) fn access(look: &Look) -> Vec<Finding> {
+pub(super) fn access(state: &ClusterState) -> Vec<Finding> {
     const FIX: &str = "give the callers keys, then `holdfast access keys`: docs/operating/access.md";
     const OPEN: &str = "no key is needed, so anybody who connects can order, read buyers' names and change the stock";
-    if look.facts().next().is_some() {
-        let open = Finding::on(&look.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
-        return open.into_iter().chain(Finding::unknown(look)).collect();
+    if state.facts().next().is_some() {
+        let open = Finding::on(&state.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
+        return open.into_iter().chain(Finding::unknown(state)).collect();
     }
     // Older builds have one mode for all nodes, and none below that level.
-    match look.access.as_ref().map(|access| access.mode) {
+    match state.access.as_ref().map(|access| access.mode) {
         Some(AccessMode::Keys) => Vec::new(),
-        None if look.cluster.level >= Level::L3_ACCESS.0 => Finding::unknown(look),
+        None if state.cluster.level >= Level::L3_ACCESS.0 => Finding::unknown(state),
         _ => vec![Finding::fault(OPEN, FIX)],
     }
 }
 
-pub(super) fn traffic(look: &Look) -> Vec<Finding> {
+pub(super) fn traffic(state: &ClusterState) -> Vec<Finding> {
     let findings = [
         Finding::on(
-            &look.with(|facts| facts.certificate_ends_at.is_none()),
+            &state.with(|facts| facts.certificate_ends_at.is_none()),
             "no TLS, so keys and buyers' names can be read on their way from callers",
             "set `tls.certificate` and `tls.key`, and restart the nodes one by one: docs/operating/tls.md",
         ),
         Finding::on(
-            &look.with(|facts| facts.certificate_ends_at.is_some() && !facts.tls_only),
+            &state.with(|facts| facts.certificate_ends_at.is_some() && !facts.tls_only),
             "plain HTTP is accepted too, so a caller with http:// gives its key away",
             "set `tls.only = true`, and restart the nodes one by one",
         ),
-        between_nodes(look),
+        between_nodes(state),
         Finding::on(
-            &look.with(|facts| facts.accepts_other_secret),
+            &state.with(|facts| facts.accepts_other_secret),
             "a second cluster secret is accepted, so anybody who has that one can pose as a node",
             "finish the rotation: first every node must run with the new secret in `cluster.secret_file`, and only then remove \
              `cluster.other_secret_file`. The rounds are in docs/operating/tls.md",
         ),
     ];
-    findings.into_iter().flatten().chain(Finding::unknown(look)).collect()
+    findings.into_iter().flatten().chain(Finding::unknown(state)).collect()
 }
 
-fn between_nodes(look: &Look) -> Option<Finding> {
+fn between_nodes(state: &ClusterState) -> Option<Finding> {
     const PLAIN: &str = "buyers' names pass between nodes in plain text";
-    Some(match peer_traffic(look) {
+    Some(match peer_traffic(state) {
         PeerTraffic::Encrypted | PeerTraffic::Unknown => return None,
         PeerTraffic::PlainAllowed => {
             Finding::fault("the nodes still accept plain connections from each other, which show buyers' names", "`holdfast level raise`")
         }
-        PeerTraffic::Plain if look.facts().next().is_some() => Finding::fault(
+        PeerTraffic::Plain if state.facts().next().is_some() => Finding::fault(
             format!("there is no cluster secret, so {PLAIN}, and anybody can pose as a node"),
             "`openssl rand -hex 32 > cluster.secret`, name it in `cluster.secret_file` on all nodes, stop all, and start all",
         ),
@@ -110,16 +110,16 @@ fn between_nodes(look: &Look) -> Option<Finding> {
 }
 
 /// For `status`. `doctor` has them among its [`certificates`].
-pub(crate) fn ended_certificates(look: &Look, now: Time) -> Vec<Alarm> {
-    let ended = look.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at.filter(|end| end.0 <= now.0)?)));
+pub(crate) fn ended_certificates(state: &ClusterState, now: Time) -> Vec<Alarm> {
+    let ended = state.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at.filter(|end| end.0 <= now.0)?)));
     let text =
         |(node, end)| format!("the certificate of node {node} ended at {end}, so callers refuse it: `holdfast enroll --renew {node}`");
     ended.map(|ended| Cause::Other.alarm(text(ended))).collect()
 }
 
-pub(super) fn certificates(look: &Look, now: Time) -> Vec<Finding> {
-    let mut findings = Finding::unknown(look);
-    for (node, end) in look.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at?))) {
+pub(super) fn certificates(state: &ClusterState, now: Time) -> Vec<Finding> {
+    let mut findings = Finding::unknown(state);
+    for (node, end) in state.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at?))) {
         if Duration::from_millis(end.0.saturating_sub(now.0)) < DOCTOR_CERTIFICATE_LEFT {
             let what = if end.0 <= now.0 {
                 format!("ended at {end}, so callers refuse it")
@@ -131,7 +131,7 @@ pub(super) fn certificates(look: &Look, now: Time) -> Vec<Finding> {
         }
     }
     findings.extend(Finding::on(
-        &look.with(|facts| facts.tls_files_unusable),
+        &state.with(|facts| facts.tls_files_unusable),
         "the certificate or key on disk cannot be used, so a restart would fail or callers would refuse the node",
         "copy both files again; `journalctl -u holdfast@ID` says what is wrong",
     ));

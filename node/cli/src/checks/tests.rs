@@ -35,12 +35,13 @@ fn sound() -> Case {
     let members = [1, 2, 3].map(|id| json!({ "id": id, "answered": true, "ready": true, "facts": facts }));
     let health = json!({ "node": 1, "members": members, "lost": [], "last_erasure": { "index": 1, "at": Time(NOW) } });
     let (cluster, health) = (from_value(cluster).unwrap(), Some(from_value(health).unwrap()));
-    let look = Look { cluster, audits: Vec::new(), alarms: Vec::new(), changes: Vec::new(), access: None, health, is_older: false };
-    Case { look, skus: Ok(vec![sku("tee", 1_000_000, None)]), orders: None, now: Time(NOW) }
+    let state =
+        ClusterState { cluster, audits: Vec::new(), alarms: Vec::new(), changes: Vec::new(), access: None, health, is_older: false };
+    Case { state, skus: Ok(vec![sku("tee", 1_000_000, None)]), orders: None, now: Time(NOW) }
 }
 
 fn health(case: &mut Case) -> &mut ClusterHealth {
-    case.look.health.as_mut().unwrap()
+    case.state.health.as_mut().unwrap()
 }
 
 /// The facts of node 2.
@@ -56,8 +57,8 @@ fn skus(case: &mut Case) -> &mut Vec<SkuInfo> {
 fn found(verdict: Verdict, plant: impl Fn(&mut Case)) -> Vec<String> {
     let mut case = sound();
     plant(&mut case);
-    case.look.alarms = of_cluster(&case.look.cluster);
-    case.look.alarms.extend(case.look.health.iter().flat_map(|health| of_health(&case.look.cluster, health)));
+    case.state.alarms = of_cluster(&case.state.cluster);
+    case.state.alarms.extend(case.state.health.iter().flat_map(|health| of_health(&case.state.cluster, health)));
     let of_check = |check: &Check| {
         let findings = check.run(&case).into_iter().filter(|finding| finding.verdict == verdict);
         findings.map(|finding| format!("{check}: {} {}", finding.problem, finding.fix)).collect::<Vec<_>>()
@@ -72,18 +73,18 @@ fn checks(findings: &[String]) -> String {
 #[test]
 fn a_cluster_just_within_every_bound_has_no_finding() {
     assert_eq!([Verdict::Fault, Verdict::Unchecked].map(|verdict| found(verdict, |_| {})).concat(), Vec::<String>::new());
-    assert_eq!(peer_traffic(&sound().look), PeerTraffic::Encrypted);
+    assert_eq!(peer_traffic(&sound().state), PeerTraffic::Encrypted);
 }
 
 #[test]
 fn one_machine_is_a_risk_but_a_growth_that_has_stopped_is_a_fault() {
     let alone = |case: &mut Case| {
-        case.look.cluster.members.truncate(1);
+        case.state.cluster.members.truncate(1);
         health(case).members.truncate(1);
     };
     assert_eq!([Verdict::Fault, Verdict::Unchecked].map(|verdict| found(verdict, alone)).concat(), Vec::<String>::new());
     assert_eq!(checks(&found(Verdict::Ok, alone)), "voters voters");
-    let half_grown = |case: &mut Case| case.look.cluster.members[1..].iter_mut().for_each(|member| member.role = Role::Learner);
+    let half_grown = |case: &mut Case| case.state.cluster.members[1..].iter_mut().for_each(|member| member.role = Role::Learner);
     assert!(found(Verdict::Fault, half_grown)[0].contains("`holdfast member promote 2`"));
 }
 
@@ -91,7 +92,7 @@ fn one_machine_is_a_risk_but_a_growth_that_has_stopped_is_a_fault() {
 fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
     type Plant = fn(&mut Case);
     let faults: [(&str, Plant); 22] = [
-        ("voters: 2 of 2 voters up", |case| case.look.cluster.members[2].role = Role::Learner),
+        ("voters: 2 of 2 voters up", |case| case.state.cluster.members[2].role = Role::Learner),
         ("access: node 2: no key", |case| facts(case).access = AccessMode::Observe),
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
         ("traffic: node 2: plain HTTP", |case| facts(case).tls_only = false),
@@ -101,13 +102,13 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("certificates: node 2: its certificate ends", |case| facts(case).certificate_ends_at = Some(Time(NOW + 29 * DAY))),
         ("certificates: node 2: its certificate ended", |case| facts(case).certificate_ends_at = Some(Time(NOW - 1))),
         ("certificates: node 2: the certificate or key", |case| facts(case).tls_files_unusable = true),
-        ("clocks: the clock of node 2", |case| case.look.cluster.members[1].clock_offset_ms = Some(501)),
+        ("clocks: the clock of node 2", |case| case.state.cluster.members[1].clock_offset_ms = Some(501)),
         ("sync: node 2", |case| facts(case).sync_us = Some(50_001)),
         ("round-trips: node 2", |case| health(case).members[0].facts.as_mut().unwrap().round_trips[0].us += 1),
         ("cap: max_orders leaves room for 999999 of", |case| facts(case).remembered_orders += 1),
         ("memory: node 2", |case| facts(case).memory_free_bytes = Some(469_999_999)),
         ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
-        ("level: the cluster is at level 12 of 13: a power cut", |case| case.look.cluster.level = 12),
+        ("level: the cluster is at level 12 of 13: a power cut", |case| case.state.cluster.level = 12),
         ("level: node 2: its history from before", |case| facts(case).is_journaled = false),
         ("settings: node 2", |case| facts(case).differing_settings = vec!["orders.max_orders".into()]),
         ("backup: the last backup", |case| case.now.0 += 1),
@@ -131,14 +132,14 @@ fn each_overdue_monitor_fails_its_own_check_and_a_clock_that_is_behind_hides_no_
     }
     let first = Monitor::new(MonitorKind::Offsite, "new".into(), None, Time(NOW), Time(NOW));
     assert_eq!(checks(&found(Verdict::Unchecked, |case| health(case).monitors = vec![first.clone()])), "offsite");
-    assert!(!Check::Offsite.is_set_up(&sound().look) && Check::Backup.is_set_up(&sound().look));
+    assert!(!Check::Offsite.is_set_up(&sound().state) && Check::Backup.is_set_up(&sound().state));
     assert_eq!(checks(&found(Verdict::Fault, |case| health(case).now = Some(Time(NOW + 1)))), "backup");
 }
 
 #[test]
 fn below_level_12_daily_backups_are_enough() {
     for (later, wanted) in [(DAY, "level"), (DAY + DAY / 12, "level backup")] {
-        let faults = found(Verdict::Fault, |case| (case.look.cluster.level, case.now.0) = (Level::L11_CHANGES.0, NOW + later));
+        let faults = found(Verdict::Fault, |case| (case.state.cluster.level, case.now.0) = (Level::L11_CHANGES.0, NOW + later));
         assert_eq!(checks(&faults), wanted);
     }
 }
@@ -156,13 +157,13 @@ fn a_voter_that_is_stuck_is_no_spare() {
         "{faults:?}"
     );
     assert!(faults[1].contains("2 of 3 voters up") && faults[1].contains("repair node 2"), "{faults:?}");
-    assert_eq!(checks(&found(Verdict::Fault, |case| case.look.cluster.members[1].lag = Some(20_000))), "nodes voters");
+    assert_eq!(checks(&found(Verdict::Fault, |case| case.state.cluster.members[1].lag = Some(20_000))), "nodes voters");
 }
 
 #[test]
 fn a_certificate_is_an_alarm_from_its_end_on() {
     let (case, end) = (sound(), NOW + 32 * DAY);
-    assert_eq!([end - 1, end].map(|now| ended_certificates(&case.look, Time(now)).len()), [0, 3]);
+    assert_eq!([end - 1, end].map(|now| ended_certificates(&case.state, Time(now)).len()), [0, 3]);
 }
 
 #[test]
@@ -186,7 +187,7 @@ fn a_fix_assumes_neither_the_round_of_a_rotation_nor_the_place_of_a_directory() 
     assert!(rotation.contains("the new secret in `cluster.secret_file`, and only then remove"), "{rotation}");
     for (level, fix) in [(11, "`holdfast scrub --data DIR`"), (12, "it cleans that within a day")] {
         let scrub = found(Verdict::Fault, |case| {
-            case.look.cluster.level = level;
+            case.state.cluster.level = level;
             facts(case).orders_unscrubbed = true;
         });
         assert!(scrub.concat().contains(fix), "{scrub:?}");
@@ -211,7 +212,7 @@ fn an_older_build_is_judged_by_what_it_tells() {
         move |case: &mut Case| {
             let mut access = AccessInfo::default();
             access.mode = mode;
-            (case.look.health, case.look.is_older, case.look.access, case.look.cluster.level) = (None, true, Some(access), 4);
+            (case.state.health, case.state.is_older, case.state.access, case.state.cluster.level) = (None, true, Some(access), 4);
         }
     };
     assert_eq!(checks(&found(Verdict::Fault, older(AccessMode::Open))), "access traffic level");
@@ -223,12 +224,12 @@ fn an_older_build_is_judged_by_what_it_tells() {
 #[test]
 fn a_slow_standby_far_away_is_no_fault() {
     let faults = found(Verdict::Fault, |case| {
-        let (mut member, mut said) = (case.look.cluster.members[2].clone(), health(case).members[2].clone());
+        let (mut member, mut said) = (case.state.cluster.members[2].clone(), health(case).members[2].clone());
         (member.id, member.role, member.drained, member.session) = (4, Role::Learner, true, None);
         (said.id, said.reason) = (4, Some("an operator has drained this node".into()));
         said.facts.as_mut().unwrap().sync_us = Some(900_000);
         health(case).members[0].facts.as_mut().unwrap().round_trips.push(RoundTrip::new(4, 200_000));
-        case.look.cluster.members.push(member);
+        case.state.cluster.members.push(member);
         health(case).members.push(said);
     });
     assert_eq!(faults, Vec::<String>::new());

@@ -7,7 +7,7 @@ use holdfast_client::api::Time;
 use holdfast_inventory::Level;
 use serde::Serialize;
 
-use super::{Finding, Look};
+use super::{ClusterState, Finding};
 use crate::limits::{DOCTOR_BACKUP_AGE, DOCTOR_BASE_AGE};
 
 /// A node whose files may still have the texts of an erased buyer.
@@ -20,8 +20,8 @@ pub(crate) struct Unscrubbed {
     orders: bool,
 }
 
-pub(crate) fn unscrubbed(look: &Look) -> Vec<Unscrubbed> {
-    let all = look.facts().map(|(node, facts)| Unscrubbed { node, log: facts.log_unscrubbed, orders: facts.orders_unscrubbed });
+pub(crate) fn unscrubbed(state: &ClusterState) -> Vec<Unscrubbed> {
+    let all = state.facts().map(|(node, facts)| Unscrubbed { node, log: facts.log_unscrubbed, orders: facts.orders_unscrubbed });
     all.filter(|node| node.log || node.orders).collect()
 }
 
@@ -41,15 +41,16 @@ impl fmt::Display for Unscrubbed {
     }
 }
 
-pub(super) fn scrub(look: &Look) -> Vec<Finding> {
+pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
     // Below that level nobody can be erased.
-    if look.cluster.level < Level::L9_YEARS.0 || look.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !look.is_older)
+    if state.cluster.level < Level::L9_YEARS.0
+        || state.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !state.is_older)
     {
         return Vec::new();
     }
     let finding = |dirty: Unscrubbed| {
         let node = dirty.node;
-        let fix = if dirty.orders && look.cluster.level < Level::L12_CHAINS.0 {
+        let fix = if dirty.orders && state.cluster.level < Level::L12_CHAINS.0 {
             "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
         } else {
             format!(
@@ -58,16 +59,16 @@ pub(super) fn scrub(look: &Look) -> Vec<Finding> {
         };
         Finding::fault(format!("node {node}: the texts of erased or dropped orders can still be read in its {}", dirty.parts()), fix)
     };
-    let on_schedule = look.with(|facts| facts.is_scrubbing_drop);
-    unscrubbed(look).into_iter().filter(|dirty| !on_schedule.contains(&dirty.node)).map(finding).chain(Finding::unknown(look)).collect()
+    let on_schedule = state.with(|facts| facts.is_scrubbing_drop);
+    unscrubbed(state).into_iter().filter(|dirty| !on_schedule.contains(&dirty.node)).map(finding).chain(Finding::unknown(state)).collect()
 }
 
 const AT_RISK: &str = "a power cut in a rush can destroy the history of acknowledged orders";
 
-pub(super) fn level(look: &Look) -> Vec<Finding> {
-    let (level, newest) = (look.cluster.level, look.facts().map(|(_, facts)| facts.newest_level).fold(Level::NEWEST.0, u16::max));
+pub(super) fn level(state: &ClusterState) -> Vec<Finding> {
+    let (level, newest) = (state.cluster.level, state.facts().map(|(_, facts)| facts.newest_level).fold(Level::NEWEST.0, u16::max));
     let has_journals = level >= Level::L13_JOURNALS.0;
-    let all_know_it = look.unknown().is_empty() && look.with(|facts| facts.newest_level < newest).is_empty();
+    let all_know_it = state.unknown().is_empty() && state.with(|facts| facts.newest_level < newest).is_empty();
     let behind = (level < newest).then(|| {
         let risk = if has_journals { String::new() } else { format!("{AT_RISK}, and ") };
         Finding::fault(
@@ -78,15 +79,15 @@ pub(super) fn level(look: &Look) -> Vec<Finding> {
         )
     });
     let unsealed = Finding::on(
-        &look.with(|facts| has_journals && !facts.is_journaled),
+        &state.with(|facts| has_journals && !facts.is_journaled),
         &format!("its history from before the raise of the level is not sealed yet, so {AT_RISK}"),
         "wait a minute. If `holdfast status` says that history cannot be sealed, make room on its disk",
     );
-    behind.into_iter().chain(unsealed).chain(has_journals.then(|| Finding::unknown(look)).into_iter().flatten()).collect()
+    behind.into_iter().chain(unsealed).chain(has_journals.then(|| Finding::unknown(state)).into_iter().flatten()).collect()
 }
 
-pub(super) fn settings(look: &Look) -> Vec<Finding> {
-    let differing = look.facts().filter(|(_, facts)| !facts.differing_settings.is_empty()).map(|(node, facts)| {
+pub(super) fn settings(state: &ClusterState) -> Vec<Finding> {
+    let differing = state.facts().filter(|(_, facts)| !facts.differing_settings.is_empty()).map(|(node, facts)| {
         Finding::fault(
             format!(
                 "node {node}: its file has values that do not count, as the cluster has others: {}",
@@ -95,19 +96,19 @@ pub(super) fn settings(look: &Look) -> Vec<Finding> {
             "`holdfast settings show` has those that count. Change them with `holdfast settings set`, or correct the file and restart",
         )
     });
-    differing.chain(Finding::unknown(look)).collect()
+    differing.chain(Finding::unknown(state)).collect()
 }
 
 /// The time is replicated, so one node's is enough. A clock that is behind, here or in the cluster, must not hide its age.
-pub(super) fn backup(look: &Look, now: Time) -> Vec<Finding> {
-    let now = Time(look.health.as_ref().and_then(|health| health.now).map_or(now.0, |cluster| cluster.0.max(now.0)));
-    if look.cluster.level < Level::L9_YEARS.0 {
+pub(super) fn backup(state: &ClusterState, now: Time) -> Vec<Finding> {
+    let now = Time(state.health.as_ref().and_then(|health| health.now).map_or(now.0, |cluster| cluster.0.max(now.0)));
+    if state.cluster.level < Level::L9_YEARS.0 {
         let problem = format!("below level {} the cluster does not note its backups", Level::L9_YEARS.0);
         return vec![Finding::unchecked(problem, "look at your backup files, or `holdfast level raise` and take one")];
     }
-    let most = if look.cluster.level < Level::L12_CHAINS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
-    let problem = match look.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
-        None => return Finding::unknown(look),
+    let most = if state.cluster.level < Level::L12_CHAINS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
+    let problem = match state.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
+        None => return Finding::unknown(state),
         Some(None) => "the cluster knows of no backup, so losing its disks would lose every order".to_owned(),
         Some(Some(at)) if Duration::from_millis(now.0.saturating_sub(at)) <= most => return Vec::new(),
         Some(Some(at)) => format!("the last backup is of {}, so losing the disks would lose every later order", Time(at)),

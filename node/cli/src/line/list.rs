@@ -15,7 +15,7 @@ use crate::spreadsheet::Target;
 use crate::values::read_word;
 
 #[derive(Debug, Args)]
-struct Which {
+struct PlaceFilter {
     /// Name of the SKU.
     sku: String,
     /// Only places with this status: waiting, served, left or over_limit.
@@ -27,7 +27,7 @@ struct Which {
 #[derive(Debug, Args)]
 pub(super) struct ListArgs {
     #[command(flatten)]
-    which: Which,
+    which: PlaceFilter,
     /// Only the latest place of this buyer.
     #[arg(long)]
     buyer: Option<String>,
@@ -44,14 +44,14 @@ pub(super) struct ListArgs {
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
     #[command(flatten)]
-    which: Which,
+    which: PlaceFilter,
     #[command(flatten)]
     target: Target,
     #[command(flatten)]
     pub(super) endpoints: Endpoints,
 }
 
-impl Which {
+impl PlaceFilter {
     /// Reads the page that `query` asks for, and moves the query to the next one.
     async fn page(&self, client: &Client, query: &mut PlacesQuery, limit: u32) -> Result<Vec<LinePlace>, Failure> {
         (query.status, query.limit) = (self.status, Some(limit.min(MAX_PAGE)));

@@ -223,7 +223,7 @@ impl<'a> Reader<'a> {
         if self.draft.blocked.is_named(cell) {
             return Ok(true);
         }
-        if self.draft.blocked.is_left_out || self.draft.is_named_off_sale(cell) {
+        if self.draft.blocked.is_left_out || self.draft.match_off_sale(cell) {
             return Ok(false);
         }
         let mut cells = header.headings.iter().zip(&row.cells).filter(|_| header.columns[STATUS].is_none());
@@ -237,7 +237,7 @@ impl<'a> Reader<'a> {
 
     fn is_sold(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
         let cell = self.header.cell(row, STATUS);
-        if self.draft.is_named_off_sale(cell) {
+        if self.draft.match_off_sale(cell) {
             return Ok(false);
         }
         let is_kept = !self.draft.blocked.is_left_out && status::is_kept(self.header.heading(STATUS), cell);
@@ -271,7 +271,7 @@ impl<'a> Reader<'a> {
         }
         if !is_sold {
             // Its category may be named too.
-            self.draft.is_named_off_sale(&names[2]);
+            self.draft.match_off_sale(&names[2]);
             OFF_SALE.clone_into(&mut names[2]);
         }
         Ok(names)

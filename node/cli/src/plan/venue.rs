@@ -198,7 +198,7 @@ impl Draft {
     }
 
     /// Whether `--off-sale` names this category or status. Remembers that the file has it.
-    pub(super) fn is_named_off_sale(&mut self, text: &str) -> bool {
+    pub(super) fn match_off_sale(&mut self, text: &str) -> bool {
         let named = self.off_sale.iter_mut().filter(|(name, _)| !text.is_empty() && plain(name) == plain(text));
         named.map(|(_, is_found)| *is_found = true).count() > 0
     }
@@ -244,7 +244,7 @@ impl Draft {
             }
             self.places.insert(full_name, seat.location);
         }
-        let category = if self.is_named_off_sale(category) { OFF_SALE } else { category };
+        let category = if self.match_off_sale(category) { OFF_SALE } else { category };
         let mut seats = seats.into_iter();
         // An odd number of parts has one in the middle.
         let odd = usize::from(self.ranking != Ranking::File && seats.len() > 0);

@@ -74,6 +74,11 @@ impl Target {
         self.out.is_some() || self.separator.is_some()
     }
 
+    /// Fails if the export could not begin. Writes nothing.
+    pub(crate) fn check_writable(&self, headings: &[impl AsRef<str>], json: bool) -> Result<(), Failure> {
+        self.begin(headings, json).map(drop)
+    }
+
     /// Begins an export. With `json` it has one JSON value on each line.
     pub(crate) fn begin(&self, headings: &[impl AsRef<str>], json: bool) -> Result<Export<'_>, Failure> {
         let out = self.out.as_deref();

@@ -8,7 +8,7 @@ use holdfast_inventory::LogIndex;
 use holdfast_storage::StoredAuditEntry;
 use http::StatusCode;
 
-use crate::app::Lacks;
+use crate::app::MissingHistory;
 use crate::gate::Caller;
 use crate::orders::{behind, blocking};
 use crate::port::Port;
@@ -30,7 +30,7 @@ async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, R
         caller.port.linearize().await.map_err(of_unavailable)?;
     }
     let (app, before) = (Arc::clone(caller), query.before.map(LogIndex));
-    let lacks = Lacks::of(caller);
+    let lacks = MissingHistory::of(caller);
     let lost = lacks.lost();
     let found = blocking(move || app.port.orders().audit_entries(before, limit, &lost)).await?.ok_or_else(behind)?;
     let mut page = ActPage::default();

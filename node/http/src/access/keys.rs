@@ -19,8 +19,7 @@ use crate::request::{asked, body, json};
 
 /// Shows the policy, without secrets.
 pub(crate) async fn read<P: Port>(caller: Caller<P>) -> Response {
-    // So that a change at another node shows. Without a leader the node tells what it knows.
-    let _current = caller.port.linearize().await;
+    caller.catch_up_if_possible().await;
     let access = caller.access();
     caller.respond(access.map(|access| json_answer(StatusCode::OK, &access)))
 }
@@ -93,9 +92,9 @@ async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<AccessI
 
 /// How the log of acts calls a patch. It keeps only the start of a long one.
 fn of_patch(patch: &PatchAccess) -> AuditAction {
-    let mut said: Vec<String> = patch.mode.iter().map(|mode| format!("mode={mode}")).collect();
-    said.extend(patch.new_secret.then(|| "new_secret".to_owned()));
-    said.extend(patch.refuse_buyers.iter().take(MAX_ACTION_BYTES).map(|buyer| format!("refuse {buyer}")));
-    said.extend(patch.accept_buyers.iter().take(MAX_ACTION_BYTES).map(|buyer| format!("accept {buyer}")));
-    AuditAction::new("access change", "", &said.join(", "))
+    let mut changes: Vec<String> = patch.mode.iter().map(|mode| format!("mode={mode}")).collect();
+    changes.extend(patch.new_secret.then(|| "new_secret".to_owned()));
+    changes.extend(patch.refuse_buyers.iter().take(MAX_ACTION_BYTES).map(|buyer| format!("refuse {buyer}")));
+    changes.extend(patch.accept_buyers.iter().take(MAX_ACTION_BYTES).map(|buyer| format!("accept {buyer}")));
+    AuditAction::new("access change", "", &changes.join(", "))
 }

@@ -21,8 +21,7 @@ use crate::request::{body, json};
 
 /// Shows the limits.
 pub(crate) async fn read<P: Port>(caller: Caller<P>) -> Response {
-    // So that a change at another node shows. Without a leader the node tells what it knows.
-    let _current = caller.port.linearize().await;
+    caller.catch_up_if_possible().await;
     caller.respond(caller.order_limits().map(|limits| json_answer(StatusCode::OK, &limits)))
 }
 
@@ -73,9 +72,9 @@ fn action(patch: &PatchLimits) -> AuditAction {
         value.map_or_else(|| format!("{name}=off"), |value| format!("{name}={value}"))
     }
     let rates = [("buyer", patch.buyer), ("address", patch.address), ("key", patch.key)];
-    let mut said: Vec<_> = rates.into_iter().filter_map(|(name, rate)| Some(set(name, rate?))).collect();
-    said.extend(patch.one_at_a_time.map(|is_on| set("one-at-a-time", is_on.then_some("on"))));
-    said.extend(patch.puzzle_bits.map(|bits| set("puzzle", bits)));
-    said.extend(patch.standing.iter().take(MAX_ACTION_BYTES).map(|(sku, least)| set(&format!("standing {sku}"), *least)));
-    AuditAction::new("limit change", "", &said.join(", "))
+    let mut changes: Vec<_> = rates.into_iter().filter_map(|(name, rate)| Some(set(name, rate?))).collect();
+    changes.extend(patch.one_at_a_time.map(|is_on| set("one-at-a-time", is_on.then_some("on"))));
+    changes.extend(patch.puzzle_bits.map(|bits| set("puzzle", bits)));
+    changes.extend(patch.standing.iter().take(MAX_ACTION_BYTES).map(|(sku, least)| set(&format!("standing {sku}"), *least)));
+    AuditAction::new("limit change", "", &changes.join(", "))
 }

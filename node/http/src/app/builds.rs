@@ -23,13 +23,13 @@ use crate::reply::{Reply, json_bytes};
 
 /// What readers ask about a SKU.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Question {
+pub(crate) enum BuildKind {
     Availability { from: Option<String>, to: Option<String> },
     Board,
     Roll { from: u32 },
 }
 
-impl Question {
+impl BuildKind {
     /// What its readers queue by. Readers who vary the journey or the page each need a build, and must not delay the board.
     fn subject(&self, sku: SkuId) -> impl Hash + use<> {
         (sku, std::mem::discriminant(self))
@@ -38,7 +38,7 @@ impl Question {
 
 /// An answer that readers can share.
 #[derive(Clone)]
-pub(crate) struct Built {
+pub(crate) struct SharedResponse {
     pub(crate) body: Bytes,
     /// The answer's `Holdfast-Stamp`, if it has one.
     pub(crate) as_of: Option<Stamp>,
@@ -51,24 +51,24 @@ pub(crate) struct Built {
 /// The builds that have not begun.
 pub(crate) struct Builds {
     lane: Lane,
-    waiting: Mutex<HashMap<(SkuId, Question), Arc<Build>>>,
+    waiting: Mutex<HashMap<(SkuId, BuildKind), Arc<Build>>>,
 }
 
 #[derive(Default)]
 struct Build {
     /// The latest time up to which one of its readers knows the state to be complete.
     complete_until: AtomicU64,
-    built: OnceCell<Result<Built, Reply>>,
+    built: OnceCell<Result<SharedResponse, Reply>>,
 }
 
 /// Readers can join a build until this is dropped.
 struct Joinable<'a> {
     builds: &'a Builds,
-    key: &'a (SkuId, Question),
+    key: &'a (SkuId, BuildKind),
     build: &'a Arc<Build>,
 }
 
-impl Built {
+impl SharedResponse {
     pub(crate) fn new(body: &impl Serialize, as_of: Option<Stamp>, cached_for: &'static str) -> Self {
         // Serializing the contract's structs into memory does not fail.
         Self { body: serde_json::to_vec(body).unwrap_or_default().into(), as_of, cached_for, has_sold_out: false }
@@ -100,10 +100,10 @@ impl Builds {
     /// of them all: a cluster time up to which the state is known to be complete.
     pub(crate) async fn next(
         &self,
-        key: (SkuId, Question),
+        key: (SkuId, BuildKind),
         complete_until: Stamp,
-        work: impl FnOnce(Stamp) -> Result<Built, Reply> + Send + 'static,
-    ) -> Result<Built, Reply> {
+        work: impl FnOnce(Stamp) -> Result<SharedResponse, Reply> + Send + 'static,
+    ) -> Result<SharedResponse, Reply> {
         let build = {
             let mut waiting = locked(&self.waiting);
             let build = waiting.entry(key.clone()).or_default();
@@ -142,8 +142,8 @@ mod tests {
     /// Returns the number of its build, and the read index that this had.
     async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, complete_until: u64) -> (Bytes, u64) {
         let count = Arc::clone(count);
-        let work = move |complete_until| Ok(Built::new(&count.fetch_add(1, Ordering::Relaxed), Some(complete_until), ""));
-        let built = builds.next((SkuId(1), Question::Roll { from }), Stamp(complete_until), work).await.unwrap();
+        let work = move |complete_until| Ok(SharedResponse::new(&count.fetch_add(1, Ordering::Relaxed), Some(complete_until), ""));
+        let built = builds.next((SkuId(1), BuildKind::Roll { from }), Stamp(complete_until), work).await.unwrap();
         (built.body, built.as_of.unwrap().0)
     }
 

@@ -12,7 +12,7 @@ use crate::reply::{Reply, problem};
 
 impl<P: Port> App<P> {
     /// Makes sure that the cluster may write what a request needs. Raises the level at the first use.
-    pub(crate) async fn reach(&self, level: Level) -> Result<(), Reply> {
+    pub(crate) async fn ensure_level(&self, level: Level) -> Result<(), Reply> {
         if level == Level::L0_FIRST_RELEASE || self.port.inventory().level() >= level {
             return Ok(());
         }

@@ -5,9 +5,9 @@
 
 pub(crate) mod builds;
 mod feeds;
-mod lacks;
 pub(crate) mod lane;
 pub(crate) mod level;
+mod missing_history;
 mod plan_bodies;
 mod refusals;
 pub(crate) mod reports;
@@ -49,7 +49,7 @@ use crate::spec::Call;
 use crate::throttle::Salt;
 
 pub(crate) use feeds::OpenStream;
-pub(crate) use lacks::{Lacks, gap_to_api};
+pub(crate) use missing_history::{MissingHistory, gap_to_api};
 
 /// Configured bounds of the HTTP handlers.
 #[derive(Clone, Copy, Debug)]
@@ -116,13 +116,13 @@ pub(crate) struct App<P> {
     pub(crate) polls: Arc<Semaphore>,
     /// Held by the request that raises the cluster's level.
     level_raise: Mutex<Option<FailedRaise>>,
-    seal: OnceLock<Seal>,
+    id_codec: OnceLock<IdCodec>,
     failures: FailureLog,
 }
 
 /// Makes and reads the cluster's order ids. Does not change while the process runs.
 #[derive(Clone, Copy)]
-pub(crate) struct Seal {
+pub(crate) struct IdCodec {
     /// Hashes of keys, buyers and request content, under the cluster's secret.
     pub(crate) hashes: Hashes,
     pub(crate) salt: Salt,
@@ -131,9 +131,9 @@ pub(crate) struct Seal {
     bounds: OrderBounds,
 }
 
-impl Seal {
+impl IdCodec {
     /// The public id of an order.
-    pub(crate) fn token(&self, order: OrderRef) -> String {
+    pub(crate) fn order_id(&self, order: OrderRef) -> String {
         seal(&self.secret, self.epoch, order)
     }
 
@@ -143,14 +143,14 @@ impl Seal {
     }
 
     /// The place to look at for this id. It is the right one if [`place_id`](Self::place_id) gives the same id.
-    pub(crate) fn open_place(&self, id: &str) -> Option<PlaceRef> {
+    pub(crate) fn parse_place_id(&self, id: &str) -> Option<PlaceRef> {
         unseal_place(&self.secret, id)
     }
 
     /// The order with this public id. A valid id of another epoch is an unknown order.
-    pub(crate) fn open(&self, token: &str) -> Result<OrderRef, Reply> {
+    pub(crate) fn parse_order_id(&self, id: &str) -> Result<OrderRef, Reply> {
         let malformed = || Reply::malformed_at("path", "This is not an order id of this cluster. Copy the whole id from the order.");
-        let (epoch, order) = unseal(&self.secret, token).ok_or_else(malformed)?;
+        let (epoch, order) = unseal(&self.secret, id).ok_or_else(malformed)?;
         if epoch == self.epoch { Ok(order) } else { Err(Reply::unknown_order()) }
     }
 }
@@ -190,21 +190,21 @@ impl<P: Port> App<P> {
             uploads: Mutex::default(),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
             level_raise: Mutex::default(),
-            seal: OnceLock::new(),
+            id_codec: OnceLock::new(),
             failures: FailureLog::default(),
         })
     }
 
     /// The seal of order ids. Fails until the cluster is bootstrapped.
-    pub(crate) fn seal(&self) -> Result<&Seal, Reply> {
-        if let Some(seal) = self.seal.get() {
-            return Ok(seal);
+    pub(crate) fn id_codec(&self) -> Result<&IdCodec, Reply> {
+        if let Some(id_codec) = self.id_codec.get() {
+            return Ok(id_codec);
         }
         let inventory = self.port.inventory();
         if !inventory.is_bootstrapped() {
             return Err(problem::of_unavailable(Unavailable::NoLeader));
         }
-        Ok(self.seal.get_or_init(|| Seal {
+        Ok(self.id_codec.get_or_init(|| IdCodec {
             hashes: Hashes::new(*inventory.secret()),
             salt: Salt::new(&Hashes::new(*inventory.secret())),
             secret: *inventory.secret(),
@@ -213,9 +213,14 @@ impl<P: Port> App<P> {
         }))
     }
 
+    /// Fails with `no-leader` until the cluster is bootstrapped. Before that, the state has only default settings.
+    pub(crate) fn require_bootstrapped(&self) -> Result<(), Reply> {
+        self.id_codec().map(|_| ())
+    }
+
     /// Bounds of one order. They are among the settings that never change.
     pub(crate) fn order_bounds(&self) -> OrderBounds {
-        self.seal().map_or_else(|_| OrderBounds::default(), |seal| seal.bounds)
+        self.id_codec().map_or_else(|_| OrderBounds::default(), |id_codec| id_codec.bounds)
     }
 
     /// The deadline of a request that arrives now with this value of `Apply-Before`.
@@ -236,6 +241,11 @@ impl<P: Port> App<P> {
     /// Like [`wait_for_read_index`](Self::wait_for_read_index), but a read index of a moment ago is enough.
     pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
         if self.port.is_fresh() { Ok(()) } else { self.wait_for_read_index().await.map(drop) }
+    }
+
+    /// Waits until this node has applied the changes made through other nodes. If that fails, the caller reads possibly stale state.
+    pub(crate) async fn catch_up_if_possible(&self) {
+        let _may_fail = self.port.linearize().await;
     }
 
     /// Runs a handler. If it panics, logs the panic and answers `internal`.
@@ -266,6 +276,11 @@ impl<P: Port> App<P> {
         let reply = reply.with_retry_after(rand::random()).with(|problem| problem.request_id = Some(request_id()));
         self.failures.note(&reply, || self.port.time().now);
         reply
+    }
+
+    /// Counts and logs a problem that is not sent to the caller.
+    pub(crate) fn record_unsent(&self, reply: Reply) {
+        drop(self.finish(reply));
     }
 
     /// Counts a request that was refused before its handler, as the handler would.

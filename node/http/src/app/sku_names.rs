@@ -90,6 +90,11 @@ impl SkuNames {
         self.with(lines, seats, true, inventory)
     }
 
+    /// Caches the SKUs of an order that this node has just accepted, so that later orders find them by name without locking the state.
+    pub(crate) fn cache_sold<'a>(&self, lines: &[Line], seats: &[Seated], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) {
+        drop(self.sold(lines, seats, inventory));
+    }
+
     fn with<'a>(
         &self,
         lines: &[Line],

@@ -12,10 +12,10 @@ use crate::limits::MAX_WAITING_BYTES;
 
 /// All subscriptions, by buyer.
 #[derive(Default)]
-pub(crate) struct Subscriptions(Mutex<Taken>);
+pub(crate) struct Subscriptions(Mutex<Registry>);
 
 #[derive(Default)]
-struct Taken {
+struct Registry {
     /// The reader has handed out everything before this place. `None`: no reader runs.
     reached: Option<LogPosition>,
     by_buyer: HashMap<Arc<str>, Vec<Arc<Mailbox>>>,
@@ -26,25 +26,25 @@ impl Subscriptions {
     ///
     /// Calls `start` if no reader runs. It must then start one at `end`, the place behind all applied entries.
     pub(crate) fn take(&self, buyer: &Arc<str>, from: LogPosition, end: LogPosition, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
-        let mut taken = self.lock();
-        if from < taken.reached.unwrap_or(end) {
+        let mut registry = self.lock();
+        if from < registry.reached.unwrap_or(end) {
             return None;
         }
-        if taken.reached.is_none() {
-            taken.reached = Some(end);
+        if registry.reached.is_none() {
+            registry.reached = Some(end);
             start();
         }
         let mailbox = Arc::new(Mailbox { from, content: Mutex::default(), changed: Notify::new() });
-        taken.by_buyer.entry(Arc::clone(buyer)).or_default().push(Arc::clone(&mailbox));
+        registry.by_buyer.entry(Arc::clone(buyer)).or_default().push(Arc::clone(&mailbox));
         Some(mailbox)
     }
 
     fn leave(&self, buyer: &str, mailbox: &Arc<Mailbox>) {
-        let mut taken = self.lock();
-        let Some(subscriptions) = taken.by_buyer.get_mut(buyer) else { return };
+        let mut registry = self.lock();
+        let Some(subscriptions) = registry.by_buyer.get_mut(buyer) else { return };
         subscriptions.retain(|subscription| !Arc::ptr_eq(subscription, mailbox));
         if subscriptions.is_empty() {
-            taken.by_buyer.remove(buyer);
+            registry.by_buyer.remove(buyer);
         }
     }
 
@@ -56,12 +56,12 @@ impl Subscriptions {
         events: &'a [E],
         audience: fn(&E) -> (Option<&str>, bool),
     ) -> Vec<(&'a E, Arc<Mailbox>)> {
-        let mut taken = self.lock();
-        taken.reached = Some(next);
+        let mut registry = self.lock();
+        registry.reached = Some(next);
         let mailboxes = |event: &'a E| {
             let (buyer, is_for_all) = audience(event);
-            let own = buyer.and_then(|buyer| taken.by_buyer.get(buyer));
-            let all = is_for_all.then(|| taken.by_buyer.values()).into_iter().flatten();
+            let own = buyer.and_then(|buyer| registry.by_buyer.get(buyer));
+            let all = is_for_all.then(|| registry.by_buyer.values()).into_iter().flatten();
             own.into_iter().chain(all).flatten().map(move |mailbox| (event, Arc::clone(mailbox)))
         };
         events.iter().flat_map(mailboxes).collect()
@@ -69,21 +69,21 @@ impl Subscriptions {
 
     /// Whether no stream is subscribed. The reader must end then, because the next stream starts another one.
     pub(crate) fn are_empty(&self) -> bool {
-        let mut taken = self.lock();
-        if taken.by_buyer.is_empty() {
-            taken.reached = None;
+        let mut registry = self.lock();
+        if registry.by_buyer.is_empty() {
+            registry.reached = None;
         }
-        taken.by_buyer.is_empty()
+        registry.by_buyer.is_empty()
     }
 
     /// Ends all streams that have a subscription.
     pub(crate) fn close(&self) {
-        let taken = std::mem::take(&mut *self.lock());
-        taken.by_buyer.into_values().flatten().for_each(|mailbox| mailbox.close());
+        let registry = std::mem::take(&mut *self.lock());
+        registry.by_buyer.into_values().flatten().for_each(|mailbox| mailbox.close());
     }
 
     /// A panic leaves no change half done here.
-    fn lock(&self) -> MutexGuard<'_, Taken> {
+    fn lock(&self) -> MutexGuard<'_, Registry> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -114,12 +114,12 @@ struct Content {
     frames: VecDeque<(Frame, usize)>,
     bytes: usize,
     /// Set when no more frames will come.
-    left: Option<Left>,
+    end: Option<MailboxEnd>,
 }
 
 /// Why a mailbox gets no more frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Left {
+pub(crate) enum MailboxEnd {
     /// It was full. The stream must read for itself from this place on.
     Behind(LogPosition),
     /// The reader has ended.
@@ -129,17 +129,17 @@ pub(crate) enum Left {
 impl Mailbox {
     /// Whether the stream still needs the event at `log_position`.
     pub(crate) fn wants(&self, log_position: LogPosition) -> bool {
-        log_position >= self.from && self.lock().left.is_none()
+        log_position >= self.from && self.lock().end.is_none()
     }
 
     /// Adds the frame of the event at `log_position`. Never waits: if there is no room for it, the stream must read it for itself.
     pub(crate) fn put(&self, log_position: LogPosition, (frame, bytes): (Frame, usize)) {
         let mut content = self.lock();
-        if content.left.is_some() {
+        if content.end.is_some() {
             return;
         }
         if content.bytes > 0 && content.bytes + bytes > MAX_WAITING_BYTES {
-            content.left = Some(Left::Behind(log_position));
+            content.end = Some(MailboxEnd::Behind(log_position));
         } else {
             content.bytes += bytes;
             content.frames.push_back((frame, bytes));
@@ -149,12 +149,12 @@ impl Mailbox {
     }
 
     fn close(&self) {
-        self.lock().left.get_or_insert(Left::Closed);
+        self.lock().end.get_or_insert(MailboxEnd::Closed);
         self.changed.notify_one();
     }
 
     /// Waits for the next frame.
-    pub(crate) async fn next(&self) -> Result<Frame, Left> {
+    pub(crate) async fn next(&self) -> Result<Frame, MailboxEnd> {
         loop {
             {
                 let mut content = self.lock();
@@ -162,8 +162,8 @@ impl Mailbox {
                     content.bytes -= bytes;
                     return Ok(frame);
                 }
-                if let Some(left) = content.left {
-                    return Err(left);
+                if let Some(end) = content.end {
+                    return Err(end);
                 }
             }
             self.changed.notified().await;

@@ -81,7 +81,7 @@ async fn begin<P: Port>(
     }
     let turn = Arc::clone(&caller.backups).try_acquire_owned().map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
     port.linearize().await.map_err(of_unavailable)?;
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let cluster = ClusterId(port.cluster().await.cluster_id);
     let state = port.inventory().clone();
     let index = state.last_index();

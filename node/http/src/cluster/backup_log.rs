@@ -31,7 +31,7 @@ pub(crate) async fn reader<P: Port>(caller: Caller<P>, request: Request) -> Resp
 async fn hold<P: Port>(caller: &Caller<P>, request: Request) -> Result<BackupSource, Reply> {
     let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let (reader, port): (BackupReader, _) = (json::parse(&bytes)?, &caller.port);
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let (level, applied) = {
         let state = port.inventory();
         (state.level(), state.last_index())
@@ -63,7 +63,7 @@ async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupLogQuery>, head
     let turn = Arc::clone(&caller.backup_logs).try_acquire_owned().map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
     // Otherwise a node that is cut off would give an old end, and its receipt would count as a fresh backup.
     port.linearize().await.map_err(of_unavailable)?;
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let chunks = port.log_source().file(ClusterId(port.cluster_id()), port.node(), &port.inventory(), after);
     if after > chunks.head().through {
         return Err(Reply::malformed_at("query/after", FUTURE));

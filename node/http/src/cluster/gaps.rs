@@ -12,7 +12,7 @@ use http::StatusCode;
 
 use crate::app::gap_to_api;
 use crate::gate::Caller;
-use crate::port::{Heard, Port};
+use crate::port::{HealthReply, Port};
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 
@@ -34,7 +34,7 @@ async fn run<P: Port>(caller: &Caller<P>) -> Result<GapList, Reply> {
         // With an author in every mode: the audit log must tell when history was given up.
         let who = caller.author().unwrap_or_else(Who::anyone);
         let command = Command::By { who, command: Box::new(OperatorCommand::AcceptGaps(gaps)) };
-        caller.reach(command.level()).await?;
+        caller.ensure_level(command.level()).await?;
         caller.port.operate(command).await.map_err(of_unavailable)?;
     }
     let accepted = caller.port.inventory().accepted_gaps().clone();
@@ -50,10 +50,10 @@ fn may_have_it(node: NodeId) -> Reply {
 }
 
 /// The entries that every member lacks. Fails with a member that has not said what it lacks.
-pub(crate) fn lost_by_all(heard: &[(NodeId, Heard)]) -> Result<Vec<Gap>, NodeId> {
+pub(crate) fn lost_by_all(replies: &[(NodeId, HealthReply)]) -> Result<Vec<Gap>, NodeId> {
     let mut lost: Option<Vec<Gap>> = None;
-    for (node, heard) in heard {
-        let Heard::Said(condition) = heard else { return Err(*node) };
+    for (node, reply) in replies {
+        let HealthReply::Received(condition) = reply else { return Err(*node) };
         let own = condition.missing.iter().map(Missing::entries);
         lost = Some(match lost {
             None => Gap::merged(own),

@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::app::gap_to_api;
 use crate::capacities;
 use crate::gate::Caller;
-use crate::port::{Heard, Port};
+use crate::port::{HealthReply, Port};
 use crate::reply::json_answer;
 
 /// Answers also without a leader.
@@ -21,9 +21,9 @@ pub(crate) async fn health<P: Port>(caller: Caller<P>) -> Response {
 }
 
 pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
-    let (heard, facts) = tokio::join!(app.port.health(HEALTH_TIMEOUT), app.port.facts(HEALTH_TIMEOUT));
+    let (replies, facts) = tokio::join!(app.port.health(HEALTH_TIMEOUT), app.port.facts(HEALTH_TIMEOUT));
     let accepted = app.port.inventory().accepted_gaps().clone();
-    let lost = lost_by_all(&heard).unwrap_or_default().into_iter().filter(|gap| accepted.since(*gap).is_none());
+    let lost = lost_by_all(&replies).unwrap_or_default().into_iter().filter(|gap| accepted.since(*gap).is_none());
     let mut health = ClusterHealth::default();
     health.node = app.port.node().0;
     health.lost = accepted.iter().map(|(gap, _)| gap).chain(lost).map(|gap| gap_to_api(gap, &accepted)).collect();
@@ -33,7 +33,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.alarms.extend(crate::skus::halt::alarms(app));
     health.capacities = capacities::read(&app.port);
     health.alarms.extend(health.capacities.iter().filter(|capacity| capacity.alarm).filter_map(CapacityUse::sentence));
-    health.members = heard.into_iter().map(|(node, heard)| member(node, heard, &accepted)).collect();
+    health.members = replies.into_iter().map(|(node, reply)| member(node, reply, &accepted)).collect();
     for member in &mut health.members {
         member.facts = facts.iter().find(|(node, _)| node.0 == member.id).map(|(_, facts)| facts.clone());
     }
@@ -42,10 +42,10 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health
 }
 
-fn member(node: NodeId, heard: Heard, accepted: &AcceptedGaps) -> MemberHealth {
+fn member(node: NodeId, reply: HealthReply, accepted: &AcceptedGaps) -> MemberHealth {
     let mut member = MemberHealth::default();
-    (member.id, member.answered) = (node.0, heard != Heard::Nothing);
-    if let Heard::Said(condition) = heard {
+    (member.id, member.answered) = (node.0, reply != HealthReply::Missing);
+    if let HealthReply::Received(condition) = reply {
         member.ready = Some(condition.unready.is_none());
         member.gaps = condition.missing.iter().map(|range| gap_to_api(range.entries(), accepted)).collect();
         (member.reason, member.alarms) = (condition.unready, condition.alarms);

@@ -16,7 +16,7 @@ use http::StatusCode;
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::MEMBERS_HEALTH_WITHIN;
-use crate::port::{Heard, Port};
+use crate::port::{HealthReply, Port};
 use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
 use crate::request::{asked, body, json};
@@ -24,7 +24,9 @@ use crate::request::{asked, body, json};
 /// Lists the members. Answers also without a leader.
 pub(crate) async fn list<P: Port>(caller: Caller<P>) -> Response {
     let (mut records, health) = tokio::join!(caller.port.member_records(), caller.port.health(MEMBERS_HEALTH_WITHIN));
-    let is_unready = |node| health.iter().any(|(id, heard)| *id == node && matches!(heard, Heard::Said(said) if said.unready.is_some()));
+    let is_unready = |node| {
+        health.iter().any(|(id, reply)| *id == node && matches!(reply, HealthReply::Received(condition) if condition.unready.is_some()))
+    };
     // A drained member is unready at once, but finishes its orders until its session ends.
     for status in records.records.iter_mut().filter(|status| !status.record.drained) {
         status.sells &= !is_unready(status.record.node);

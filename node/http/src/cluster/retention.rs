@@ -17,7 +17,7 @@ use holdfast_inventory::{Level, LogIndex, OperatorCommand, OrderRef, SkuId, Stam
 use holdfast_storage::{OrderLog, Query, StoredOrder};
 use http::StatusCode;
 
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::MAX_BLOCKING_SKUS;
 use crate::orders::{behind, blocking};
@@ -93,7 +93,7 @@ fn preview<P: Port>(
     (limit, applied): (LogIndex, LogIndex),
     protected: Vec<SkuId>,
 ) -> io::Result<Option<HistoryDrop>> {
-    let (log, lacks, mut answer) = (app.port.orders(), Lacks::of(app), HistoryDrop::default());
+    let (log, lacks, mut answer) = (app.port.orders(), MissingHistory::of(app), HistoryDrop::default());
     if !lacks.awaited().is_empty() {
         return Ok(None);
     }

@@ -7,7 +7,7 @@ use holdfast_storage::Missing;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use std::collections::BTreeSet;
 
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::capacities;
 use crate::gate::Caller;
 use crate::limits::SKUS_PER_LOCK;
@@ -58,7 +58,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
     let now = caller.port.time().now;
     let age = |since: Option<Stamp>| Millis(since.map_or(0, |since| now.0.saturating_sub(since.0)));
     let is_leader = view.leader == Some(caller.port.node());
-    let (lacks, entries) = (Lacks::of(caller), |ranges: Vec<Missing>| ranges.iter().map(|range| range.entries().entries()).sum());
+    let (lacks, entries) = (MissingHistory::of(caller), |ranges: Vec<Missing>| ranges.iter().map(|range| range.entries().entries()).sum());
     let clock = |member: &MemberView| WallClock { node: member.node.0, votes: member.is_voter, offset_ms: member.clock_offset_ms };
     let clocks = WallClocks::new(view.members.iter().map(clock));
     Scrape {

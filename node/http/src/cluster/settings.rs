@@ -15,8 +15,7 @@ use crate::request::{body, json};
 
 /// Shows the settings.
 pub(crate) async fn read<P: Port>(caller: Caller<P>) -> Response {
-    // So that a change at another node shows. Without a leader the node answers with what it knows.
-    let _current = caller.port.linearize().await;
+    caller.catch_up_if_possible().await;
     caller.respond(answer(&caller))
 }
 
@@ -30,7 +29,7 @@ async fn change<P: Port>(caller: &Caller<P>, request: Request) -> Result<Respons
     let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let (patch, more) = of_api(&json::parse(&bytes)?);
     caller.port.linearize().await.map_err(of_unavailable)?;
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let now = {
         let inventory = caller.port.inventory();
         (inventory.params().clone(), inventory.more_params())
@@ -59,8 +58,7 @@ fn of_api(patch: &PatchSettings) -> (ParamsPatch, MoreParamsPatch) {
 }
 
 fn answer<P: Port>(caller: &Caller<P>) -> Result<Response, Reply> {
-    // Before the bootstrap the state has only defaults.
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let mut settings = to_api(&caller.port.inventory());
     settings.capacities = capacities::read(&caller.port);
     Ok(json_answer(StatusCode::OK, &settings))

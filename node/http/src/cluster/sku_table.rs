@@ -87,13 +87,13 @@ fn page<P: Port>(app: &App<P>, scope: Scope, text: &str, query: &SkuTableQuery, 
 }
 
 /// Shows `see` those of `skus` that exist and that `is_row` accepts.
-fn visit<P: Port>(app: &App<P>, skus: Vec<SkuId>, is_row: impl Fn(&Sku) -> bool, mut see: impl FnMut(Seen<'_>)) {
+fn visit<P: Port>(app: &App<P>, skus: Vec<SkuId>, is_row: impl Fn(&Sku) -> bool, mut see: impl FnMut(LockedSku<'_>)) {
     let mut skus = skus.into_iter().peekable();
     while skus.peek().is_some() {
         let (inventory, mut looks) = (app.port.inventory(), 0);
         while let Some(id) = skus.next_if(|_| looks < SKUS_PER_LOCK as usize) {
             looks += 1;
-            if let Some(seen) = inventory.sku(id).filter(|sku| is_row(sku)).and_then(|sku| Seen::of(&inventory, sku)) {
+            if let Some(seen) = inventory.sku(id).filter(|sku| is_row(sku)).and_then(|sku| LockedSku::of(&inventory, sku)) {
                 looks += seen.under.len();
                 see(seen);
             }
@@ -102,7 +102,7 @@ fn visit<P: Port>(app: &App<P>, skus: Vec<SkuId>, is_row: impl Fn(&Sku) -> bool,
 }
 
 /// A SKU under the lock.
-struct Seen<'a> {
+struct LockedSku<'a> {
     inventory: &'a Inventory,
     sku: &'a Sku,
     /// What buyers can get of it.
@@ -110,7 +110,7 @@ struct Seen<'a> {
     under: Vec<&'a Sku>,
 }
 
-impl<'a> Seen<'a> {
+impl<'a> LockedSku<'a> {
     fn of(inventory: &'a Inventory, sku: &'a Sku) -> Option<Self> {
         let under = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id)).collect();
         Some(Self { inventory, sku, offer: inventory.offer(sku.id)?, under })

@@ -35,7 +35,7 @@ use crate::gate::{Caller, Gate, Limited};
 use crate::orders::create::{self, Accepted, Placed};
 use crate::orders::order_json::OrderView;
 use crate::orders::placing::Prepared;
-use crate::orders::transition::{self, Said, Step, Stepped};
+use crate::orders::transition::{self, Step, StepBody, Stepped};
 use crate::orders::{CREATE_ORDER, reply};
 use crate::port::Port;
 use crate::readers::Readers;
@@ -84,7 +84,7 @@ pub struct FastRequest<P> {
 #[allow(clippy::large_enum_variant, reason = "nearly all are orders, which would each be allocated once more")]
 enum Call {
     Order(Prepared, Option<Box<Limited>>),
-    Step { order: OrderRef, step: Step, deadline: Deadline, said: Said },
+    Step { order: OrderRef, step: Step, deadline: Deadline, body: StepBody },
     Availability(SkuId),
 }
 
@@ -210,8 +210,8 @@ impl<P: Port> FastOrders<P> {
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
         self.let_in(step.call(), head.authorization, head.reroutes, end, |app| {
-            let (deadline, said) = (app.deadline(head.apply_before).ok()?, Said::of_confirm(content).ok()?);
-            Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline, said })
+            let (deadline, body) = (app.deadline(head.apply_before).ok()?, StepBody::of_confirm(content).ok()?);
+            Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline, body })
         })
     }
 
@@ -258,7 +258,7 @@ impl<P: Port> FastOrders<P> {
 async fn run<P: Port>(caller: &Caller<P>, call: Call, readers: &Readers) -> Kind {
     let answer = match call {
         Call::Order(prepared, limited) => place(caller, prepared, limited.as_deref()).await,
-        Call::Step { order, step, deadline, said } => take(caller, order, step, deadline, &said).await,
+        Call::Step { order, step, deadline, body } => take(caller, order, step, deadline, &body).await,
         // The box keeps the future of an order small.
         Call::Availability(sku) => Box::pin(readers.in_turns(availability::local(caller, sku))).await.map(Kind::Availability),
     };
@@ -274,10 +274,10 @@ async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<
     }
 }
 
-async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline: Deadline, said: &Said) -> Result<Kind, Reply> {
-    let stepped = transition::take(caller, order, deadline, step, said).await;
+async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, deadline: Deadline, body: &StepBody) -> Result<Kind, Reply> {
+    let stepped = transition::take(caller, order, deadline, step, body).await;
     transition::count(caller, stepped.as_ref());
-    let id = caller.seal()?.token(order);
+    let id = caller.id_codec()?.order_id(order);
     Ok(Kind::Stepped(stepped?, id))
 }
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use axum::response::sse::Event as Frame;
 use holdfast_storage::LogPosition;
 
-use super::happened;
 use super::history::{self, Rest};
-use super::news::News;
+use super::item;
+use super::new_entries::NewEntries;
 use crate::app::{App, OpenStream};
 use crate::port::Port;
 
@@ -17,22 +17,22 @@ pub(crate) struct All<P> {
     app: Arc<App<P>>,
     next: LogPosition,
     ready: VecDeque<Frame>,
-    news: News,
+    new_entries: NewEntries,
     _open: OpenStream,
 }
 
 impl<P: Port> All<P> {
     pub(crate) fn new(app: &Arc<App<P>>, next: LogPosition, open: OpenStream) -> Self {
-        Self { app: Arc::clone(app), next, ready: VecDeque::new(), news: News::new(app), _open: open }
+        Self { app: Arc::clone(app), next, ready: VecDeque::new(), new_entries: NewEntries::new(app), _open: open }
     }
 
     /// The next frame; `None` when the stream ends.
     pub(crate) async fn frame(&mut self) -> Option<Frame> {
         while self.ready.is_empty() {
-            self.news.mark_seen();
+            self.new_entries.mark_seen();
             let rest = self.read().await?;
             if rest != Rest::More && self.ready.is_empty() {
-                self.news.wait(rest).await?;
+                self.new_entries.wait(rest).await?;
             }
         }
         self.ready.pop_front()
@@ -44,7 +44,7 @@ impl<P: Port> All<P> {
         let (app, next) = (Arc::clone(&self.app), self.next);
         let read = move || {
             let chunk = history::read(&app, next)?;
-            let frames: Vec<_> = chunk.events.iter().filter_map(|event| happened::frame(&app, event)).collect();
+            let frames: Vec<_> = chunk.events.iter().filter_map(|event| item::frame(&app, event)).collect();
             Ok((frames, chunk.next, chunk.rest))
         };
         let (frames, next, rest) = history::blocking(read).await?;

@@ -59,7 +59,7 @@ async fn open<P: Port>(
     if caller.port.stopping().is_cancelled() {
         return Err(problem::of_unavailable(Unavailable::Draining));
     }
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let now = *caller.port.applied().borrow();
     let next = start(headers, query.from, now)?;
     let counted = caller.take_share(Share::Stream)?;

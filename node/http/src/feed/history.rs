@@ -6,14 +6,14 @@ use holdfast_api::HistoryGap;
 use holdfast_inventory::{LogIndex, Stamp};
 use holdfast_storage::LogPosition;
 
-use super::happened::{Happened, Reported, What, reported};
-use crate::app::{App, Lacks};
+use super::item::{FeedItem, ItemKind, Reported, reported};
+use crate::app::{App, MissingHistory};
 use crate::limits::EVENT_READ_BYTES;
 use crate::port::Port;
 
 /// A chunk of history.
 pub(super) struct Chunk {
-    pub(super) events: Vec<Happened>,
+    pub(super) events: Vec<FeedItem>,
     /// Where the next chunk starts.
     pub(super) next: LogPosition,
     /// Cluster time of the last event that was read. Later events are not older.
@@ -26,7 +26,7 @@ impl Chunk {
     fn of_gap(gap: HistoryGap) -> Self {
         let (log_position, at) = ((LogIndex(gap.through), u16::MAX), Stamp(gap.accepted_at.map_or(0, |at| at.0)));
         Self {
-            events: vec![Happened { log_position, at, what: What::Gap(gap, None) }],
+            events: vec![FeedItem { log_position, at, kind: ItemKind::Gap(gap, None) }],
             next: after(log_position),
             stamp: None,
             rest: Rest::More,
@@ -49,7 +49,7 @@ pub(super) enum Rest {
 pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk> {
     // Both before the events: an entry or a page that arrives in between then still counts as absent, which is safe.
     let end = end(app);
-    let lacks = Lacks::of(app);
+    let lacks = MissingHistory::of(app);
     if let Some(lost) = lacks.lost_in(from, after(from)) {
         return Ok(Chunk::of_gap(lacks.name(&lost)));
     }
@@ -69,7 +69,7 @@ pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk
     while let Some((index, at, event)) = read.next() {
         let log_position = (index, event.position);
         match reported(app, log_position, (event.kind, read.peek().map(|(_, _, next)| &next.kind)), &lacks, &mut annotations)? {
-            Reported::Event(what) => chunk.events.push(Happened { log_position, at, what }),
+            Reported::Event(kind) => chunk.events.push(FeedItem { log_position, at, kind }),
             Reported::Nothing => {}
             Reported::ContentMissing => return Ok(Chunk { next: log_position, rest: Rest::Gap, ..chunk }),
         }

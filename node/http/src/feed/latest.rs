@@ -7,8 +7,8 @@ use holdfast_api::{Change, ChangeEvent};
 use holdfast_inventory::LogIndex;
 use holdfast_storage::Missing;
 
-use super::happened::{self, Happened};
 use super::history::{self, Rest};
+use super::item::{self, FeedItem};
 use crate::app::App;
 use crate::limits::{LATEST_CHUNKS, LATEST_EVENTS, LATEST_SPANS};
 use crate::port::Port;
@@ -20,9 +20,9 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
     for span in LATEST_SPANS {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
         let last = last_between(app, from, before)?;
-        let told = last.iter().rev().filter_map(|event| happened::to_api(app, event));
+        let shown = last.iter().rev().filter_map(|event| item::to_api(app, event));
         // An overview has the released types of events, which are all that move units.
-        events.extend(told.filter(|event| Change::from(event.change.clone()) != Change::Unknown));
+        events.extend(shown.filter(|event| Change::from(event.change.clone()) != Change::Unknown));
         if events.len() >= LATEST_EVENTS {
             break;
         }
@@ -33,7 +33,7 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
 }
 
 /// The last events of the entries `from..before`, or of their first [`LATEST_CHUNKS`] chunks.
-fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::Result<VecDeque<Happened>> {
+fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::Result<VecDeque<FeedItem>> {
     // A read stops at a gap, and the newest events are behind it.
     let behind_gap = app.port.orders().missing().iter().rfind(|range| range.from.0 < before).map(Missing::end);
     let (mut last, mut next) = (VecDeque::new(), behind_gap.unwrap_or_default().max((from, 0)));

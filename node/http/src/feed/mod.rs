@@ -19,24 +19,24 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `history`, `happened` | reads the order log; what the feed reports of an event, and its frame |
+//! | `history`, `item` | reads the order log; what the feed reports of an event, and its frame |
 //! | `all` | the stream of an operator |
 //! | `one_buyer`, `leap` | the stream of a buyer; skips the history in which the buyer did nothing |
 //! | `events` | the handlers |
 //! | `shared_reader` | the task that reads for all buyers |
 //! | `latest` | the newest few events, for the console |
 //! | `position` | whether the cluster has reached a reader's position, and how far behind that is |
-//! | `news` | waits for new entries |
+//! | `new_entries` | waits for new entries |
 //!
 //! [`MAX_WAITING_BYTES`]: crate::limits::MAX_WAITING_BYTES
 
 mod all;
 mod events;
-mod happened;
 mod history;
+mod item;
 mod latest;
 mod leap;
-mod news;
+mod new_entries;
 mod one_buyer;
 mod position;
 mod shared_reader;

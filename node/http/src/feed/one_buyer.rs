@@ -11,8 +11,8 @@ use tokio::time::sleep;
 
 use super::history::{self, Rest};
 use super::leap::{self, Leap};
-use super::{happened, shared_reader};
-use crate::app::subscriptions::{Left, Subscription};
+use super::{item, shared_reader};
+use crate::app::subscriptions::{MailboxEnd, Subscription};
 use crate::app::{App, OpenStream};
 use crate::limits::EVENT_HOLE_LOOK;
 use crate::port::Port;
@@ -64,8 +64,8 @@ impl<P: Port> OneBuyer<P> {
             };
             match subscription.mailbox.next().await {
                 Ok(frame) => return Some(frame),
-                Err(Left::Closed) => return None,
-                Err(Left::Behind(log_position)) => {
+                Err(MailboxEnd::Closed) => return None,
+                Err(MailboxEnd::Behind(log_position)) => {
                     self.at = Position::new(log_position);
                     self.subscription = None;
                 }
@@ -118,6 +118,6 @@ fn step<P: Port>(app: &App<P>, buyer: &str, mut at: Position) -> io::Result<(Vec
     }
     let chunk = history::read(app, at.next)?;
     let own = chunk.events.iter().filter(|event| event.buyer() == Some(buyer) || event.is_for_all());
-    let frames = own.filter_map(|event| Some(happened::frame(app, event)?.0)).collect();
+    let frames = own.filter_map(|event| Some(item::frame(app, event)?.0)).collect();
     Ok((frames, Position { next: chunk.next, since: chunk.stamp.or(at.since), ..at }, chunk.rest))
 }

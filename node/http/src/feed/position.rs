@@ -5,8 +5,8 @@ use std::sync::Arc;
 use holdfast_inventory::Stamp;
 use holdfast_storage::LogPosition;
 
-use super::happened::What;
 use super::history::{self, Rest};
+use super::item::ItemKind;
 use crate::app::App;
 use crate::limits::MAX_LAG_CHUNKS;
 use crate::port::{Port, Unavailable};
@@ -37,7 +37,7 @@ pub(crate) async fn first_stamp<P: Port>(app: Arc<App<P>>, mut next: LogPosition
         for _ in 0..MAX_LAG_CHUNKS {
             let chunk = history::read(&app, next)?;
             // A reader that had passed the entries before they were dropped never gets the event of that gap.
-            match (chunk.events.iter().find(|event| !matches!(event.what, What::Gap(..))), chunk.rest) {
+            match (chunk.events.iter().find(|event| !matches!(event.kind, ItemKind::Gap(..))), chunk.rest) {
                 (Some(first), _) => return Ok(Some(Some(first.at))),
                 (None, Rest::More) => next = chunk.next,
                 (None, Rest::End) => break,

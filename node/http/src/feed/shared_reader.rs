@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use holdfast_storage::LogPosition;
 
-use super::happened;
 use super::history::{self, Rest};
-use super::news::News;
+use super::item;
+use super::new_entries::NewEntries;
 use crate::app::App;
 use crate::app::subscriptions::{Mailbox, Subscription};
 use crate::port::Port;
@@ -29,14 +29,14 @@ async fn run<P: Port>(app: Arc<App<P>>, from: LogPosition) {
 
 /// Hands out events from `next` on until no subscription is taken. `None` if the node drains or its order log cannot be read.
 async fn read_on<P: Port>(app: &Arc<App<P>>, mut next: LogPosition) -> Option<()> {
-    let mut news = News::new(app);
+    let mut new_entries = NewEntries::new(app);
     while !app.feeds.subscriptions.are_empty() {
-        news.mark_seen();
+        new_entries.mark_seen();
         let reader = Arc::clone(app);
         let rest;
         (next, rest) = history::blocking(move || hand_out(&reader, next)).await?;
         if rest != Rest::More {
-            news.wait(rest).await?;
+            new_entries.wait(rest).await?;
         }
     }
     Some(())
@@ -47,7 +47,7 @@ fn hand_out<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<(LogPosition
     let chunk = history::read(app, from)?;
     for (event, mailbox) in app.feeds.subscriptions.advance(chunk.next, &chunk.events, |event| (event.buyer(), event.is_for_all())) {
         if mailbox.wants(event.log_position)
-            && let Some(frame) = happened::frame(app, event)
+            && let Some(frame) = item::frame(app, event)
         {
             mailbox.put(event.log_position, frame);
         }

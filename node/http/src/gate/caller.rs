@@ -11,7 +11,7 @@ use http::request::Parts;
 
 use super::admission::Gate;
 use super::refusal::Refusal;
-use super::shares::{Held, Share};
+use super::shares::{Share, SharePermit};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::Reply;
@@ -22,7 +22,7 @@ pub(crate) struct Caller<P> {
     pub(super) gate: Arc<Gate<P>>,
     pub(super) who: Who,
     /// The request's unit of its buyer's share.
-    pub(super) held: Option<Arc<Held>>,
+    pub(super) permit: Option<Arc<SharePermit>>,
 }
 
 /// Who made a request.
@@ -59,7 +59,7 @@ impl Who {
 
 impl<P: Port> Caller<P> {
     pub(super) fn new(gate: &Arc<Gate<P>>, who: Who) -> Self {
-        Self { gate: Arc::clone(gate), who, held: None }
+        Self { gate: Arc::clone(gate), who, permit: None }
     }
 
     /// Begins to serve the request: counts it if mode `keys` would have refused it, and towards its buyer's share until this is dropped.
@@ -68,7 +68,7 @@ impl<P: Port> Caller<P> {
         if let Some(refusal) = known.would_refuse {
             self.gate.observe(known.call, refusal);
         }
-        self.held = self.take_share(Share::Request).inspect_err(|reply| self.count_refused(known.call, reply))?.map(Arc::new);
+        self.permit = self.take_share(Share::Request).inspect_err(|reply| self.count_refused(known.call, reply))?.map(Arc::new);
         Ok(())
     }
 
@@ -115,7 +115,7 @@ impl<P: Port> Caller<P> {
 impl<P> Clone for Caller<P> {
     /// A clone may outlive the request, as that of a stream does, so it does not count as one.
     fn clone(&self) -> Self {
-        Self { gate: Arc::clone(&self.gate), who: self.who.clone(), held: None }
+        Self { gate: Arc::clone(&self.gate), who: self.who.clone(), permit: None }
     }
 }
 

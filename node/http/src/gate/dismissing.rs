@@ -35,7 +35,7 @@ impl<P: Port> Gate<P> {
     pub(crate) fn turn_away_if_stranded(&self) -> bool {
         let is_stranded = self.is_stranded.load(Ordering::Relaxed) && self.readiness().is_err();
         if is_stranded {
-            drop(self.app.finish(of_unavailable(Unavailable::NoLeader)));
+            self.app.record_unsent(of_unavailable(Unavailable::NoLeader));
         }
         is_stranded
     }

@@ -45,7 +45,7 @@ pub(crate) enum Admitted<'a> {
 }
 
 /// A refusal, and the rule that it rests on.
-type Ruled = (Option<&'static str>, Reply);
+type RuleRefusal = (Option<&'static str>, Reply);
 
 impl Limited {
     /// For a batch: a solution belongs to one order.
@@ -93,7 +93,9 @@ impl<P: Port> Caller<P> {
         match judged {
             // Boxed, because every waiting order would have the memory for it.
             Ok(pass) => Ok(Admitted::ToDesk(pass.map(Box::new))),
-            Err(ruled) => self.recorded(submitted).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(ruled)),
+            Err(refusal) => {
+                self.recorded(submitted).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(refusal))
+            }
         }
     }
 
@@ -105,13 +107,14 @@ impl<P: Port> Caller<P> {
         buyer: &str,
         sku: SkuId,
         choices: &[SkuId],
-    ) -> Result<Option<Pass<'_>>, Ruled> {
+    ) -> Result<Option<Pass<'_>>, RuleRefusal> {
         if self.port.sheds(Work::Order) {
             return Err(shed());
         }
         let Some(limited) = limited else { return Ok(None) };
         self.check_standing(&limited.limits, [sku].into_iter().chain(choices.iter().copied()))?;
-        let order = self.seal().ok().map(|seal| (seal.hashes.buyer(buyer), seal.hashes.key("join", buyer, &sku.0.to_string())));
+        let order =
+            self.id_codec().ok().map(|id_codec| (id_codec.hashes.buyer(buyer), id_codec.hashes.key("join", buyer, &sku.0.to_string())));
         self.charge(limited, deadline, order)
     }
 
@@ -152,7 +155,7 @@ impl<P: Port> Caller<P> {
     }
 
     /// Counts a refusal, and names its rule.
-    pub(crate) fn counted(&self, (rule, reply): Ruled) -> Reply {
+    pub(crate) fn counted(&self, (rule, reply): RuleRefusal) -> Reply {
         let Some(rule) = rule else { return reply };
         self.metrics.limit_refusals.add(rule, 1);
         reply.with(|problem| problem.rule = Some(rule.to_owned()))
@@ -180,7 +183,7 @@ impl<P: Port> Caller<P> {
 
     /// Only tokens have a standing. A shop that orders with its key has judged the buyer itself. The standing of a sale counts for
     /// all that is under it.
-    fn check_standing(&self, limits: &Limits, skus: impl Iterator<Item = SkuId>) -> Result<(), Ruled> {
+    fn check_standing(&self, limits: &Limits, skus: impl Iterator<Item = SkuId>) -> Result<(), RuleRefusal> {
         let Some(Identity::Buyer { standing, .. }) = self.identity().filter(|_| !limits.standing.is_empty()) else { return Ok(()) };
         let too_high = {
             let inventory = self.port.inventory();
@@ -193,12 +196,12 @@ impl<P: Port> Caller<P> {
         })
     }
 
-    fn charge(&self, limited: &Limited, deadline: Deadline, order: Option<(BuyerHash, KeyHash)>) -> Result<Option<Pass<'_>>, Ruled> {
+    fn charge(&self, limited: &Limited, deadline: Deadline, order: Option<(BuyerHash, KeyHash)>) -> Result<Option<Pass<'_>>, RuleRefusal> {
         if deadline.was_missed() {
             return Ok(None);
         }
-        let (Ok(seal), Some((buyer, key))) = (self.seal(), order) else { return Err((None, Reply::internal())) };
-        let (limits, salt, now) = (&limited.limits, seal.salt, self.port.time().now.0);
+        let (Ok(id_codec), Some((buyer, key))) = (self.id_codec(), order) else { return Err((None, Reply::internal())) };
+        let (limits, salt, now) = (&limited.limits, id_codec.salt, self.port.time().now.0);
         let puzzles = limited.puzzle_bits.map(|bits| Puzzles { meter: self.port.meter(), salt, key, bits, now_ms: now });
         let solved = puzzles.zip(limited.solution).and_then(|(puzzles, solution)| puzzles.solved_by(solution));
         let bucket = |counted, rate: Option<_>, whose: &[u8]| {
@@ -225,7 +228,7 @@ impl<P: Port> Caller<P> {
     }
 }
 
-fn shed() -> Ruled {
+fn shed() -> RuleRefusal {
     (Some("delay"), Reply::new(ProblemType::Overloaded, "The node is too far behind to take this request. It had no effect. Repeat it."))
 }
 

@@ -93,7 +93,7 @@ impl<P: Port> Caller<P> {
         })?;
         let set = SetPolicy { if_version, bytes, action: action.clone() };
         let command = set.by(self.author().unwrap_or_else(core::Who::anyone));
-        self.reach(command.level().max(next.level())).await?;
+        self.ensure_level(command.level().max(next.level())).await?;
         let (_, _, outcome) = self.port.operate(command).await.map_err(of_unavailable)?;
         match outcome {
             CommandOutcome::Policy(Ok(set)) => Ok(Some(set.version)),

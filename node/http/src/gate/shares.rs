@@ -42,7 +42,7 @@ pub(super) struct Shares {
 }
 
 /// One unit of a share. It is free again when this is dropped.
-pub(crate) struct Held {
+pub(crate) struct SharePermit {
     shares: Arc<Shares>,
     whose: u64,
 }
@@ -50,7 +50,7 @@ pub(crate) struct Held {
 /// The body of an answer that still counts as a request.
 struct Unsent {
     bytes: Bytes,
-    _held: Arc<Held>,
+    _permit: Arc<SharePermit>,
 }
 
 impl Share {
@@ -64,16 +64,16 @@ impl Share {
 }
 
 impl Shares {
-    fn take(self: &Arc<Self>, share: Share, buyer: &str) -> Option<Held> {
+    fn take(self: &Arc<Self>, share: Share, buyer: &str) -> Option<SharePermit> {
         let whose = self.hasher.hash_one((share, buyer));
         let mut taken = locked(&self.taken);
         let count = Some(taken.entry(whose).or_default()).filter(|count| **count < share.most().0)?;
         *count += 1;
-        Some(Held { shares: Arc::clone(self), whose })
+        Some(SharePermit { shares: Arc::clone(self), whose })
     }
 }
 
-impl Drop for Held {
+impl Drop for SharePermit {
     fn drop(&mut self) {
         if let Entry::Occupied(mut count) = locked(&self.shares.taken).entry(self.whose) {
             *count.get_mut() -= 1;
@@ -93,7 +93,7 @@ impl AsRef<[u8]> for Unsent {
 impl<P: Port> Caller<P> {
     /// Takes one unit of the buyer's share, or refuses. `None` for a caller without a token, and in mode `observe`.
     #[inline]
-    pub(crate) fn take_share(&self, share: Share) -> Result<Option<Held>, Reply> {
+    pub(crate) fn take_share(&self, share: Share) -> Result<Option<SharePermit>, Reply> {
         let Some(buyer) = self.token_of().filter(|_| self.is_enforced()) else { return Ok(None) };
         self.gate.shares.take(share, buyer).map(Some).ok_or_else(|| {
             let (most, what) = share.most();
@@ -107,12 +107,12 @@ impl<P: Port> Caller<P> {
     /// make the node keep a page of orders for each connection.
     pub(crate) fn respond(&self, outcome: Result<Response, Reply>) -> Response {
         let response = self.gate.respond(outcome);
-        match &self.held {
-            Some(held) if response.body().size_hint().exact().is_some_and(|bytes| bytes > FAST_PATH_BYTES as u64) => {
+        match &self.permit {
+            Some(permit) if response.body().size_hint().exact().is_some_and(|bytes| bytes > FAST_PATH_BYTES as u64) => {
                 let (parts, body) = response.into_parts();
                 // A body of known length is in memory.
                 let Some(Ok(body)) = body.collect().now_or_never() else { return self.gate.respond(Err(Reply::internal())) };
-                Response::from_parts(parts, Body::from(Bytes::from_owner(Unsent { bytes: body.to_bytes(), _held: Arc::clone(held) })))
+                Response::from_parts(parts, Body::from(Bytes::from_owner(Unsent { bytes: body.to_bytes(), _permit: Arc::clone(permit) })))
             }
             _ => response,
         }

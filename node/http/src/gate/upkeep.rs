@@ -19,7 +19,7 @@ impl<P: Port> Caller<P> {
     /// Raises the level if the command needs that, and waits until this node has applied the command.
     pub(crate) async fn upkeep(&self, command: OperatorCommand) -> Result<UpkeepDone, Reply> {
         let command = self.audited(command);
-        self.reach(command.level()).await?;
+        self.ensure_level(command.level()).await?;
         match self.port.operate(command).await.map_err(of_unavailable)? {
             (index, stamp, CommandOutcome::Upkeep(done)) => done.map_err(|refusal| self.upkeep_refused(refusal).at(index, stamp)),
             (_, _, other) => {
@@ -38,7 +38,7 @@ impl<P: Port> Caller<P> {
                 Reply::malformed_at("/max_hold_ttl_ms", detail).with(|problem| problem.limit = Some(now.0))
             }
             UpkeepRefusal::BuyerActive { order } => {
-                let id = self.seal().map(|seal| seal.token(order)).unwrap_or_default();
+                let id = self.id_codec().map(|id_codec| id_codec.order_id(order)).unwrap_or_default();
                 let detail = match key_gone_by(&self.port.inventory(), order) {
                     Some(Stamp(at)) => format!(
                         "The idempotency key of the buyer's order {id} is still remembered. Repeat the request at {} or later.",

@@ -11,7 +11,7 @@ use holdfast_inventory::{self as core, Inventory, PlaceRef, Sku, SkuId, Stamp, T
 use http::StatusCode;
 
 use crate::app::App;
-use crate::app::builds::{Built, Question};
+use crate::app::builds::{BuildKind, SharedResponse};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::line_problems::no_line_in;
@@ -29,13 +29,13 @@ pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam) -> Respon
     let board = async {
         caller.require_fresh().await?;
         let (app, sku) = (Arc::clone(&caller), with_line(&caller, name.text()?).await?);
-        let build = move |_| read(&app, sku).map(|board| Built::new(&board, Some(Stamp(board.board.as_of_ms)), CACHED_FOR));
+        let build = move |_| read(&app, sku).map(|board| SharedResponse::new(&board, Some(Stamp(board.board.as_of_ms)), CACHED_FOR));
         if !is_large_sale(&caller.port.inventory(), sku) {
             return build(Stamp::default());
         }
-        caller.builds.next((sku, Question::Board), Stamp::default(), build).await
+        caller.builds.next((sku, BuildKind::Board), Stamp::default(), build).await
     };
-    caller.respond(board.await.map(Built::into_response))
+    caller.respond(board.await.map(SharedResponse::into_response))
 }
 
 /// Reads a page of the roll.
@@ -46,10 +46,10 @@ pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: Que
         caller.admit_costly_read()?;
         caller.require_fresh().await?;
         let (app, sku) = (Arc::clone(&caller), with_line(&caller, name.text()?).await?);
-        let build = move |_| page(&app, sku, from).map(|page| Built::new(&page, None, CACHED_FOR));
-        caller.builds.next((sku, Question::Roll { from }), Stamp::default(), build).await
+        let build = move |_| page(&app, sku, from).map(|page| SharedResponse::new(&page, None, CACHED_FOR));
+        caller.builds.next((sku, BuildKind::Roll { from }), Stamp::default(), build).await
     };
-    caller.respond(roll.await.map(Built::into_response))
+    caller.respond(roll.await.map(SharedResponse::into_response))
 }
 
 /// The SKU called `name`, if it has or had a line. Every call but the one that sets a line begins here, so no other raises the level.

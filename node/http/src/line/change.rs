@@ -12,7 +12,7 @@ use http::{HeaderMap, StatusCode};
 use super::board::with_line;
 use super::join::refused;
 use super::list::named_buyer;
-use super::place::Seen;
+use super::place::PlaceView;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::problem::of_unavailable;
@@ -25,7 +25,7 @@ use crate::request::{body, json};
 pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
     let outcome = async {
         let deadline = caller.deadline(body::apply_before(&headers))?;
-        let place = Seen::named(&caller, id.text()?).await?.place;
+        let place = PlaceView::named(&caller, id.text()?).await?.place;
         submit(&caller, &place, deadline, Request::Leave { place: place.at, apply_before: deadline.apply_before }).await
     };
     caller.respond(outcome.await.map_err(problems::without_key))
@@ -40,7 +40,7 @@ pub(crate) async fn lower<P: Port>(caller: Caller<P>, id: PathParam, request: Ht
         if !(1..=MAX_PLACE_QUANTITY).contains(&quantity) {
             return Err(problems::too_many_units(MAX_PLACE_QUANTITY));
         }
-        let place = Seen::named(&caller, id.text()?).await?.place;
+        let place = PlaceView::named(&caller, id.text()?).await?.place;
         submit(&caller, &place, deadline, change(&place, PlaceChange::Lower(quantity), deadline.apply_before)).await
     };
     caller.respond(outcome.await.map_err(problems::without_key))
@@ -75,9 +75,9 @@ async fn submit<P: Port>(
     deadline: Deadline,
     request: Request<'static>,
 ) -> Result<Response, Reply> {
-    caller.reach(request.level()).await?;
-    match caller.port.submit(BuyerRequest::new(caller.signed(request), &caller.seal()?.hashes)).await.answer {
-        Answer::Placed { place, .. } => Seen::read(caller, place)?.answer(caller, StatusCode::OK).await,
+    caller.ensure_level(request.level()).await?;
+    match caller.port.submit(BuyerRequest::new(caller.signed(request), &caller.id_codec()?.hashes)).await.answer {
+        Answer::Placed { place, .. } => PlaceView::read(caller, place)?.answer(caller, StatusCode::OK).await,
         answer => Err(deadline.explain(refused(caller, &answer, &place.buyer))),
     }
 }

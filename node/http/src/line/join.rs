@@ -11,7 +11,7 @@ use http::StatusCode;
 
 use super::board::with_line;
 use super::choices;
-use super::place::Seen;
+use super::place::PlaceView;
 use crate::app::App;
 use crate::gate::Caller;
 use crate::orders::create;
@@ -41,17 +41,17 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let choices = Box::pin(choices::find(caller, sku, &asked.choices)).await?;
     let join = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
     let join = if choices.is_empty() { join } else { join.with(OrderOption::Choices(choices.clone()).into()) };
-    caller.reach(join.level()).await?;
+    caller.ensure_level(join.level()).await?;
     let pass = match caller.admit_join(limited.as_deref(), deadline, buyer, sku, &choices) {
         Ok(pass) => pass,
         Err(refused) => {
             let place = Box::pin(earlier(caller, sku, &choices, &asked)).await?.ok_or_else(|| caller.counted(refused))?;
-            return Ok((Seen::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));
+            return Ok((PlaceView::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));
         }
     };
     let answer = match caller.too_late(deadline) {
         Some(too_late) => too_late,
-        None => caller.port.submit(BuyerRequest::new(join, &caller.seal()?.hashes)).await.answer,
+        None => caller.port.submit(BuyerRequest::new(join, &caller.id_codec()?.hashes)).await.answer,
     };
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let placed = match answer {
@@ -65,7 +65,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, buyer)))?;
     // From here on no problem may say that the request had no effect.
     let unknown = |_| refused(caller, &Answer::OutcomeUnknown, buyer);
-    let mut response = Seen::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;
+    let mut response = PlaceView::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;
     if let Some(allowance) = allowance {
         allowance.set_headers(response.headers_mut());
     }
@@ -103,7 +103,7 @@ pub(super) fn refused<P: Port>(app: &App<P>, answer: &Answer, buyer: &str) -> Re
             ..
         } = *answer
         {
-            problem.place = app.seal().ok().map(|seal| seal.place_id(place, buyer));
+            problem.place = app.id_codec().ok().map(|id_codec| id_codec.place_id(place, buyer));
         }
     })
 }

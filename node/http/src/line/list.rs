@@ -8,7 +8,7 @@ use holdfast_inventory::{Inventory, OrderRef, Place, PlaceRef, SkuId, Stamp, Tic
 use http::StatusCode;
 
 use super::board::with_line;
-use super::place::{Seen, order_of, stamped};
+use super::place::{PlaceView, order_of, stamped};
 use super::record;
 use crate::app::App;
 use crate::gate::Caller;
@@ -82,7 +82,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
         return Err(no_line_in(&inventory, sku));
     }
     let (tickets, next) = choose(&inventory, sku, query, limit);
-    let seen = tickets.into_iter().map(|ticket| Seen::in_state(&inventory, PlaceRef { sku, ticket }));
+    let seen = tickets.into_iter().map(|ticket| PlaceView::in_state(&inventory, PlaceRef { sku, ticket }));
     let seen = seen.collect::<Result<Vec<_>, _>>()?;
     // A winner may have changed her order, so any goods of the sale may be in it.
     let has_seats = inventory.skus_under(sku).into_iter().chain([sku]).any(|sku| inventory.seating(sku).is_some());
@@ -93,7 +93,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     let mut page = PlacePage::default();
     page.next = next.map(|ticket| ticket.0);
     for seen in seen {
-        let order_id = seen.place.order.map(|order| app.seal().map(|seal| seal.token(order))).transpose()?;
+        let order_id = seen.place.order.map(|order| app.id_codec().map(|id_codec| id_codec.order_id(order))).transpose()?;
         let mut place = seen.to_api(app)?;
         place.order_id = order_id;
         page.places.push(place);

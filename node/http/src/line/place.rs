@@ -24,7 +24,7 @@ use crate::request::params::{PathParam, QueryOf};
 use crate::skus::name_of;
 
 /// A place, as it was at `index`.
-pub(crate) struct Seen {
+pub(crate) struct PlaceView {
     pub(super) place: core::Place,
     sku: String,
     choices: Vec<String>,
@@ -43,12 +43,12 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
         if wait_ms > MAX_WAIT_MS {
             return Err(Reply::malformed_at("query/wait_ms", format!("wait_ms may be at most {MAX_WAIT_MS}. Ask again after that time.")));
         }
-        let place = Seen::named(&caller, id.text()?).await?.place;
+        let place = PlaceView::named(&caller, id.text()?).await?.place;
         if wait_ms > 0 && place.status.is_waiting() {
             Box::pin(poll(&caller, &place, Duration::from_millis(wait_ms), headers.get(AUTHORIZATION).cloned())).await?;
         }
         caller.require_fresh().await?;
-        Seen::read(&caller, place.at)?.answer(&caller, StatusCode::OK).await
+        PlaceView::read(&caller, place.at)?.answer(&caller, StatusCode::OK).await
     };
     caller.respond(outcome.await)
 }
@@ -83,19 +83,20 @@ async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration,
     }
 }
 
-impl Seen {
+impl PlaceView {
     /// The place with this id. One that the caller may not see does not exist.
     pub(super) async fn named<P: Port>(caller: &Caller<P>, id: &str) -> Result<Self, Reply> {
-        let seal = caller.seal()?;
-        let at =
-            seal.open_place(id).ok_or_else(|| Reply::malformed_at("path", "This is not a place of this cluster. Copy its whole id."))?;
+        let id_codec = caller.id_codec()?;
+        let at = id_codec
+            .parse_place_id(id)
+            .ok_or_else(|| Reply::malformed_at("path", "This is not a place of this cluster. Copy its whole id."))?;
         let seen = if let Ok(seen) = Self::read(caller, at) {
             seen
         } else {
             caller.wait_for_read_index().await?;
             Self::read(caller, at)?
         };
-        let is_shown = seal.place_id(at, &seen.place.buyer) == id && caller.may_see(&seen.place.buyer).is_ok();
+        let is_shown = id_codec.place_id(at, &seen.place.buyer) == id && caller.may_see(&seen.place.buyer).is_ok();
         if is_shown { Ok(seen) } else { Err(unknown_place().at(seen.index, seen.stamp)) }
     }
 
@@ -117,7 +118,7 @@ impl Seen {
     pub(super) fn to_api<P: Port>(&self, app: &App<P>) -> Result<LinePlace, Reply> {
         let (place, ticket) = (&self.place, self.place.at.ticket);
         let mut shown = LinePlace::from(Place {
-            id: app.seal()?.place_id(place.at, &place.buyer),
+            id: app.id_codec()?.place_id(place.at, &place.buyer),
             status: record::status(place.status),
             sku: self.sku.clone(),
             buyer: place.buyer.to_string(),

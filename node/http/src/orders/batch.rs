@@ -34,7 +34,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let deadline = caller.deadline(body::apply_before(&headers))?;
     let (mut drafts, postponed) = batch_body::read(caller, bytes, deadline).await?;
     authorize(caller, &mut drafts);
-    reach(caller, &mut drafts).await;
+    ensure_level(caller, &mut drafts).await;
     let limited =
         caller.limited_by(&headers).map(|limited| if postponed.form == Form::Joined { *limited } else { limited.without_puzzle() });
     let admitted = admit(caller, limited.as_ref(), &mut drafts);
@@ -92,9 +92,9 @@ async fn submit<P: Port>(app: &App<P>, mut requests: Vec<BuyerRequest>, admitted
 }
 
 /// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.
-async fn reach<P: Port>(app: &App<P>, drafts: &mut Drafts) {
+async fn ensure_level<P: Port>(app: &App<P>, drafts: &mut Drafts) {
     let level = |draft: &Result<Prepared, Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |draft| draft.submitted.request.level());
-    if let Err(reply) = app.reach(drafts.iter().map(level).max().unwrap_or_default()).await {
+    if let Err(reply) = app.ensure_level(drafts.iter().map(level).max().unwrap_or_default()).await {
         let reached = app.port.inventory().level();
         drafts.iter_mut().filter(|draft| level(draft) > reached).for_each(|draft| *draft = Err(reply.clone()));
     }
@@ -147,14 +147,14 @@ fn render<P: Port>(
 fn put_order<P: Port>(app: &App<P>, content: &Content, settled: &Settled, form: Form, results: &mut Results) -> Result<Origin, Reply> {
     match settled {
         Settled::New(created) => {
-            let id = app.seal()?.token(created.at);
+            let id = app.id_codec()?.order_id(created.at);
             let view = content.view(app, created, &id);
-            drop(app.names.sold(view.lines, view.seats, || app.port.inventory()));
+            app.names.cache_sold(view.lines, view.seats, || app.port.inventory());
             results.order(app, &view, created.stamp, false);
             Ok(Origin::New)
         }
         Settled::Replayed(found) => {
-            let id = app.seal()?.token(found.order.at);
+            let id = app.id_codec()?.order_id(found.order.at);
             results.order(app, &reply::view_whole(app, &id, found, found.order.at.index), found.stamp, form == Form::Joined);
             Ok(Origin::Replayed)
         }

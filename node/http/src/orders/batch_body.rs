@@ -45,7 +45,7 @@ async fn parse<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: Deadline) ->
 
 fn drafts<P: Port>(app: &Caller<P>, bytes: &Bytes, deadline: Deadline) -> Result<(Drafts, Postponed), Reply> {
     let (form, pieces) = batch_pieces::cut(bytes)?;
-    app.seal()?;
+    app.require_bootstrapped()?;
     let bounds = app.order_bounds();
     let (mut drafts, mut postponed) =
         (Drafts::with_capacity(pieces.len().min(USUAL_BATCH_ORDERS)), Postponed::new(bytes.clone(), form, bounds));

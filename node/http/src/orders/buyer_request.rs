@@ -29,5 +29,5 @@ pub(super) fn order<P: Port>(
         confirm: terms.confirm,
         apply_before,
     };
-    Ok(BuyerRequest::new(terms.request(order), &app.seal()?.hashes))
+    Ok(BuyerRequest::new(terms.request(order), &app.id_codec()?.hashes))
 }

@@ -27,7 +27,7 @@ pub(super) struct Chain {
 
 /// Whether an order or a chain has a payment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Has {
+pub(super) enum HasPayment {
     No,
     /// A payment was erased, or an order could not be read.
     Perhaps,
@@ -84,20 +84,20 @@ impl Chain {
     }
 
     /// Whether another order than its own has this payment.
-    pub(super) fn others_have<P: Port>(&self, app: &App<P>, payment: &str) -> Has {
+    pub(super) fn others_have<P: Port>(&self, app: &App<P>, payment: &str) -> HasPayment {
         let others = self.earlier.orders.iter().chain(&self.later.orders).filter(|_| !planted::is(Planted::NoticeIgnoresChain));
-        let unread = if self.earlier.is_whole && self.later.is_whole { Has::No } else { Has::Perhaps };
-        others.map(|order| has(app, order, payment)).fold(unread, Has::max)
+        let unread = if self.earlier.is_whole && self.later.is_whole { HasPayment::No } else { HasPayment::Perhaps };
+        others.map(|order| has(app, order, payment)).fold(unread, HasPayment::max)
     }
 }
 
 /// The state has the fingerprint of a payment also if the order is erased, or a page of it lost.
-fn has<P: Port>(app: &App<P>, found: &Found, payment: &str) -> Has {
+fn has<P: Port>(app: &App<P>, found: &Found, payment: &str) -> HasPayment {
     let inventory = app.port.inventory();
     let (at, was_paid) = (found.order.at, matches!(found.status, Status::Confirmed | Status::Cancelled));
     match inventory.is_paid_by(at, payment).unwrap_or_else(|| found.options().payment() == Some(payment)) {
-        true => Has::Yes,
-        false if was_paid && found.order.is_erased() && inventory.order(at).is_none() => Has::Perhaps,
-        false => Has::No,
+        true => HasPayment::Yes,
+        false if was_paid && found.order.is_erased() && inventory.order(at).is_none() => HasPayment::Perhaps,
+        false => HasPayment::No,
     }
 }

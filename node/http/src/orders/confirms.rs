@@ -10,7 +10,7 @@ use holdfast_api::KeyedConfirm;
 use holdfast_inventory::{Answer, Inventory, OrderRef, Refusal, Status};
 
 use super::results::Results;
-use super::transition::{self, Said, Step, Stepped};
+use super::transition::{self, Step, StepBody, Stepped};
 use super::{confirms_body, payment, reply};
 use crate::gate::Caller;
 use crate::port::Port;
@@ -23,7 +23,7 @@ use crate::request::deadline::Deadline;
 struct Confirm {
     index: usize,
     order: OrderRef,
-    said: Said,
+    body: StepBody,
 }
 
 /// What became of the confirm at a place.
@@ -39,11 +39,11 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let (headers, bytes) = body::receive(request, caller.limits.max_confirms_bytes()).await?;
     let deadline = caller.deadline(body::apply_before(&headers))?;
     let listed = confirms_body::read(&bytes)?;
-    let seal = caller.seal()?;
+    let id_codec = caller.id_codec()?;
     let (mut confirms, mut faulty) = (Vec::with_capacity(listed.len()), Vec::new());
     for (index, KeyedConfirm { id, payment, .. }) in listed.into_iter().enumerate() {
-        match payment::options(payment.as_deref()).and_then(|options| Ok((options, seal.open(&id)?))) {
-            Ok((options, order)) => confirms.push(Confirm { index, order, said: Said { options, ..Said::default() } }),
+        match payment::options(payment.as_deref()).and_then(|options| Ok((options, id_codec.parse_order_id(&id)?))) {
+            Ok((options, order)) => confirms.push(Confirm { index, order, body: StepBody { options, ..StepBody::default() } }),
             Err(reply) => faulty.push((index, Err(reply))),
         }
     }
@@ -62,7 +62,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     for (_, outcome) in outcomes {
         transition::count(caller, outcome.as_ref());
         match outcome {
-            Ok(done) => results.order(caller, &reply::view_stepped(caller, &seal.token(done.order.at), &done), done.stamp, false),
+            Ok(done) => results.order(caller, &reply::view_stepped(caller, &id_codec.order_id(done.order.at), &done), done.stamp, false),
             Err(reply) => results.problem(caller, reply),
         }
     }
@@ -82,24 +82,24 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: D
     let (level, count) = (caller.port.inventory().level(), holds.len());
     let (mut requests, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
     for confirm in holds {
-        match transition::prepare(caller, confirm.order, deadline, Step::Confirm, &confirm.said).await {
-            Ok((submitted, found, _, said)) if submitted.request.level() <= level => {
+        match transition::prepare(caller, confirm.order, deadline, Step::Confirm, &confirm.body).await {
+            Ok((submitted, found, _, body)) if submitted.request.level() <= level => {
                 requests.push(submitted);
-                asked.push((confirm, found, said));
+                asked.push((confirm, found, body));
             }
             _ => left.push(confirm),
         }
     }
     let (mut answers, mut outcomes) = (caller.port.submit_many(requests).await.into_iter(), Vec::with_capacity(count));
-    for (confirm, found, said) in asked {
+    for (confirm, found, body) in asked {
         match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
             Answer::Refused { refusal: Refusal::OrderChanged | Refusal::OrderState { status: Status::Cancelled }, .. } => {
                 left.push(confirm);
             }
             answer => {
-                let outcome = match transition::settled(caller, found, answer, deadline, Step::Confirm, None, said).await {
+                let outcome = match transition::settled(caller, found, answer, deadline, Step::Confirm, None, body).await {
                     Err(refusal) => {
-                        Err(Box::pin(payment::with_refund(caller, confirm.order, confirm.said.options.payment(), refusal)).await)
+                        Err(Box::pin(payment::with_refund(caller, confirm.order, confirm.body.options.payment(), refusal)).await)
                     }
                     stepped => stepped,
                 };
@@ -113,8 +113,8 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: D
 
 async fn singly<P: Port>(caller: &Caller<P>, confirms: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
     let mut taken = Vec::with_capacity(confirms.len());
-    for Confirm { index, order, said } in confirms {
-        taken.push(Box::pin(async move { (*index, transition::take(caller, *order, deadline, Step::Confirm, said).await) }));
+    for Confirm { index, order, body } in confirms {
+        taken.push(Box::pin(async move { (*index, transition::take(caller, *order, deadline, Step::Confirm, body).await) }));
     }
     join_all(taken).await
 }

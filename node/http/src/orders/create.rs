@@ -122,7 +122,7 @@ pub(crate) struct Accepted {
 /// Submits a checked request if the caller may place it, and returns its order.
 pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, limited: Option<&Limited>) -> Result<Placed, Reply> {
     prepared.authorize(caller)?;
-    caller.reach(prepared.submitted.request.level()).await?;
+    caller.ensure_level(prepared.submitted.request.level()).await?;
     let terms = prepared.content.terms();
     let (answered, pass) = match prepared.content.admit(caller, limited, &prepared.submitted)? {
         // Boxed, because every waiting order would have the memory for it.
@@ -141,7 +141,7 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
 impl Accepted {
     /// The order's public id.
     pub(crate) fn id<P: Port>(&self, app: &App<P>) -> Result<String, Reply> {
-        Ok(app.seal()?.token(self.created.at))
+        Ok(app.id_codec()?.order_id(self.created.at))
     }
 
     /// The order as the answer shows it.
@@ -152,7 +152,7 @@ impl Accepted {
     fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {
         let id = self.id(app)?;
         let view = self.view(app, &id);
-        drop(app.names.sold(view.lines, view.seats, || app.port.inventory()));
+        app.names.cache_sold(view.lines, view.seats, || app.port.inventory());
         let mut response = reply::created(&id, reply::json(app, &view), self.created.stamp);
         if let Some(allowance) = self.allowance {
             allowance.set_headers(response.headers_mut());

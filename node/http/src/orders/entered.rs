@@ -58,7 +58,7 @@ pub(super) fn checked(text: &str, pointer: &str) -> Result<String, Reply> {
 }
 
 pub(super) fn import_hash<P: Port>(app: &App<P>, source: &str, id: &str) -> Result<KeyHash, Reply> {
-    Ok(app.seal()?.hashes.import(source, id))
+    Ok(app.id_codec()?.hashes.import(source, id))
 }
 
 /// Whether the ids of imported orders are the only capacity that can have refused an order.

@@ -15,7 +15,7 @@ use holdfast_storage::BuyerChain;
 use http::StatusCode;
 
 use super::find::{behind, blocking};
-use crate::app::Lacks;
+use crate::app::MissingHistory;
 use crate::gate::{Caller, key_gone_by};
 use crate::port::Port;
 use crate::reply::problem::of_unavailable;
@@ -45,7 +45,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
     let EraseBuyer { buyer, dry_run, .. } = json::parse(&bytes)?;
     check_visible(&buyer).map_err(|error| Reply::malformed_at("/buyer", format!("The buyer {error}.")))?;
     caller.port.linearize().await.map_err(of_unavailable)?;
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     // A copy, because searching the lines would delay every apply.
     let state = Arc::new(caller.port.inventory().clone());
     let index = state.last_index();
@@ -56,8 +56,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
     let Traces { erasure, judged, gaps, later } = blocking(move || search(&searcher, &copy, &name)).await??;
     let mut answer = api::Erasure::default();
     (answer.applied, answer.gaps, answer.index) = (!dry_run, gaps, index.0);
-    let seal = caller.seal()?;
-    answer.later_orders = later.into_iter().map(|order| seal.token(order)).collect();
+    let id_codec = caller.id_codec()?;
+    answer.later_orders = later.into_iter().map(|order| id_codec.order_id(order)).collect();
     answer.is_refused = caller.access()?.refused_buyers.contains(&buyer);
     if dry_run {
         (answer.orders, answer.places) = (judged.orders.into(), judged.places.into());
@@ -71,7 +71,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
 
 /// Finds the buyer's orders and places, and judges them as a whole: an active buyer loses nothing.
 fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::io::Result<Result<Traces, Reply>> {
-    let lacks = Lacks::of(caller);
+    let lacks = MissingHistory::of(caller);
     let chain = BuyerChain { hash: state.buyer_hash(buyer), name: buyer.to_owned(), head: state.buyer_latest(buyer) };
     // Also if the chain passes the gap: an erasure needs the last lines of each order.
     let found = if lacks.awaited().is_empty() { caller.port.orders().orders_of(&chain, &lacks.lost())? } else { None };

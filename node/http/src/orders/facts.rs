@@ -15,7 +15,7 @@ use crate::reply::status_word;
 use crate::skus::presales;
 
 /// The stored status of an order, if that tells all its facts. `now` is its status in the state.
-pub(super) fn telling_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
+pub(super) fn sufficient_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
     let is_plain = stored.status.status == now && now != Status::Cancelled && stored.order.lines == stored.accepted_lines;
     is_plain.then_some(stored.status)
 }
@@ -26,7 +26,7 @@ pub(super) fn of<P: Port>(
     id: String,
     (order, presale): (&Order, Option<&str>),
     (status, index): (Status, LogIndex),
-    telling: Option<StatusAt>,
+    sufficient: Option<StatusAt>,
 ) -> io::Result<OrderFacts> {
     let mut facts = OrderFacts::default();
     facts.id = id;
@@ -34,7 +34,7 @@ pub(super) fn of<P: Port>(
         let inventory = app.port.inventory();
         order.lines.iter().find_map(|line| presales::running_at(presales::hours_to_guess_by(&inventory, line.sku)?, order.created))
     });
-    if let Some(StatusAt { status, since }) = telling {
+    if let Some(StatusAt { status, since }) = sufficient {
         note(&mut facts, status, Time(since.0));
         return Ok(facts);
     }

@@ -14,7 +14,7 @@ use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
 use super::order_json::NO_OPTIONS;
 use super::reply::retired_skus;
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::MAX_LOG_READS;
 use crate::planted::{self, Planted};
@@ -150,7 +150,7 @@ pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     }
     let mut found = if found.history.is_some() { found } else { in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)? };
     for _ in 0..MAX_LOG_READS {
-        let lacks = Lacks::of(caller);
+        let lacks = MissingHistory::of(caller);
         if !awaits_options(&caller.port.inventory(), order, found.options(), &lacks) {
             return Ok(found);
         }
@@ -162,7 +162,7 @@ pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
 }
 
 /// Whether the order log does not have the payment or the successor yet that the state knows of. One that may be in an accepted gap is not awaited.
-pub(crate) fn awaits_options(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &Lacks) -> bool {
+pub(crate) fn awaits_options(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &MissingHistory) -> bool {
     let (place, end) = needed(order, None);
     let lacks_payment = stored.payment().is_none() && inventory.has_payment(order) && !inventory.erased().contains(order);
     (lacks_payment || stored.replaced_by().is_none() && inventory.is_replaced(order)) && lacks.lost_in(place, end).is_none()
@@ -256,7 +256,7 @@ pub(super) fn is_complete(missing: &[Missing], order: OrderRef, known: Option<St
 /// Whether the order is dropped, or an accepted gap in history may have the order or a later change of it.
 pub(crate) fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let (place, end) = needed(order, None);
-    app.is_dropped(order.index) || Lacks::of(app).lost_in(place, end).is_some()
+    app.is_dropped(order.index) || MissingHistory::of(app).lost_in(place, end).is_some()
 }
 
 fn needed(order: OrderRef, known: Option<Status>) -> (LogPosition, LogPosition) {
@@ -267,7 +267,7 @@ fn needed(order: OrderRef, known: Option<Status>) -> (LogPosition, LogPosition) 
 /// The answer for an order of which the order log does not have everything. Accepting a gap changes the words and not the type: the
 /// order is neither known nor absent.
 fn incomplete<P: Port>(app: &App<P>, order: OrderRef, known: Option<Status>) -> Reply {
-    let (lacks, (place, end)) = (Lacks::of(app), needed(order, known));
+    let (lacks, (place, end)) = (MissingHistory::of(app), needed(order, known));
     lacks.lost_in(place, end).map_or_else(behind, |range| {
         let lost = lacks.name(&range);
         Reply::new(ProblemType::Stale, format!("The status or content of this order is unknown: the history of {lost} is lost for good."))

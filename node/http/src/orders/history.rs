@@ -11,7 +11,7 @@ use http::StatusCode;
 
 use super::order_json::lines_to_api;
 use super::{find, reply};
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{Reply, json_answer};
@@ -30,11 +30,11 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     let found = find::find(caller, order).await?;
     let is_applied = caller.port.await_applied(found.index).await;
     // Any page from the order's own on may have an event of it.
-    let (lacks, from, to) = (Lacks::of(caller), (order.index, order.position), (LogIndex(u64::MAX), u16::MAX));
+    let (lacks, from, to) = (MissingHistory::of(caller), (order.index, order.position), (LogIndex(u64::MAX), u16::MAX));
     if !is_applied || lacks.awaited().iter().any(|range| range.meets(from, to)) {
         return Err(find::behind());
     }
-    let (reader, id) = (Arc::clone(caller), caller.seal()?.token(order));
+    let (reader, id) = (Arc::clone(caller), caller.id_codec()?.order_id(order));
     let stored = find::blocking(move || read(&reader, order, &id)).await?;
     if caller.is_dropped(order.index) {
         return Err(find::dropped(caller));
@@ -103,7 +103,7 @@ fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {
     let lines = lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
     let mut shown = HistoryEvent::new(format!("order-{word}"), Time(event.stamp.0), event.log_position.0.0, lines);
     shown.payment = event.options.payment().map(str::to_owned);
-    let link = |order: Option<OrderRef>| Some(app.seal().ok()?.token(order?));
+    let link = |order: Option<OrderRef>| Some(app.id_codec().ok()?.order_id(order?));
     (shown.replaces, shown.replaced_by) = (link(event.options.replaces()), link(event.options.replaced_by()));
     shown.by =
         event.audit_entry.as_ref().filter(|audit_entry| *audit_entry.action.on == *id).map(|audit_entry| audit_entry.who.to_string());

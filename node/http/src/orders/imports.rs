@@ -35,7 +35,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<KnownImpor
         let hash = import_hash(caller, &source, &checked(&id, &format!("/ids/{number}"))?)?;
         let imported = caller.port.inventory().imported(hash);
         if let Some(order) = imported {
-            answer.known.push(KnownImport::new(id, caller.seal()?.token(order)));
+            answer.known.push(KnownImport::new(id, caller.id_codec()?.order_id(order)));
         } else if is_own_order(caller, &id).await? {
             answer.known.push(KnownImport::new(id.clone(), id));
         }
@@ -45,7 +45,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<KnownImpor
 
 /// Whether this cluster has an order with this id, or had one in the history that was dropped.
 async fn is_own_order<P: Port>(caller: &Caller<P>, id: &str) -> Result<bool, Reply> {
-    let issued = caller.seal()?.open(id).ok().filter(|order| order.index <= caller.port.inventory().last_index());
+    let issued = caller.id_codec()?.parse_order_id(id).ok().filter(|order| order.index <= caller.port.inventory().last_index());
     let Some(order) = issued else { return Ok(false) };
     if caller.port.inventory().order(order).is_some() {
         return Ok(true);

@@ -26,7 +26,7 @@ use super::search::{Needle, Searched};
 use super::terms::read_reference;
 use super::{facts, find, reply};
 use crate::app::lane::Turn;
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::{MAX_INLINE_ORDERS, MAX_LOG_READS};
 use crate::port::Port;
@@ -100,10 +100,16 @@ async fn respond<P: Port>(
     let mut response = if page.orders.len() + page.unknown.len() <= MAX_INLINE_ORDERS && !asked.facts {
         answer(caller, &asked, &page, &[], listed)?
     } else {
-        let (app, seal) = (Arc::clone(caller), *caller.seal()?);
+        let (app, id_codec) = (Arc::clone(caller), *caller.id_codec()?);
         blocking(turn, move || {
             let of = |row: &Row| {
-                facts::of(&app, seal.token(row.order.at), (&row.order, row.options.presale()), (row.status, row.index), row.telling)
+                facts::of(
+                    &app,
+                    id_codec.order_id(row.order.at),
+                    (&row.order, row.options.presale()),
+                    (row.status, row.index),
+                    row.sufficient,
+                )
             };
             let facts = page.orders.iter().filter(|_| asked.facts).map(of).collect::<Result<Vec<_>, _>>()?;
             Ok(answer(&app, &asked, &page, &facts, listed))
@@ -155,7 +161,7 @@ async fn current_page<P: Port>(
     let reader = Arc::clone(caller);
     let read = Arc::new(move |is_last| {
         let logged = find::logged(&reader);
-        let lacks = Lacks::of(&reader);
+        let lacks = MissingHistory::of(&reader);
         let query = Query { lost: lacks.lost(), ..query.clone() };
         let page = match &needle {
             Some(needle) => needle.list(&reader, &query)?.map(|(page, searched)| (page, Some(searched))),
@@ -214,7 +220,7 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str, lis
         return Err(Reply::malformed_at("query/q", "A key has one order at most, so there is nothing to search. Leave out q."));
     }
     let filter = query(caller, asked).await?;
-    let hash = caller.seal()?.hashes.key(ANONYMOUS, buyer, key);
+    let hash = caller.id_codec()?.hashes.key(ANONYMOUS, buyer, key);
     let find = || caller.port.inventory().order_of_key(hash);
     let mut owned = find();
     if owned.is_none() {
@@ -243,8 +249,8 @@ struct Row {
     options: OrderOptions,
     status: Status,
     index: LogIndex,
-    /// See [`facts::telling_status`].
-    telling: Option<StatusAt>,
+    /// See [`facts::sufficient_status`].
+    sufficient: Option<StatusAt>,
 }
 
 impl Row {
@@ -254,7 +260,7 @@ impl Row {
             options: found.options().clone(),
             status: found.status,
             index: found.index,
-            telling: None,
+            sufficient: None,
         }
     }
 }
@@ -279,7 +285,12 @@ struct CurrentPage {
 /// Replaces the statuses of the order log with those of the state, which is newer and knows of expired holds first. `None` if the status of
 /// an order may be on a page that can still arrive. If the lines of an order differ from the state's even at the last read, a lost page
 /// had a partial return of it. `logged` and `lacks` are those of the order log before the read.
-fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (LogIndex, &Lacks), is_last: bool) -> Option<CurrentPage> {
+fn with_current_status<P: Port>(
+    app: &App<P>,
+    page: ListPage,
+    (logged, lacks): (LogIndex, &MissingHistory),
+    is_last: bool,
+) -> Option<CurrentPage> {
     let inventory = app.port.inventory();
     let (awaited, gaps) = (lacks.awaited(), page.lost.iter().map(|range| lacks.name(range)).collect());
     let mut current = CurrentPage { gaps, next: page.next, index: inventory.last_index(), ..CurrentPage::default() };
@@ -295,7 +306,7 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (
                 options: stored.options,
                 status: stored.status.status,
                 index: current.index,
-                telling: None,
+                sufficient: None,
             });
             continue;
         }
@@ -304,8 +315,8 @@ fn with_current_status<P: Port>(app: &App<P>, page: ListPage, (logged, lacks): (
         if known.is_none() && inventory.last_cancel_in_slot(stored.order.at) > logged {
             current.doubtful.push(current.orders.len());
         }
-        let telling = facts::telling_status(&stored, status);
-        current.orders.push(Row { order: stored.order, options: stored.options, status, index: current.index, telling });
+        let sufficient = facts::sufficient_status(&stored, status);
+        current.orders.push(Row { order: stored.order, options: stored.options, status, index: current.index, sufficient });
     }
     Some(current)
 }
@@ -314,7 +325,7 @@ async fn query<P: Port>(app: &App<P>, asked: &OrderSearch) -> Result<Query, Repl
     if let Some(buyer) = &asked.buyer {
         check_visible(buyer).map_err(|error| Reply::malformed_at("query/buyer", format!("The buyer {error}.")))?;
     }
-    let before = asked.cursor.as_deref().map(|cursor| app.seal()?.open(cursor).map_err(|_| bad_cursor())).transpose()?;
+    let before = asked.cursor.as_deref().map(|cursor| app.id_codec()?.parse_order_id(cursor).map_err(|_| bad_cursor())).transpose()?;
     let limit = page_limit(asked.limit)?;
     let skus = match &asked.sku {
         Some(name) => with_goods(app, known_sku(app, name, "query/sku").await?),

@@ -1,6 +1,7 @@
 //! The calls for orders.
 
 mod any_age;
+mod assigned_seats;
 pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
@@ -15,7 +16,6 @@ mod facts;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
-mod given;
 mod history;
 mod imports;
 pub(crate) mod list;

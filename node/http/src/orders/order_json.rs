@@ -7,7 +7,7 @@ use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, Orde
 
 use super::entered::channel;
 use crate::app::sku_names::Names;
-use crate::app::{App, Seal};
+use crate::app::{App, IdCodec};
 use crate::digits::put_number;
 use crate::port::Port;
 use crate::reply::status_word;
@@ -31,7 +31,7 @@ pub(crate) struct OrderView<'a> {
     /// The retired SKUs of its lines.
     pub(crate) retired: &'a [SkuId],
     /// Makes the ids of the orders that it is linked to. A node that has an order has a seal.
-    pub(crate) seal: Option<&'a Seal>,
+    pub(crate) id_codec: Option<&'a IdCodec>,
 }
 
 impl OrderView<'_> {
@@ -72,7 +72,7 @@ impl OrderView<'_> {
         put_number(out, self.node.0);
         out.put_slice(b",\"index\":");
         put_number(out, self.index.0);
-        put_options(out, self.options, self.seal);
+        put_options(out, self.options, self.id_codec);
         if self.buyer.is_empty() {
             out.put_slice(b",\"erased\":true");
         }
@@ -90,7 +90,7 @@ impl OrderView<'_> {
         // Serializing the contract's structs into memory does not fail.
         let object = serde_json::to_vec(&UnknownOrder::from(Self { options: &NO_OPTIONS, ..*self }.to_api(names))).unwrap_or_default();
         out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
-        put_options(out, self.options, self.seal);
+        put_options(out, self.options, self.id_codec);
         out.put_u8(b'}');
     }
 
@@ -103,7 +103,7 @@ impl OrderView<'_> {
         }
         order.reference = self.options.reference().map(str::to_owned);
         order.payment = self.options.payment().map(str::to_owned);
-        let id = |order: Option<OrderRef>| Some(self.seal?.token(order?));
+        let id = |order: Option<OrderRef>| Some(self.id_codec?.order_id(order?));
         (order.replaces, order.replaced_by) = (id(self.options.replaces()), id(self.options.replaced_by()));
         order.erased = self.buyer.is_empty();
         order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
@@ -148,8 +148,8 @@ fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
     }
 }
 
-fn put_options(out: &mut impl BufMut, options: &OrderOptions, seal: Option<&Seal>) {
-    let id = |order: &OrderRef| seal.map(|seal| seal.token(*order)).unwrap_or_default();
+fn put_options(out: &mut impl BufMut, options: &OrderOptions, id_codec: Option<&IdCodec>) {
+    let id = |order: &OrderRef| id_codec.map(|id_codec| id_codec.order_id(*order)).unwrap_or_default();
     for option in options.iter() {
         match option {
             OrderOption::Reference(text) => put_text(out, b",\"reference\":\"", text),
@@ -242,7 +242,7 @@ mod tests {
             options.extend(payment.map(|id| OrderOption::Payment(id.into())));
             let retired: Vec<SkuId> = lines.iter().map(|line| line.sku).filter(|sku| sku.0 < 2).collect();
             let view = OrderView {
-                options: &options, retired: &retired, seats: &[], seal: None,
+                options: &options, retired: &retired, seats: &[], id_codec: None,
                 id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
             };
             let mut out = Vec::new();

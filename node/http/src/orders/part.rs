@@ -10,7 +10,7 @@ use http::HeaderMap;
 
 use super::buyer_request::ANONYMOUS;
 use super::find::Found;
-use super::transition::{Said, Step};
+use super::transition::{Step, StepBody};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, seat_problems};
@@ -25,7 +25,7 @@ pub(crate) struct Returned {
 }
 
 /// What a request returns of one order, by the numbers of the order's own SKUs and seats.
-pub(super) struct Back {
+pub(super) struct PartLines {
     pub(super) lines: Lines,
     /// For each line that names its seats.
     pub(super) preferences: Vec<SeatPreference>,
@@ -33,16 +33,16 @@ pub(super) struct Back {
 }
 
 /// Reads the body of a step. Without lines the step is for the whole order.
-pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap, content: Body) -> Result<Said, Reply> {
+pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap, content: Body) -> Result<StepBody, Reply> {
     let bytes = body::read(content, app.limits.max_body_bytes).await?;
     if asked::is_absent(&bytes) {
-        return Ok(Said::default());
+        return Ok(StepBody::default());
     }
     body::require_json(headers)?;
-    let said: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
-    let part = said.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
-    let options = (said.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
-    Ok(Said { part, any_age: said.any_age, options, hides_payment: false })
+    let parsed: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
+    let part = parsed.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
+    let options = (parsed.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
+    Ok(StepBody { part, any_age: parsed.any_age, options, hides_payment: false })
 }
 
 impl Returned {
@@ -59,8 +59,8 @@ impl Returned {
     }
 
     /// What it returns of this order.
-    pub(super) fn of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Back, Reply> {
-        let mut back = Back { lines: self.lines_of(app, found)?, preferences: Vec::new(), named: NamedSeats::default() };
+    pub(super) fn of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<PartLines, Reply> {
+        let mut back = PartLines { lines: self.lines_of(app, found)?, preferences: Vec::new(), named: NamedSeats::default() };
         for (place, line) in self.lines.iter().enumerate().filter(|(_, line)| !line.seats.is_empty()) {
             back.add_seats(app, found, &format!("/lines/{place}/seats"), line)?;
         }
@@ -96,7 +96,7 @@ impl Returned {
     }
 }
 
-impl Back {
+impl PartLines {
     fn add_seats<P: Port>(&mut self, app: &App<P>, found: &Found, at: &str, line: &NewLine<'_>) -> Result<(), Reply> {
         let name = normalized(&line.sku);
         let given = found.accepted_seats().iter().find(|given| app.names.of(given.sku, || app.port.inventory()) == name);

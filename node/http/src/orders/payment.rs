@@ -11,7 +11,7 @@ use holdfast_api::{ConfirmOrder, OrderStatus, ProblemType};
 use holdfast_inventory::{Level, OrderOption, OrderOptions, OrderRef, Status};
 use http::HeaderMap;
 
-use super::chain::{Chain, Has};
+use super::chain::{Chain, HasPayment};
 use super::find::{self, Found};
 use super::plain_order;
 use crate::app::App;
@@ -83,7 +83,7 @@ pub(super) async fn in_chain<P: Port>(caller: &Caller<P>, order: OrderRef, payme
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     let chain = Chain::read(caller, order).await?;
     Ok(match chain.newest().map(|newest| newest.order.at) {
-        _ if chain.others_have(caller, payment) == Has::Yes => Notice::Repeated,
+        _ if chain.others_have(caller, payment) == HasPayment::Yes => Notice::Repeated,
         Some(newest) if newest != order && takes_late_payment(caller, order) => Notice::Late(newest),
         _ => Notice::Own,
     })
@@ -139,9 +139,11 @@ fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdi
     let has_none = own.options().payment().is_none() && !own.order.is_erased() || takes_late_payment(app, own.order.at);
     let is_too_late = own.status == Status::Cancelled && own.options().replaced_by().is_some() && chain.newest().is_some_and(has_ended);
     match chain.others_have(app, payment) {
-        Has::Yes => Some((false, "Another order of this chain of replacements has the payment. Do not refund it for this notice.")),
-        Has::Perhaps => Some((false, "An order of this chain is erased or unreadable, and may have the payment. Check your own records.")),
-        Has::No => (has_none && is_too_late).then_some((
+        HasPayment::Yes => Some((false, "Another order of this chain of replacements has the payment. Do not refund it for this notice.")),
+        HasPayment::Perhaps => {
+            Some((false, "An order of this chain is erased or unreadable, and may have the payment. Check your own records."))
+        }
+        HasPayment::No => (has_none && is_too_late).then_some((
             true,
             "The order was replaced, and the last order of its chain was cancelled before this payment came. Refund it.",
         )),

@@ -11,7 +11,7 @@ use super::find::{Found, find_whole};
 use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::terms::Terms;
-use super::{create, given, seat_preferences};
+use super::{assigned_seats, create, seat_preferences};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::port::{Answered, Port};
@@ -109,11 +109,11 @@ impl Content {
     }
 
     /// The order or the problem that an answer of the Desk means.
-    pub(super) async fn settle<P: Port>(&self, caller: &Caller<P>, Answered { answer, given }: Answered) -> Result<Settled, Reply> {
+    pub(super) async fn settle<P: Port>(&self, caller: &Caller<P>, Answered { answer, assigned }: Answered) -> Result<Settled, Reply> {
         caller.refusals.count(&self.lines, &answer);
         let found = match answer {
             Answer::Accepted { order: at, status, index, stamp } => {
-                let seats = given::seats(caller, at, given, &self.terms().options).await?;
+                let seats = assigned_seats::seats(caller, at, assigned, &self.terms().options).await?;
                 return Ok(Settled::New(Created { at, status, index, stamp, seats }));
             }
             // Boxed, because every waiting order would have the memory for them.
@@ -146,7 +146,7 @@ impl Content {
             index: created.index,
             options: &self.terms().options,
             retired: &[],
-            seal: app.seal().ok(),
+            id_codec: app.id_codec().ok(),
         }
     }
 }

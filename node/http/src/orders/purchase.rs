@@ -79,7 +79,7 @@ impl Purchase {
             return Ok(None);
         }
         // Nothing keeps the terms of the first request. But with the lines in their first order, its fingerprint shows them.
-        let hashes = &caller.seal()?.hashes;
+        let hashes = &caller.id_codec()?.hashes;
         let is_first = |terms: &Terms| terms.fingerprint(hashes, buyer, accepted) == owned.fingerprint;
         let terms = self.terms.preferring(preferred.seat_preferences().to_vec());
         Ok((is_first(&terms) || spelled_otherwise(caller, &terms, &found).iter().any(is_first)).then_some(found))

@@ -27,7 +27,7 @@ use crate::reply::{Reply, problem};
 /// Checks the fields of a change, and adds them to the order's options.
 pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &mut OrderOptions) -> Result<(), Reply> {
     if let Some(id) = &order.replaces {
-        options.set(OrderOption::Replaces(app.seal()?.open(id).map_err(pointed)?));
+        options.set(OrderOption::Replaces(app.id_codec()?.parse_order_id(id).map_err(pointed)?));
     } else if let Some(field) = order.any_age.then_some("any_age").or(order.if_units.map(|_| "if_units")) {
         let detail = format!("{field} is about the order in replaces. Name that order, or leave {field} out.");
         return Err(Reply::malformed_at(format!("/{field}"), detail));
@@ -177,7 +177,7 @@ async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, a
 
 /// The problem for a cancel or a replacement of this order, if it was replaced. It must have been found whole.
 pub(super) fn of_replaced<P: Port>(app: &App<P>, found: &Found) -> Option<Reply> {
-    let id = app.seal().ok()?.token(found.options().replaced_by()?);
+    let id = app.id_codec().ok()?.order_id(found.options().replaced_by()?);
     let detail = format!("The order {id} has replaced this one. Go on with that order, and do not refund this one.");
     Some(Reply::new(ProblemKind::OrderReplaced, detail).at(found.index, found.stamp))
 }

@@ -20,7 +20,7 @@ const TRUE: HeaderValue = HeaderValue::from_static("true");
 
 /// 200 with the order and its options.
 pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
-    let id = app.seal()?.token(found.order.at);
+    let id = app.id_codec()?.order_id(found.order.at);
     let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(app, &id, found, found.index)));
     response.headers_mut().insert(STAMP, HeaderValue::from(found.stamp.0));
     Ok(response)
@@ -28,7 +28,7 @@ pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Re
 
 /// 200 with the order after a step.
 pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Response, Reply> {
-    let id = app.seal()?.token(stepped.order.at);
+    let id = app.id_codec()?.order_id(stepped.order.at);
     let mut response = json_bytes(StatusCode::OK, json(app, &view_stepped(app, &id, stepped)));
     response.headers_mut().insert(STAMP, HeaderValue::from(stepped.stamp.0));
     Ok(if stepped.replayed { marked_replayed(response) } else { response })
@@ -36,7 +36,7 @@ pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Respon
 
 /// 201 for a replay: the order with its current status, and the index at which it was accepted.
 pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
-    let id = app.seal()?.token(found.order.at);
+    let id = app.id_codec()?.order_id(found.order.at);
     let body = json(app, &view_whole(app, &id, found, found.order.at.index));
     Ok(marked_replayed(created(&id, body, found.stamp)))
 }
@@ -86,7 +86,7 @@ pub(crate) fn view<'a, P: Port>(
         index,
         options: &NO_OPTIONS,
         retired: &[],
-        seal: app.seal().ok(),
+        id_codec: app.id_codec().ok(),
     }
 }
 
@@ -114,12 +114,12 @@ pub(crate) fn to_api<P: Port>(
     status: Status,
     index: LogIndex,
 ) -> Result<holdfast_api::OrderInfo, Reply> {
-    let id = app.seal()?.token(order.at);
+    let id = app.id_codec()?.order_id(order.at);
     let view = OrderView { options, retired, ..view(app, &id, order, options.seats(), status, index) };
     Ok(view.to_api(&view.names(app)))
 }
 
 /// The order that a path names.
 pub(crate) fn named<P: Port>(app: &App<P>, id: &str) -> Result<OrderRef, Reply> {
-    app.seal()?.open(id)
+    app.id_codec()?.parse_order_id(id)
 }

@@ -83,7 +83,7 @@ impl Needle {
 
     fn is_id<P: Port>(&self, app: &App<P>, stored: &StoredOrder) -> bool {
         let may_be = self.folded.len() >= MIN_SEARCHED_ID_CHARS && self.folded.bytes().all(|byte| byte.is_ascii_alphanumeric());
-        may_be && app.seal().is_ok_and(|seal| seal.token(stored.order.at).ends_with(&self.folded))
+        may_be && app.id_codec().is_ok_and(|id_codec| id_codec.order_id(stored.order.at).ends_with(&self.folded))
     }
 
     /// A payment stays with its order, but it has also paid for those that replaced it. One buyer's list must not tell her the payment of

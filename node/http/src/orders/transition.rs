@@ -16,7 +16,7 @@ use holdfast_node_access::Identity;
 use http::HeaderMap;
 
 use super::find::{self, Found};
-use super::part::{self, Back, Returned, rest};
+use super::part::{self, PartLines, Returned, rest};
 use super::payment::Notice;
 use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, replace, reply, seat_preferences};
 use crate::app::App;
@@ -109,7 +109,7 @@ impl Step {
 
 /// What the body of a step says.
 #[derive(Default)]
-pub(crate) struct Said {
+pub(crate) struct StepBody {
     pub(super) part: Option<Returned>,
     pub(super) any_age: bool,
     pub(super) options: OrderOptions,
@@ -118,9 +118,9 @@ pub(crate) struct Said {
 }
 
 /// What is left of a confirm whose payment another order of the chain has.
-static REPEATED: Said = Said { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
+static REPEATED: StepBody = StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
 
-impl Said {
+impl StepBody {
     /// What a confirm says with this JSON. Any step without a body says nothing.
     pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
         Ok(Self { options: payment::parse(body)?, ..Self::default() })
@@ -166,13 +166,13 @@ async fn read_and_take<P: Port>(
     content: Body,
     step: Step,
 ) -> Result<Stepped, Reply> {
-    let said = match step {
-        Step::Confirm => Said { options: payment::read(caller, headers, content).await?, ..Said::default() },
+    let body = match step {
+        Step::Confirm => StepBody { options: payment::read(caller, headers, content).await?, ..StepBody::default() },
         _ => part::read(caller, step, headers, content).await?,
     };
     let deadline = caller.deadline(body::apply_before(headers))?;
     let order = reply::named(caller, id.text()?)?;
-    take(caller, order, deadline, step, &said).await
+    take(caller, order, deadline, step, &body).await
 }
 
 /// Carries out a step on an order, or on a part of it.
@@ -181,25 +181,25 @@ pub(crate) async fn take<P: Port>(
     order: OrderRef,
     deadline: Deadline,
     step: Step,
-    said: &Said,
+    body: &StepBody,
 ) -> Result<Stepped, Reply> {
-    match submit(caller, order, deadline, step, said).await {
-        Err(refusal) if step == Step::Confirm => Err(Box::pin(payment::with_refund(caller, order, said.options.payment(), refusal)).await),
+    match submit(caller, order, deadline, step, body).await {
+        Err(refusal) if step == Step::Confirm => Err(Box::pin(payment::with_refund(caller, order, body.options.payment(), refusal)).await),
         outcome => outcome,
     }
 }
 
-async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, said: &Said) -> Result<Stepped, Reply> {
-    for _ in 0..if said.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let (submitted, found, returned, said) = prepare(caller, order, deadline, step, said).await?;
-        caller.reach(submitted.request.level()).await?;
+async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, body: &StepBody) -> Result<Stepped, Reply> {
+    for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
+        let (submitted, found, returned, body) = prepare(caller, order, deadline, step, body).await?;
+        caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
             // Units were returned, or the buyer was erased, after this node had read the order. The deadline ends the attempts too.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
             // The order was replaced after this node had read it.
             Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, .. }
-                if found.status != Status::Cancelled && said.options.payment().is_some() && payment::takes_late_payment(caller, order) => {}
-            answer => return settled(caller, found, answer, deadline, step, returned, said).await,
+                if found.status != Status::Cancelled && body.options.payment().is_some() && payment::takes_late_payment(caller, order) => {}
+            answer => return settled(caller, found, answer, deadline, step, returned, body).await,
         }
     }
     Err(find::behind())
@@ -211,10 +211,10 @@ pub(super) async fn prepare<'s, P: Port>(
     order: OrderRef,
     deadline: Deadline,
     step: Step,
-    said: &'s Said,
-) -> Result<(BuyerRequest, Found, Option<Back>, &'s Said), Reply> {
-    let part = said.part.as_ref();
-    let (found, said, mut options) = read(caller, order, said).await?;
+    body: &'s StepBody,
+) -> Result<(BuyerRequest, Found, Option<PartLines>, &'s StepBody), Reply> {
+    let part = body.part.as_ref();
+    let (found, body, mut options) = read(caller, order, body).await?;
     if found.order.is_erased() {
         options = masked(caller, order, &options)?;
     }
@@ -230,30 +230,30 @@ pub(super) async fn prepare<'s, P: Port>(
     };
     let request = request.with(options);
     let request = if matches!(step, Step::Release | Step::Cancel) { caller.signed(request) } else { request };
-    Ok((BuyerRequest::new(request, &caller.seal()?.hashes), found, returned, said))
+    Ok((BuyerRequest::new(request, &caller.id_codec()?.hashes), found, returned, body))
 }
 
 /// Reads the order of a step. Returns it with what the step says once its chain is known, and with the options of its request.
-async fn read<'s, P: Port>(caller: &Caller<P>, order: OrderRef, said: &'s Said) -> Result<(Found, &'s Said, OrderOptions), Reply> {
-    let mut options = said.options.clone();
-    options.extend(caller.audit_option(&said.options));
-    let found = if said.any_age {
+async fn read<'s, P: Port>(caller: &Caller<P>, order: OrderRef, body: &'s StepBody) -> Result<(Found, &'s StepBody, OrderOptions), Reply> {
+    let mut options = body.options.clone();
+    options.extend(caller.audit_option(&body.options));
+    let found = if body.any_age {
         let (found, option) = Box::pin(any_age::read(caller, order)).await?;
         options.set(option);
         found
-    } else if said.part.is_some() {
+    } else if body.part.is_some() {
         Box::pin(find::find_whole(caller, order)).await?
     } else {
         find::find_noted(caller, order).await?
     };
-    if let Some(id) = said.options.payment().filter(|id| payment::needs_chain(caller, &found, id)) {
+    if let Some(id) = body.options.payment().filter(|id| payment::needs_chain(caller, &found, id)) {
         match Box::pin(payment::in_chain(caller, order, id)).await? {
             Notice::Own => {}
             Notice::Repeated => return Ok((found, &REPEATED, OrderOptions::NONE)),
             Notice::Late(newest) => options.set(OrderOption::NewestOrder(newest)),
         }
     }
-    Ok((found, said, options))
+    Ok((found, body, options))
 }
 
 /// The options of a step on an erased order. A peer's masked page can arrive before this node has applied the erasure.
@@ -268,14 +268,14 @@ pub(super) async fn settled<P: Port>(
     answer: Answer,
     deadline: Deadline,
     step: Step,
-    returned: Option<Back>,
-    said: &Said,
+    returned: Option<PartLines>,
+    body: &StepBody,
 ) -> Result<Stepped, Reply> {
     // The buyer may have been erased since the read, which the cancel of a forgotten order does not notice.
-    if said.any_age {
+    if body.any_age {
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
-    let (at, mut options) = (found.order.at, shown_options(&found, said));
+    let (at, mut options) = (found.order.at, shown_options(&found, body));
     // A release of a replaced order shows the link. Any other return is refused.
     let link = |whole: &Found| match replace::of_replaced(caller, whole) {
         Some(replaced) if step == Step::Cancel || returned.is_some() => Err(replaced),
@@ -287,7 +287,7 @@ pub(super) async fn settled<P: Port>(
     let answer = match answer {
         Answer::Transitioned { step: done, index, stamp } => {
             if !done.changed || step == Step::Cancel {
-                options.extend(Box::pin(late_payment(caller, &found, said)).await?);
+                options.extend(Box::pin(late_payment(caller, &found, body)).await?);
             }
             let (order, seats) = match returned.filter(|_| done.status.is_live()) {
                 Some(back) => (Arc::new(rest(&found.order, &back.lines)), back.kept_seats(&found.seats)),
@@ -309,7 +309,7 @@ pub(super) async fn settled<P: Port>(
         Answer::Replayed { order } => {
             // A partial return has read the order whole before, so this needs no more of the order log.
             let whole = Box::pin(find::find_whole(caller, order)).await?;
-            options = shown_options(&whole, said);
+            options = shown_options(&whole, body);
             let Found { order, seats, retired, status, index, stamp, .. } = whole;
             return Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp });
         }
@@ -317,10 +317,10 @@ pub(super) async fn settled<P: Port>(
             let by_token = matches!(caller.identity_or_nobody(), Identity::Buyer { .. });
             return Err(create::refused(caller, &answer).because(capacity_problems::of_return(of_buyer, by_token)));
         }
-        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !said.any_age => {
+        Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !body.any_age => {
             // Read again: this node may have been behind when it found the order.
             let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
-            options = shown_options(&found, said);
+            options = shown_options(&found, body);
             options.extend(link(&found)?);
             let (status, kept) = (found.status, found.options().payment());
             let refusal = match step.on_forgotten(status) {
@@ -357,16 +357,16 @@ pub(super) async fn settled<P: Port>(
 }
 
 /// The options that the answer to a step has. An erased order keeps only its links.
-fn shown_options(found: &Found, said: &Said) -> OrderOptions {
-    let notes = found.notes().filter(|note| !(said.hides_payment && matches!(note, OrderOption::Payment(_))));
-    notes.chain(said.options.iter().cloned()).filter(|option| !found.order.is_erased() || option.is_link()).collect()
+fn shown_options(found: &Found, body: &StepBody) -> OrderOptions {
+    let notes = found.notes().filter(|note| !(body.hides_payment && matches!(note, OrderOption::Payment(_))));
+    notes.chain(body.options.iter().cloned()).filter(|option| !found.order.is_erased() || option.is_link()).collect()
 }
 
 /// The payment that an order has got since it was found. A shop refunds what the answer to its cancel shows.
-async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, said: &Said) -> Result<Option<OrderOption>, Reply> {
+async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, body: &StepBody) -> Result<Option<OrderOption>, Reply> {
     let at = found.order.at;
-    let is_shown = said.options.payment().or(found.options().payment()).is_some();
-    if is_shown || said.hides_payment || found.order.is_erased() || !caller.port.inventory().has_payment(at) {
+    let is_shown = body.options.payment().or(found.options().payment()).is_some();
+    if is_shown || body.hides_payment || found.order.is_erased() || !caller.port.inventory().has_payment(at) {
         return Ok(None);
     }
     match find::find_whole(caller, at).await {

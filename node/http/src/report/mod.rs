@@ -19,7 +19,7 @@ use http::StatusCode;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::app::Lacks;
+use crate::app::MissingHistory;
 use crate::app::reports::{Job, Recent, Subject};
 use crate::gate::{Caller, endpoints};
 use crate::limits::{MAX_REPORTS, REPORT_ABANDONED, REPORT_PAUSE_FACTOR, REPORT_WAIT, REPORT_WORK};
@@ -53,7 +53,7 @@ pub(crate) async fn advance<T: Port>(caller: &Caller<T>, name: &str, pointer: &s
     };
     let busy = |_| Reply::new(P::Overloaded, "This node is busy with other reports. Repeat the request.");
     let mut jobs = timeout(REPORT_WAIT, Arc::clone(&caller.reports).lock_owned()).await.map_err(busy)?;
-    let (lacks, begin) = (Lacks::of(caller), caller.port.orders().begin());
+    let (lacks, begin) = (MissingHistory::of(caller), caller.port.orders().begin());
     let (subject, now) = {
         let inventory = caller.port.inventory();
         (subject(&inventory, sku, lacks.lost(), begin), (inventory.last_index(), inventory.clock()))

@@ -5,11 +5,11 @@ use holdfast_api::{RefusalCount, ReportItem, SaleReport, Time};
 use holdfast_inventory::{Inventory, SkuId};
 
 use crate::app::reports::Job;
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::port::Port;
 use crate::skus::upwards;
 
-pub(super) fn report<P: Port>(app: &App<P>, job: &Job, lacks: &Lacks) -> SaleReport {
+pub(super) fn report<P: Port>(app: &App<P>, job: &Job, lacks: &MissingHistory) -> SaleReport {
     let (mut report, subject) = (job.tally.report(), &job.subject);
     (report.index, report.as_of) = (job.goal.0.0, Time(job.goal.1.0));
     {

@@ -80,8 +80,7 @@ fn wrong(error: &PlanError) -> Reply {
 
 /// A cluster may have been founded with entries that are shorter than the longest plan.
 fn check_fits_entry<P: Port>(caller: &Caller<P>, add: &OperatorCommand) -> Result<(), Reply> {
-    // The seal proves that the cluster has its parameters.
-    caller.seal()?;
+    caller.require_bootstrapped()?;
     let most = caller.port.inventory().params().max_entry_bytes;
     let bytes = codec::encode(&caller.audited(add.clone())).len();
     if bytes <= most as usize {

@@ -41,7 +41,7 @@ pub(super) async fn send<P: Port>(
     caller: &Caller<P>,
     command: Command<'static>,
 ) -> Result<(LogIndex, Stamp, Result<SkuDone, SkuRefusal>), Reply> {
-    caller.reach(command.level()).await?;
+    caller.ensure_level(command.level()).await?;
     let (index, stamp, outcome) = caller.port.operate(command.by(caller.author())).await.map_err(problem::of_unavailable)?;
     let CommandOutcome::Sku(done) = outcome else {
         tracing::error!(?outcome, "the outcome does not fit a SKU command");

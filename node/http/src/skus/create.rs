@@ -56,7 +56,6 @@ fn stock<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<u64, Reply> {
         None if body.kind.is_goods() && body.sale.is_none() => {
             Err(Reply::malformed_at("/stock", "The stock is missing. Only a sale and the SKUs in it can have no limit."))
         }
-        // The seal proves that the cluster has its parameters.
-        None => caller.seal().map(|_| caller.port.inventory().params().max_stock),
+        None => caller.require_bootstrapped().map(|()| caller.port.inventory().params().max_stock),
     }
 }

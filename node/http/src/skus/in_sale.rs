@@ -76,7 +76,7 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
     }
     presales::check_mode(caller, wanted, settings.options.presales(), body.any_name)?;
     if is_beside_line {
-        caller.reach(Level::L12_CHAINS).await?;
+        caller.ensure_level(Level::L12_CHAINS).await?;
     }
     Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
 }

@@ -18,7 +18,7 @@ use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::port::{Answered, Heard, Readiness, Unavailable, Work};
+use crate::port::{Answered, HealthReply, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
 
 pub(crate) struct Fake {
@@ -66,7 +66,7 @@ pub(crate) struct Fake {
     pub(crate) member_error: Mutex<Option<MemberError>>,
     readiness: OnceLock<Readiness>,
     /// What other members say about themselves.
-    pub(crate) others: Mutex<Vec<(NodeId, Heard)>>,
+    pub(crate) others: Mutex<Vec<(NodeId, HealthReply)>>,
     meter: Meter,
     /// What the node sheds.
     pub(crate) shed: Mutex<Vec<Work>>,

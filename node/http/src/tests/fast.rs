@@ -110,7 +110,7 @@ async fn both_ways_say_the_same_of_every_step_and_a_connection_that_takes_steps_
         assert_eq!(replies.0, replies.1);
         ids.push(replies.0.body["id"].as_str().unwrap().to_owned());
     }
-    let unknown = fast.gate.app().seal().unwrap().token(OrderRef { index: LogIndex(1), position: 9 });
+    let unknown = fast.gate.app().id_codec().unwrap().order_id(OrderRef { index: LogIndex(1), position: 9 });
     let with = |name: &str, body: &str| {
         step(&ids[0], name, &format!("Content-Type: application/json\r\nContent-Length: {}\r\n", body.len())) + body
     };

@@ -11,7 +11,7 @@ use http_body_util::BodyExt;
 use serde_json::{Value, json as value};
 
 use super::{Reply, Shop, get, json, one};
-use crate::port::{Condition, Heard, Port};
+use crate::port::{Condition, HealthReply, Port};
 
 /// Ann orders before a gap and after it. Within it Bob orders, and Ann's first order is confirmed.
 struct Gapped {
@@ -62,15 +62,15 @@ async fn alarms(shop: &Shop) -> String {
     shop.get("/v1/overview").await.body["alarms"].to_string()
 }
 
-fn lacks(missing: &[Missing]) -> Heard {
-    Heard::Said(Condition { missing: missing.to_vec(), ..Condition::default() })
+fn lacks(missing: &[Missing]) -> HealthReply {
+    HealthReply::Received(Condition { missing: missing.to_vec(), ..Condition::default() })
 }
 
 #[tokio::test]
 async fn only_what_no_member_has_is_accepted_and_only_if_all_answer() {
     let Gapped { shop, gap, .. } = gapped().await;
     let other = |heard| *shop.node.others.lock().unwrap() = vec![(NodeId(2), heard)];
-    for unheard in [Heard::Nothing, Heard::OlderBuild] {
+    for unheard in [HealthReply::Missing, HealthReply::OlderBuild] {
         other(unheard);
         let refused = accept(&shop).await;
         assert!(refused.problem() == "older-member" && refused.body["detail"].as_str().unwrap().starts_with("Node 2 "), "{refused:?}");
@@ -181,7 +181,7 @@ async fn any_reason_of_any_member_is_an_alarm_and_that_member_does_not_sell() {
     let shop = Shop::selling(9);
     let unready = Condition { unready: Some("it rains".into()), alarms: vec!["it drips".into()], ..Condition::default() };
     *shop.node.others.lock().unwrap() =
-        vec![(NodeId(2), Heard::Said(unready)), (NodeId(3), Heard::OlderBuild), (NodeId(4), Heard::Nothing)];
+        vec![(NodeId(2), HealthReply::Received(unready)), (NodeId(3), HealthReply::OlderBuild), (NodeId(4), HealthReply::Missing)];
     let told = shop.get("/v1/overview").await.body["alarms"].clone();
     let silent = "node 4 does not answer node 1: check that it is running and can be reached";
     assert_eq!(told, value!(["node 2: it drips", "node 2 is not ready: it rains", silent]));

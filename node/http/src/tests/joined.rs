@@ -119,7 +119,7 @@ async fn states(shop: &Shop) -> Vec<((String, &'static str), &'static str)> {
     let second = place(shop, "chain", "late", value!({ "replaces": first, "confirm": true })).await;
     let third = place(shop, "chain", "tee", value!({ "replaces": second, "confirm": true })).await;
     let gate = Gate::new(shop.node.clone(), Metrics::new(), HttpLimits::default(), None);
-    let id_at = |index| gate.app().seal().unwrap().token(OrderRef { index: LogIndex(index), position: 9 });
+    let id_at = |index| gate.app().id_codec().unwrap().order_id(OrderRef { index: LogIndex(index), position: 9 });
     let twice = hold(shop, "twice", "tee").await;
     let all = [
         (hold(shop, "ann", "tee").await, "pay", "confirmed"),

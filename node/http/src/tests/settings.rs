@@ -7,7 +7,7 @@ use serde_json::{Value, json as value};
 use super::any_age::{DAY, WHOLE, bought, cancel};
 use super::sales::{create, fields, rows};
 use super::{Reply, Shop, json, one};
-use crate::port::{Heard, Port, SentFacts};
+use crate::port::{HealthReply, Port, SentFacts};
 
 pub(super) async fn set(shop: &Shop, patch: &Value) -> Reply {
     shop.admin(json("PATCH", "/v1/cluster/settings", &[], &patch.to_string())).await
@@ -83,7 +83,7 @@ async fn the_longest_times_overflow_nothing() {
 #[tokio::test]
 async fn health_has_the_facts_of_the_members_that_send_them() {
     let shop = Shop::selling(9);
-    *shop.node.others.lock().unwrap() = vec![(NodeId(2), Heard::OlderBuild)];
+    *shop.node.others.lock().unwrap() = vec![(NodeId(2), HealthReply::OlderBuild)];
     let health = shop.get("/v1/cluster/health").await.body;
     assert_eq!((&health["members"][0]["facts"]["newest_level"], &health["last_erasure"]), (&value!(Level::NEWEST.0), &Value::Null));
     assert_eq!(rows(&health["members"], "id facts")[1], value!([2, null]));

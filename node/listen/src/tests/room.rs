@@ -19,7 +19,7 @@ use super::badly::{Server, answer, connect, router, start};
 use super::{SOON, bounds, rest};
 use crate::ListenConfig;
 use crate::limits::IDLE_AFTER;
-use crate::room::{Doing, Room};
+use crate::room::{ConnectionState, Room};
 
 const HELLO: &str = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n";
 
@@ -93,10 +93,10 @@ async fn a_change_and_a_download_keep_their_places() {
 }
 
 /// Adds a connection that does one thing for ever, and lets `then` pass.
-async fn add(room: &mut Room, doing: Doing, then: Duration) -> JoinHandle<()> {
+async fn add(room: &mut Room, state: ConnectionState, then: Duration) -> JoinHandle<()> {
     let activity = room.activity();
     let task = tokio::spawn(activity.clone().of(async move {
-        doing.note();
+        state.note();
         pending::<()>().await;
     }));
     room.add(activity, task.abort_handle());
@@ -117,13 +117,13 @@ async fn closed(room: &mut Room, tasks: &[JoinHandle<()>]) -> Vec<usize> {
 
 #[tokio::test(start_paused = true)]
 async fn idle_connections_go_first_then_the_oldest_and_none_within_the_grace() {
-    use Doing::{Reading, Waiting, Working};
+    use ConnectionState::{Reading, Waiting, Working};
     let moment = Duration::from_millis(1);
     let all = [(Working, moment), (Reading, moment), (Waiting, moment), (Waiting, IDLE_AFTER), (Reading, moment), (Waiting, moment)];
     for (grace, order) in [(Duration::ZERO, &[2, 3, 1, 4, 5][..]), (IDLE_AFTER, &[2, 3, 1])] {
         let (mut room, mut tasks) = (Room::new(grace), Vec::new());
-        for (doing, then) in all {
-            tasks.push(add(&mut room, doing, then).await);
+        for (state, then) in all {
+            tasks.push(add(&mut room, state, then).await);
         }
         assert_eq!(closed(&mut room, &tasks).await, order);
     }
@@ -135,9 +135,9 @@ async fn a_connection_that_is_being_closed_begins_no_request() {
     let activity = room.activity();
     room.add(activity.clone(), tokio::spawn(pending::<()>()).abort_handle());
     let serving = async {
-        assert!(Doing::Working.begin() && !room.make());
-        assert!(Doing::Waiting.begin() && room.make());
-        assert!(!Doing::Working.begin());
+        assert!(ConnectionState::Working.begin() && !room.make());
+        assert!(ConnectionState::Waiting.begin() && room.make());
+        assert!(!ConnectionState::Working.begin());
     };
     activity.of(serving).await;
 }

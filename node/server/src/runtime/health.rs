@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_inventory::{Level, NodeId};
-use holdfast_node_http::port::{Condition, Heard};
+use holdfast_node_http::port::{Condition, HealthReply};
 use holdfast_node_process::locks::read;
 use holdfast_raft::{BadLink, LinkFault, RaftNode};
 use holdfast_storage::{set_aside_in, why_set_aside};
@@ -21,32 +21,32 @@ use crate::disk_space::directory_alarm;
 
 impl Runtime {
     /// What each member says about itself, ordered by id. Waits at most `within` for each.
-    pub(crate) async fn health(&self, raft: &RaftNode, within: Duration) -> Vec<(NodeId, Heard)> {
+    pub(crate) async fn health(&self, raft: &RaftNode, within: Duration) -> Vec<(NodeId, HealthReply)> {
         let mut members = read(raft.inventory()).members().to_vec();
         members.push(self.config.node);
         members.sort_unstable();
         members.dedup();
-        let ask = async |node| (node, timeout(within, self.health_of(raft, node)).await.unwrap_or(Heard::Nothing));
+        let ask = async |node| (node, timeout(within, self.health_of(raft, node)).await.unwrap_or(HealthReply::Missing));
         join_all(members.into_iter().map(ask)).await
     }
 
-    async fn health_of(&self, raft: &RaftNode, node: NodeId) -> Heard {
+    async fn health_of(&self, raft: &RaftNode, node: NodeId) -> HealthReply {
         if node == self.config.node {
-            return Heard::Said(self.condition(raft).await);
+            return HealthReply::Received(self.condition(raft).await);
         }
         let knows_question = || raft.known_level(node) >= Some(Level::L5_REPAIRS);
         // If the member's build may be too old for `Health`, send `Status` first. Every build knows that message, and the handshake of
         // its connection reveals which build the member runs now.
         if !knows_question() && self.ask_node(raft, node, &Message::Status, HEALTH_TIMEOUT).await.is_err() {
-            return Heard::Nothing;
+            return HealthReply::Missing;
         }
         if !knows_question() {
-            return Heard::OlderBuild;
+            return HealthReply::OlderBuild;
         }
         match self.ask_node(raft, node, &Message::Health, HEALTH_TIMEOUT).await {
-            Ok(Reply::Health(condition)) => Heard::Said(condition),
-            Ok(Reply::Refused(_)) => Heard::OlderBuild,
-            Ok(_) | Err(_) => Heard::Nothing,
+            Ok(Reply::Health(condition)) => HealthReply::Received(condition),
+            Ok(Reply::Refused(_)) => HealthReply::OlderBuild,
+            Ok(_) | Err(_) => HealthReply::Missing,
         }
     }
 

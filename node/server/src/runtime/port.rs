@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
-use holdfast_node_http::port::{Answered, ClusterView, Heard, Port, RaiseError, Readiness, Unavailable, Work};
+use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, RaiseError, Readiness, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
 use holdfast_raft::backup::LogSource;
@@ -164,7 +164,7 @@ impl Port for Serving {
         self.runtime.readiness.get_or_init(|| readiness);
     }
 
-    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, Heard)> {
+    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, HealthReply)> {
         self.runtime.health(&self.raft, within).await
     }
 

@@ -71,7 +71,7 @@ struct Refused<'a> {
 impl CallOffArgs {
     pub(crate) async fn run(&self, client: &Client) -> Result<(), Failure> {
         // A file that cannot be written must show before anything is cancelled.
-        drop(self.target.begin(&HEADINGS, self.endpoints.json)?);
+        self.target.check_writable(&HEADINGS, self.endpoints.json)?;
         let sku = client.sku_info(&self.sku).await?;
         if self.apply {
             client.call_off_sku(&sku.sku).await.map_err(|error| not_called_off(&sku.sku, error))?;

@@ -24,7 +24,7 @@ pub(super) fn answer<P: Port>(
     facts: &[OrderFacts],
     listed: Listed,
 ) -> Result<Response, Reply> {
-    let seal = app.seal()?;
+    let id_codec = app.id_codec()?;
     let mut body = BytesMut::with_capacity(page.orders.len() * OrderView::USUAL_BYTES);
     body.put_slice(b"{\"orders\":[");
     let retired: Vec<Vec<SkuId>> = {
@@ -33,7 +33,7 @@ pub(super) fn answer<P: Port>(
     };
     for (place, (Row { order, options, status, index, .. }, retired)) in page.orders.iter().zip(&retired).enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });
-        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
+        let (id, names) = (id_codec.order_id(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
         let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
         let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
         OrderView {
@@ -45,7 +45,7 @@ pub(super) fn answer<P: Port>(
     }
     for (place, Row { order, options, status, index, .. }) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
-        let (id, names) = (seal.token(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
+        let (id, names) = (id_codec.order_id(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
         OrderView { options, ..reply::view(app, &id, order, options.seats(), *status, *index) }.write_unknown(&mut body, &names);
     }
     body.put_u8(b']');
@@ -65,7 +65,7 @@ pub(super) fn answer<P: Port>(
         body.put_slice(b",\"facts\":");
         body.put_slice(&serde_json::to_vec(facts).map_err(|_| Reply::internal())?);
     }
-    let next = page.next.map(|before| seal.token(before));
+    let next = page.next.map(|before| id_codec.order_id(before));
     body.put_slice(next.as_ref().map_or_else(|| "}".to_owned(), |cursor| format!(r#","next":"{cursor}"}}"#)).as_bytes());
     let link = next.as_deref().map(|cursor| next_link(asked, cursor));
     let mut response = json_bytes(StatusCode::OK, body);

@@ -71,8 +71,8 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
             break;
         }
     }
-    let seal = caller.seal()?;
-    (page.next, page.gaps) = (next.map(|before| seal.token(before)), listed.gaps);
+    let id_codec = caller.id_codec()?;
+    (page.next, page.gaps) = (next.map(|before| id_codec.order_id(before)), listed.gaps);
     page.history_begin = caller.history_begin().filter(|_| next.is_none());
     Ok(page)
 }
@@ -100,7 +100,7 @@ fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
 /// The units and the time of each cancel of an order that has returned any of `skus`, newest first. An order whose status is not known may
 /// have been cancelled, so it counts as that, without a time.
 fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, skus: &[SkuId]) -> io::Result<Vec<Refund>> {
-    if row.telling.is_some() {
+    if row.sufficient.is_some() {
         return Ok(Vec::new());
     }
     let events = app.port.orders().order_history(row.order.at)?.map(|history| history.events).unwrap_or_default();
@@ -140,21 +140,21 @@ fn of_cancel<P: Port>(app: &App<P>, lines: &[Line], seats: &[Seated], event: Opt
 
 /// What all refunds of an order share.
 fn of_order<P: Port>(app: &App<P>, row: &Row, earlier: &Side) -> Result<Refund, Reply> {
-    let (seal, mut refund) = (app.seal()?, Refund::default());
-    refund.order = seal.token(row.order.at);
+    let (id_codec, mut refund) = (app.id_codec()?, Refund::default());
+    refund.order = id_codec.order_id(row.order.at);
     refund.buyer = row.order.buyer.to_string();
     refund.reference = row.options.reference().map(str::to_owned);
-    refund.replaces = row.options.replaces().map(|order| seal.token(order));
+    refund.replaces = row.options.replaces().map(|order| id_codec.order_id(order));
     // A released order was a hold, as were all orders before it.
     let paid = earlier.orders.iter().take_while(|found| found.status != Status::Released).map(|found| (&*found.order, found.options()));
     let chain: Vec<_> = [(&row.order, &row.options)].into_iter().chain(paid).collect();
     for (order, options) in &chain {
         let payment = options.payment().filter(|payment| !refund.payments.iter().any(|known| known == payment));
         refund.payments.extend(payment.map(str::to_owned));
-        refund.unread.extend(order.is_erased().then(|| seal.token(order.at)));
+        refund.unread.extend(order.is_erased().then(|| id_codec.order_id(order.at)));
     }
     let beyond = chain.get(earlier.orders.len()).and_then(|(_, oldest)| oldest.replaces());
-    refund.unread.extend(beyond.map(|order| seal.token(order)));
+    refund.unread.extend(beyond.map(|order| id_codec.order_id(order)));
     Ok(refund)
 }
 

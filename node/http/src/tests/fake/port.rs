@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::{Fake, NODE};
-use crate::port::{Answered, ClusterView, Condition, Heard, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
+use crate::port::{Answered, ClusterView, Condition, HealthReply, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
 
 impl Port for Arc<Fake> {
@@ -127,12 +127,12 @@ impl Port for Arc<Fake> {
         self.readiness.get_or_init(|| readiness);
     }
 
-    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, Heard)> {
+    async fn health(&self, within: std::time::Duration) -> Vec<(NodeId, HealthReply)> {
         if self.has_hanging_member.load(Ordering::Relaxed) {
             tokio::time::sleep(within).await;
         }
         let own = Condition { unready: self.readiness.get().unwrap()().err(), missing: self.orders.missing(), alarms: Vec::new() };
-        [(NODE, Heard::Said(own))].into_iter().chain(self.others.lock().unwrap().clone()).collect()
+        [(NODE, HealthReply::Received(own))].into_iter().chain(self.others.lock().unwrap().clone()).collect()
     }
 
     async fn facts(&self, _within: std::time::Duration) -> Vec<(NodeId, NodeFacts)> {

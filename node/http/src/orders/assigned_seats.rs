@@ -8,22 +8,22 @@ use holdfast_inventory::{Answer, Journey, OrderOptions, OrderRef, Seated, Seats}
 use super::find::find_whole;
 use crate::gate::Caller;
 use crate::planted::{self, Planted};
-use crate::port::{Given, Port};
+use crate::port::{AssignedSeats, Port};
 use crate::reply::{Reply, problem};
 
 /// The seats of an order that was just accepted. `asked` are the options of its request.
 pub(super) async fn seats<P: Port>(
     caller: &Caller<P>,
     order: OrderRef,
-    given: Given,
+    assigned: AssignedSeats,
     asked: &OrderOptions,
 ) -> Result<Option<Seats>, Reply> {
-    match given {
-        Given::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(preferred(asked))),
-        Given::NoSeats => Ok(None),
-        Given::Seats(seats) => Ok(Some(seats)),
+    match assigned {
+        AssignedSeats::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(preferred(asked))),
+        AssignedSeats::NoSeats => Ok(None),
+        AssignedSeats::Seats(seats) => Ok(Some(seats)),
         // Boxed, because every waiting order would have the memory for it.
-        Given::Unread => Box::pin(read(caller, order)).await,
+        AssignedSeats::Unread => Box::pin(read(caller, order)).await,
     }
 }
 

@@ -15,7 +15,7 @@ use crate::sku;
 
 /// What `status` and `doctor` both judge.
 #[derive(Debug)]
-pub(crate) struct Look {
+pub(crate) struct ClusterState {
     pub(crate) cluster: ClusterStatus,
     /// Empty if the stock cannot be read now; `alarms` then says why.
     pub(crate) audits: Vec<AuditInfo>,
@@ -30,9 +30,9 @@ pub(crate) struct Look {
     pub(crate) is_older: bool,
 }
 
-impl Look {
+impl ClusterState {
     /// Only reads. Fails only if no node tells its view of the cluster.
-    pub(crate) async fn take(endpoints: &Endpoints, client: &Client, for_health: &Client) -> Result<Self, Failure> {
+    pub(crate) async fn read(endpoints: &Endpoints, client: &Client, for_health: &Client) -> Result<Self, Failure> {
         let cluster = client.cluster().await?;
         Ok(match with_leader(endpoints, &cluster).await {
             Some((cluster, client)) => Self::around(cluster, &client, &client).await,

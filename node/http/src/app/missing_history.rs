@@ -38,13 +38,13 @@ impl<P: Port> App<P> {
 }
 
 /// The history that this node lacks. Take it before a read: a page that arrives in between then still counts as missing, which is safe.
-pub(crate) struct Lacks {
+pub(crate) struct MissingHistory {
     /// All ranges, oldest first.
     pub(crate) missing: Vec<Missing>,
     accepted: AcceptedGaps,
 }
 
-impl Lacks {
+impl MissingHistory {
     pub(crate) fn of<P: Port>(app: &App<P>) -> Self {
         let missing = app.port.orders().missing();
         let accepted = if missing.is_empty() { AcceptedGaps::default() } else { app.port.inventory().accepted_gaps().clone() };

@@ -9,7 +9,7 @@ use holdfast_inventory::{self as core, EventKind, Lines, LogIndex, OrderOptions,
 use holdfast_storage::{Annotations, LogPosition};
 
 use super::history::after;
-use crate::app::{App, Lacks};
+use crate::app::{App, MissingHistory};
 use crate::orders;
 use crate::orders::order_json::lines_to_api;
 use crate::port::Port;
@@ -17,16 +17,16 @@ use crate::reply::status_word;
 use crate::skus::state_word;
 
 /// An event that the feed reports.
-pub(super) struct Happened {
+pub(super) struct FeedItem {
     pub(super) log_position: LogPosition,
     pub(super) at: Stamp,
-    pub(super) what: What,
+    pub(super) kind: ItemKind,
 }
 
 /// What happened.
-pub(super) enum What {
+pub(super) enum ItemKind {
     /// An order has changed. It has the lines that are left.
-    Order(Box<Content>, Status, How),
+    Order(Box<Content>, Status, OrderUpdate),
     /// Stock or a line changed. Only operators see this.
     Stock { change: Box<FeedChange>, is_retired: bool },
     /// History is lost or dropped. With an order and its new status: the order has changed, and its content was lost. Only operators see that.
@@ -48,7 +48,7 @@ impl Content {
 }
 
 /// How an order has changed.
-pub(super) enum How {
+pub(super) enum OrderUpdate {
     /// It has a new status.
     Status,
     /// These units were returned.
@@ -57,24 +57,24 @@ pub(super) enum How {
     Amended,
 }
 
-impl Happened {
+impl FeedItem {
     /// The buyer whose order it is about.
     pub(super) fn buyer(&self) -> Option<&str> {
-        match &self.what {
-            What::Order(content, ..) => Some(&content.order.buyer),
-            What::Stock { .. } | What::Gap(..) => None,
+        match &self.kind {
+            ItemKind::Order(content, ..) => Some(&content.order.buyer),
+            ItemKind::Stock { .. } | ItemKind::Gap(..) => None,
         }
     }
 
     /// Whether every buyer gets it: a gap may have taken events of anybody.
     pub(super) fn is_for_all(&self) -> bool {
-        matches!(self.what, What::Gap(_, None))
+        matches!(self.kind, ItemKind::Gap(_, None))
     }
 }
 
 /// What the feed reports of an event of the order log.
 pub(super) enum Reported {
-    Event(What),
+    Event(ItemKind),
     Nothing,
     /// The order log lacks a page with the content of the order that the event is about.
     ContentMissing,
@@ -88,22 +88,22 @@ pub(super) fn reported<P: Port>(
     app: &App<P>,
     log_position: LogPosition,
     (kind, next): (EventKind, Option<&EventKind>),
-    lacks: &Lacks,
+    lacks: &MissingHistory,
     annotations: &mut Annotations,
 ) -> io::Result<Reported> {
-    let mut of_order = |order: OrderRef, known, status, how| {
+    let mut of_order = |order: OrderRef, known, status, update| {
         let content = content(app, order, known, (log_position, next), lacks, annotations);
         if let Some(dropped) = app.dropped_with(order.index) {
-            return Ok(Reported::Event(What::Gap(dropped, Some((order, status)))));
+            return Ok(Reported::Event(ItemKind::Gap(dropped, Some((order, status)))));
         }
         if let Some(mut content) = content? {
-            content.retired = retired(app, &content.order, &how);
-            return Ok(Reported::Event(What::Order(Box::new(content), status, how)));
+            content.retired = retired(app, &content.order, &update);
+            return Ok(Reported::Event(ItemKind::Order(Box::new(content), status, update)));
         }
         let (accepted, end) = ((order.index, order.position), after(after(log_position)));
         let may_arrive = lacks.awaited().iter().any(|range| range.meets(accepted, end));
         let lost = lacks.lost_in(accepted, end).filter(|_| !may_arrive);
-        Ok(lost.map_or(Reported::ContentMissing, |lost| Reported::Event(What::Gap(lacks.name(&lost), Some((order, status))))))
+        Ok(lost.map_or(Reported::ContentMissing, |lost| Reported::Event(ItemKind::Gap(lacks.name(&lost), Some((order, status))))))
     };
     let (sku, change) = match kind {
         // The hold was extended: the feed reports a held order only once.
@@ -115,10 +115,12 @@ pub(super) fn reported<P: Port>(
         | EventKind::Acted(_) => {
             return Ok(Reported::Nothing);
         }
-        EventKind::Accepted { order, status } => return of_order(order.at, Some(Arc::new(order)), status, How::Status),
-        EventKind::Changed { order, status, content } => return of_order(order, content, status, How::Status),
-        EventKind::Reduced { order, returned, status, content, .. } => return of_order(order, content, status, How::Reduced(returned)),
-        EventKind::Amended { order, status, .. } => return of_order(order, None, status, How::Amended),
+        EventKind::Accepted { order, status } => return of_order(order.at, Some(Arc::new(order)), status, OrderUpdate::Status),
+        EventKind::Changed { order, status, content } => return of_order(order, content, status, OrderUpdate::Status),
+        EventKind::Reduced { order, returned, status, content, .. } => {
+            return of_order(order, content, status, OrderUpdate::Reduced(returned));
+        }
+        EventKind::Amended { order, status, .. } => return of_order(order, None, status, OrderUpdate::Amended),
         EventKind::Adjusted { sku, delta, stock, reason, reference } => {
             let change = FeedChange::stock_adjusted(name(app, sku), delta, stock, reason.into(), reference.map(Into::into));
             (sku, with_blocked(app, change, sku, (log_position, next))?)
@@ -128,18 +130,18 @@ pub(super) fn reported<P: Port>(
         EventKind::Restocked { sku, state } => (sku, FeedChange::back_in_stock(name(app, sku), Some(state_word(state)))),
         EventKind::Drawn { sku, count, seed } => (sku, FeedChange::line_drawn(name(app, sku), count, hex::encode(&seed))),
         EventKind::Served { place: at, order, buyer } => {
-            let Ok(seal) = app.seal() else { return Ok(Reported::ContentMissing) };
-            (at.sku, FeedChange::place_served(name(app, at.sku), seal.place_id(at, &buyer), at.ticket.0, seal.token(order)))
+            let Ok(id_codec) = app.id_codec() else { return Ok(Reported::ContentMissing) };
+            (at.sku, FeedChange::place_served(name(app, at.sku), id_codec.place_id(at, &buyer), at.ticket.0, id_codec.order_id(order)))
         }
     };
     let is_retired = app.port.inventory().sku_or_removed(sku).is_some_and(|sku| sku.removed);
-    Ok(Reported::Event(What::Stock { change: Box::new(change), is_retired }))
+    Ok(Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired }))
 }
 
 /// The retired SKUs of an order's lines, and of the lines that it has just returned whole.
-fn retired<P: Port>(app: &App<P>, order: &core::Order, how: &How) -> Vec<SkuId> {
+fn retired<P: Port>(app: &App<P>, order: &core::Order, update: &OrderUpdate) -> Vec<SkuId> {
     let mut lines = order.lines.clone();
-    if let How::Reduced(returned) = how {
+    if let OrderUpdate::Reduced(returned) = update {
         lines.extend(returned.iter().copied().filter(|line| order.lines.iter().all(|left| left.sku != line.sku)));
     }
     orders::reply::retired_skus(&app.port.inventory(), &lines)
@@ -167,7 +169,7 @@ fn content<P: Port>(
     at: OrderRef,
     known: Option<Arc<core::Order>>,
     (log_position, next): (LogPosition, Option<&EventKind>),
-    lacks: &Lacks,
+    lacks: &MissingHistory,
     annotations: &mut Annotations,
 ) -> io::Result<Option<Content>> {
     let mut behind = |log_position| {
@@ -189,7 +191,7 @@ fn content<P: Port>(
 
 /// An order from the order log, as it was after the event at `log_position`. None if a missing page may have the order, its payment, or a partial
 /// return of it. Lines only shrink, so none had one if the state still has the same lines.
-fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &Lacks) -> io::Result<Option<Content>> {
+fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &MissingHistory) -> io::Result<Option<Content>> {
     let stored = app.port.orders().order_at(order, log_position)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), log_position)) {
         let inventory = app.port.inventory();
@@ -202,9 +204,9 @@ fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lac
 }
 
 /// A frame of the feed, and about its size in bytes.
-pub(super) fn frame<P: Port>(app: &App<P>, event: &Happened) -> Option<(Frame, usize)> {
-    let event = match event.what {
-        What::Gap(gap, changed) => FeedEvent::Gap(gap_event(app, event, gap, changed)?),
+pub(super) fn frame<P: Port>(app: &App<P>, event: &FeedItem) -> Option<(Frame, usize)> {
+    let event = match event.kind {
+        ItemKind::Gap(gap, changed) => FeedEvent::Gap(gap_event(app, event, gap, changed)?),
         _ => FeedEvent::Change(to_api(app, event)?),
     };
     // Serializing the contract's structs cannot fail.
@@ -212,22 +214,22 @@ pub(super) fn frame<P: Port>(app: &App<P>, event: &Happened) -> Option<(Frame, u
     Some((Frame::default().id(event.id().to_string()).event(event.name()).data(&data), data.len()))
 }
 
-fn gap_event<P: Port>(app: &App<P>, event: &Happened, gap: HistoryGap, changed: Option<(OrderRef, Status)>) -> Option<GapEvent> {
-    let mut told = GapEvent::new(EventId { index: event.log_position.0.0, position: event.log_position.1 }, Time(event.at.0), gap);
+fn gap_event<P: Port>(app: &App<P>, event: &FeedItem, gap: HistoryGap, changed: Option<(OrderRef, Status)>) -> Option<GapEvent> {
+    let mut shown = GapEvent::new(EventId { index: event.log_position.0.0, position: event.log_position.1 }, Time(event.at.0), gap);
     if let Some((order, status)) = changed {
-        (told.order_id, told.status) = (Some(app.seal().ok()?.token(order)), Some(status_word(status)));
+        (shown.order_id, shown.status) = (Some(app.id_codec().ok()?.order_id(order)), Some(status_word(status)));
     }
-    Some(told)
+    Some(shown)
 }
 
 /// The contract's struct. None for a gap.
-pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<ChangeEvent> {
+pub(super) fn to_api<P: Port>(app: &App<P>, event: &FeedItem) -> Option<ChangeEvent> {
     let (index, position) = event.log_position;
-    let change = change(app, index, &event.what)?;
+    let change = change(app, index, &event.kind)?;
     let mut shown = ChangeEvent::new(EventId { index: index.0, position }, Time(event.at.0), change);
-    shown.retired = matches!(event.what, What::Stock { is_retired: true, .. });
-    shown.imported = match (&event.what, &shown.change) {
-        (What::Order(content, ..), _) => {
+    shown.retired = matches!(event.kind, ItemKind::Stock { is_retired: true, .. });
+    shown.imported = match (&event.kind, &shown.change) {
+        (ItemKind::Order(content, ..), _) => {
             content.options.is_import() && (content.order.at.index, content.order.at.position) == (index, position)
         }
         (_, FeedChange::StockAdjusted { reason, reference: None, .. }) => reason == core::IMPORTED_UNITS,
@@ -236,22 +238,22 @@ pub(super) fn to_api<P: Port>(app: &App<P>, event: &Happened) -> Option<ChangeEv
     Some(shown)
 }
 
-fn change<P: Port>(app: &App<P>, index: LogIndex, what: &What) -> Option<FeedChange> {
-    let (content, status, how) = match what {
-        What::Order(content, status, how) => (content, *status, how),
-        What::Stock { change, .. } => return Some((**change).clone()),
-        What::Gap(..) => return None,
+fn change<P: Port>(app: &App<P>, index: LogIndex, kind: &ItemKind) -> Option<FeedChange> {
+    let (content, status, update) = match kind {
+        ItemKind::Order(content, status, update) => (content, *status, update),
+        ItemKind::Stock { change, .. } => return Some((**change).clone()),
+        ItemKind::Gap(..) => return None,
     };
     let mut order = orders::to_api(app, (&content.order, &[]), &content.options, status, index).ok()?;
     // These may include returned lines, whose names the order does not look up.
     order.retired = content.retired.iter().map(|sku| name(app, *sku)).collect();
-    Some(match how {
-        How::Status => FeedChange::of_status(order),
-        How::Reduced(returned) => {
+    Some(match update {
+        OrderUpdate::Status => FeedChange::of_status(order),
+        OrderUpdate::Reduced(returned) => {
             let seats = content.options.seats_back();
             FeedChange::order_reduced(order, lines_to_api(returned, seats, &app.names.covering(returned, seats, || app.port.inventory())))
         }
-        How::Amended => FeedChange::order_amended(order),
+        OrderUpdate::Amended => FeedChange::order_amended(order),
     })
 }
 

@@ -11,12 +11,12 @@ use crate::limits::{EVENT_HOLE_LOOK, EVENT_PACE};
 use crate::port::Port;
 
 /// Tells a reader of history when there may be more.
-pub(super) struct News {
+pub(super) struct NewEntries {
     applied: watch::Receiver<LogIndex>,
     stopping: CancellationToken,
 }
 
-impl News {
+impl NewEntries {
     pub(super) fn new<P: Port>(app: &App<P>) -> Self {
         Self { applied: app.port.applied(), stopping: app.port.stopping() }
     }
