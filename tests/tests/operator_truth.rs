@@ -95,6 +95,7 @@ async fn what_goes_wrong_before_a_node_is_reached_is_a_problem_too() -> Result<(
         let detail = problem["detail"].as_str().context("no detail")?;
         let is_clear = detail.contains(&format!("{nobody} cannot be reached")) && detail.matches("nothing was done").count() == 1;
         ensure!(is_clear, "{command:?}: {detail}");
+        ensure!(detail.starts_with("no node can be reached") && detail.contains("--api"), "{command:?}: {detail}");
         Ok(())
     }))
     .await?;

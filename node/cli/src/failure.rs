@@ -15,6 +15,9 @@ use crate::output::counted;
 
 /// The api listener answers the calls of operators with `not-found`.
 const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
+/// Advice for a call that could connect to no node.
+const CHECK_ADDRESSES: &str =
+    "Check that the nodes run, and that --api and --admin (or HOLDFAST_API and HOLDFAST_ADMIN) have their addresses.";
 /// For calls that may have had an effect.
 const SEE_STATUS: &str = "`holdfast status` shows whether a majority of the nodes is up.";
 
@@ -136,6 +139,9 @@ impl Failure {
             }
             (Self::Client(ClientError::Unknown { .. }), _) => format!("error: {}. {SEE_STATUS}", self.to_string().trim_end_matches('.')),
             (Self::Interrupted(text), _) => text.clone(),
+            (Self::Client(ClientError::Unavailable { detail, .. }), None) if reached_no_node(detail) => {
+                format!("error: no node can be reached, so nothing was done. {CHECK_ADDRESSES} Details: {detail}")
+            }
             (Self::Client(ClientError::Unavailable { detail, .. }), _) => {
                 format!("error: {}; nothing was done", detail.trim_end_matches('.'))
             }
@@ -171,4 +177,9 @@ impl Failure {
             Exit::Done | Exit::Failed => "It failed",
         }
     }
+}
+
+/// Whether every node's failure in `detail` is a failure to connect. The client reports the causes only as text.
+fn reached_no_node(detail: &str) -> bool {
+    detail.split("; ").all(|failure| failure.contains("cannot be reached"))
 }
