@@ -7,7 +7,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 
-/// Let another node lead.
+/// Make another node the leader.
 ///
 /// A node that stops in order hands the leadership over by itself.
 #[derive(Debug, Args)]

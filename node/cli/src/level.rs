@@ -8,7 +8,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 
-/// Show or raise the level of the cluster, after an upgrade.
+/// Show the cluster version (level), or raise it after an upgrade.
 ///
 /// The level decides which formats and rules the nodes use. It stays as it is during an upgrade, so that old and new builds work together and
 /// the old build can be put back. Once it is raised, older builds are refused.

@@ -16,7 +16,7 @@ struct NeitherValueNorOff {
     wanted: &'static str,
 }
 
-/// Show and change the limits on new orders.
+/// Show and change the rate limits and other bot protection for new orders.
 ///
 /// All limits are off until they are set. A change holds on every node at once, also in the middle of a sale.
 #[derive(Debug, Args)]

@@ -2,15 +2,17 @@
 //!
 //! [`Exit`] lists the exit codes. `docs/reference/cli.md` is generated from the definitions; a test fails if the page is out of date.
 
+mod help;
 mod reference;
 mod shell_help;
 #[cfg(test)]
 mod tests;
 
 use std::borrow::Cow;
+use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::{arguments, output, upload};
 use holdfast_node_process::exit::Exit;
@@ -22,7 +24,7 @@ pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
 #[derive(Debug, Parser)]
-#[command(name = "holdfast", version, max_term_width = 110)]
+#[command(name = "holdfast", version, max_term_width = help::MAX_WIDTH)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -67,7 +69,7 @@ pub fn main_on(disk: Disk) -> ExitCode {
 }
 
 fn run(disk: Disk, slow_build: Option<&str>) -> ExitCode {
-    let cli = match Cli::try_parse_from(arguments::prepared(std::env::args_os())) {
+    let cli = match Cli::from_args(std::env::args_os()) {
         Ok(cli) => cli,
         Err(error) => return print_usage(&error).into(),
     };
@@ -97,6 +99,12 @@ fn run(disk: Disk, slow_build: Option<&str>) -> ExitCode {
     drop(runtime);
     log::flush();
     Exit::Done.into()
+}
+
+impl Cli {
+    fn from_args(args: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
+        Self::from_arg_matches(&help::grouped(Self::command()).try_get_matches_from(arguments::prepared(args))?)
+    }
 }
 
 impl Command {

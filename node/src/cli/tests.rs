@@ -5,7 +5,7 @@ use clap::CommandFactory;
 use super::*;
 
 fn parse(line: &str) -> Result<Cli, clap::Error> {
-    Cli::try_parse_from(arguments::prepared(line.split_whitespace().map(Into::into)))
+    Cli::from_args(line.split_whitespace().map(Into::into))
 }
 
 #[test]
@@ -261,7 +261,7 @@ fn help_fits_into_a_terminal() {
         assert_eq!(long, None, "{}", command.get_name());
         command.get_subcommands_mut().for_each(look);
     }
-    let mut root = Cli::command();
+    let mut root = help::grouped(Cli::command());
     root.build();
     look(&mut root);
 }

@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::limits::MAX_LISTED_ORDERS;
 use crate::{history, output};
 
-/// Show what operators did.
+/// Show the audit log: which operator changed what.
 ///
 /// The cluster writes it down while it asks for keys or observes: see `holdfast access`.
 #[derive(Debug, Args)]

@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::values::{read_duration, read_word};
 
-/// Make, list and end the keys of shops, merchants, backups and operators.
+/// Create, list, rotate and revoke the API keys of shops, merchants, backups and operators.
 ///
 /// Commands send the key that the environment variable `HOLDFAST_KEY` has. A key is printed alone on its line, for `export HOLDFAST_KEY=$(…)`.
 #[derive(Debug, Args)]

@@ -15,7 +15,7 @@ use holdfast_client::limits::LONGEST_POLL;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 
-/// Sell in turn: first come first served, or by a draw that anybody can check.
+/// Run a waiting room: a queue that is first come first served, or a raffle (draw) that anybody can check.
 #[derive(Debug, Args)]
 pub(crate) struct LineArgs {
     #[command(subcommand)]

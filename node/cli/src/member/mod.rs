@@ -13,7 +13,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 
-/// List, drain, promote and remove the members of the cluster while it sells.
+/// List, drain, promote and remove the nodes of the cluster while it sells.
 ///
 /// A new member joins with `holdfast serve --join` on its own machine. The cluster carries out each change by itself: a command that waits may
 /// be broken off.

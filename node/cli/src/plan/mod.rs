@@ -49,7 +49,7 @@ use crate::failure::Failure;
 use crate::output::{self, counted};
 use crate::seats;
 
-/// Read plans of seats: pretix's seating JSON, or a CSV or .xlsx sheet with a line for each row or each seat.
+/// Check and import seating plans: pretix's seating JSON, or a CSV or .xlsx sheet with a line for each row or each seat.
 #[derive(Debug, Args)]
 pub(crate) struct PlanArgs {
     #[command(subcommand)]
