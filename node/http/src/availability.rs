@@ -1,13 +1,13 @@
 //! `GET /v1/skus/{sku}/availability`: how many units are left.
 //!
-//! Like an order, this call answers "sold out" only from fresh state, also of a presale, or of a SKU under the sale that it is about.
-//! Otherwise the node first asks for a read index, and answers `stale` if none comes.
+//! Like an order, this call reports "sold out" only from fresh state. That also applies to presales and to the SKUs under a sale. If the
+//! state is not fresh, the node requests a read index, and answers `stale` if none comes.
 //!
-//! Caches may answer for the node for a second while there is something to buy: if the units are gone by then, the order says so. That there
-//! is nothing at all to buy is always said by a node, because a buyer who reads it gives up.
+//! A response with units to buy may be cached for a second: if they are gone by then, the order is refused. A response with nothing to buy
+//! is never cached, because a buyer who reads it gives up.
 //!
-//! The answer for a sale with many SKUs or with trains takes up to milliseconds. It is built from an excerpt of the state, without the lock,
-//! and its readers share it.
+//! The response for a sale with many SKUs or with trains can take milliseconds to build. So it is built outside the lock, from a partial
+//! copy of the state, and concurrent requests share it.
 
 use std::future::ready;
 use std::sync::Arc;
@@ -61,13 +61,13 @@ pub(crate) fn is_cheap(inventory: &Inventory, sku: SkuId) -> bool {
     inventory.sku(sku).is_some_and(|sku| !sku.is_sale()) && !is_on_train(inventory, sku)
 }
 
-/// The availability of a SKU for its whole route, from the node's own state.
+/// Reads the availability of a SKU from this node's state. For a train, it is that of the whole route.
 pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
     read_locally(app, |complete_until| ready(read(app, sku, Ends::default(), complete_until)), has_sold_out).await
 }
 
-/// What `read` finds of the SKU called `name`, and whether that was read locally. Its second argument is a cluster time up to which the state
-/// is known to be complete.
+/// Runs `read` on the SKU called `name` with the requested consistency. Also returns whether the read was local. The second argument of
+/// `read` is a cluster time up to which the state is known to be complete.
 pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     name: &str,
@@ -92,7 +92,7 @@ async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     has_sold_out: fn(&T) -> bool,
 ) -> Result<T, Reply> {
     app.port.await_notice().await;
-    // Checked before the state is read: a read index that arrives in between does not cover what was read.
+    // Check freshness before reading the state: a read index that arrives later would not cover what was read.
     let is_fresh = app.port.is_fresh();
     let now = read(app.port.fresh_as_of().unwrap_or_default()).await?;
     if !has_sold_out(&now) || is_fresh {
@@ -114,16 +114,16 @@ async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, co
         return build(complete_until);
     }
     caller.admit_costly_read()?;
-    // Boxed, because its state is many times larger than that of the other reads.
+    // Boxed, because this future is many times larger than those of the other reads.
     Box::pin(caller.builds.next((sku, BuildKind::Availability { from: query.from.clone(), to: query.to.clone() }), complete_until, build))
         .await
 }
 
-/// `complete_until` is a cluster time up to which the state is known to be complete. The stamp of its last entry is another one.
+/// Reads the availability. The state is complete up to the cluster time `complete_until`, or up to its last entry if that is later.
 fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, complete_until: Stamp) -> Result<AvailabilityInfo, Reply> {
     let now = app.port.time().now;
     let inventory = app.port.inventory();
-    // The number may be that of a removed SKU whose name another one has by now.
+    // If the SKU was removed, use the SKU that has its name now.
     let of_that_name = || inventory.sku(inventory.sku_id(inventory.sku_or_removed(sku)?.name.as_str())?);
     let sku = inventory.sku(sku).or_else(of_that_name).ok_or_else(|| command::removed(&inventory, sku))?;
     let journey = asked_journey(&inventory, sku, ends)?;
@@ -140,13 +140,13 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, complete_until: Stamp
     Ok(shown)
 }
 
-/// The offer of a SKU, with its presales and the SKUs under it.
+/// The availability of a SKU, with its presales and the SKUs under it.
 fn with_related(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stamp) -> AvailabilityInfo {
     let mut shown = offered(inventory, sku, journey, now);
     let path: Vec<&Sku> = sales_above(inventory, sku).collect();
     let top = path.last().copied().unwrap_or(sku);
     shown.top_sale = path.last().map(|top| name_of(inventory, top.id));
-    // A presale passes only the opening of its own SKU.
+    // A presale overrides only the top sale's opening time. The opening times of the other SKUs on the path still apply.
     let others_open =
         [sku].into_iter().chain(path.iter().copied()).filter(|sku| sku.id != top.id).filter_map(|sku| sku.settings.opens_at).max();
     shown.presales = top.settings.options.presales().iter().map(|one| presale(one, top, others_open, &shown, now)).collect();
@@ -157,7 +157,7 @@ fn with_related(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now:
     shown
 }
 
-/// The journey of the query, if that names a stop. All SKUs under this one then share its route.
+/// The journey that the query asks for; `None` if it names no stop. It applies to all SKUs under `sku` too, because they share the route.
 fn asked_journey(inventory: &Inventory, sku: &Sku, ends: Ends<'_>) -> Result<Option<Journey>, Reply> {
     let (Some(field), name) = (ends.first_field(), sku.name.as_str()) else { return Ok(None) };
     let seating = inventory.seating(sku.id).ok_or_else(|| seat_problems::no_plan(name, &format!("query/{field}")))?;
@@ -168,7 +168,7 @@ fn sales_above<'a>(inventory: &'a Inventory, sku: &Sku) -> impl Iterator<Item = 
     inventory.path(sku.id).into_iter().skip(1).filter_map(|id| inventory.sku(id))
 }
 
-/// What a buyer can get of a SKU; of a train, for this journey or else for its whole route.
+/// The availability of one SKU. For a train it counts the seats for `journey`, by default the whole route.
 fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stamp) -> AvailabilityInfo {
     let seats = inventory.seating(sku.id).map(|seating| (journey.unwrap_or_else(|| seating.route()), seating));
     let offer = seats.as_ref().and_then(|(journey, _)| inventory.journey_offer(sku.id, *journey));
@@ -203,7 +203,8 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
     shown
 }
 
-/// Stopped goods count as empty, but their units can come back. A sale whose goods are all stopped reads like one that is stopped itself.
+/// Adjusts a sale's availability for its closed goods. Their units can go on sale again, so "sold out" is not final. If all goods are
+/// closed, the sale is shown as closed.
 fn show_stops(sale: &mut AvailabilityInfo, goods: StoppedGoods) {
     sale.is_final &= !goods.has_units;
     sale.stopped |= goods.is_whole;
@@ -212,7 +213,8 @@ fn show_stops(sale: &mut AvailabilityInfo, goods: StoppedGoods) {
     }
 }
 
-/// What a buyer can get of `offer` in a presale of `top`. `others_open`: the latest opening of the other SKUs on the path.
+/// How much of `offer` is available in one presale of the sale `top`. `others_open` is the latest opening time of the other SKUs on the
+/// path.
 fn presale(presale: &Presale, top: &Sku, others_open: Option<Stamp>, offer: &AvailabilityInfo, now: Stamp) -> PresaleAvailability {
     let opens_at = Time(presale.opens_at.max(others_open.unwrap_or_default()).0);
     let ends_at = Time(presale.ends_at(top.settings.opens_at).0);

@@ -1,6 +1,7 @@
-//! Every capacity that fills up over time, with its way out. Metrics, warnings, alarms, refusals and the reference come from this table.
+//! The table of all capacities that fill up over time, each with its remedy. Metrics, warnings, alarms, refusals and the reference are made
+//! from it.
 //!
-//! Not here are the bounds of one request or one buyer, the rules of a sale, and the disks, which have alarms of their own.
+//! It leaves out the limits per request and per buyer, the rules of a sale, and disk space, which has its own alarms.
 
 use holdfast_api::CapacityUse;
 use holdfast_api::alarms::limits::WARN_CAPACITY_PERCENT;
@@ -13,20 +14,20 @@ use crate::port::Port;
 
 /// One row of the table.
 pub(crate) struct Capacity {
-    /// Scripts and alerts know it.
+    /// The capacity's name. Scripts and alerts depend on it.
     pub(crate) name: &'static str,
     /// What it counts, in the plural.
     pub(crate) counts: &'static str,
     /// What is refused at the limit, in the plural.
     refuses: &'static str,
-    /// Whether buyers can buy nothing at the limit, or join no line. Then that is an alarm.
+    /// Whether buyers cannot order or join a waiting line when it is full. If so, a full capacity raises an alarm.
     stops_sales: bool,
-    /// Continues "To make room, …".
+    /// The remedy, worded to complete the sentence "To make room, …".
     pub(crate) way_out: &'static str,
     fill: fn(&Reading) -> Fill,
 }
 
-/// What the rows read.
+/// The data from which each capacity computes how full it is.
 struct Reading {
     state: Fills,
     policy: PolicyDoc,
@@ -136,7 +137,7 @@ fn fill(used: usize, limit: usize) -> Fill {
 }
 
 impl Capacity {
-    /// Call it without a lock of the state.
+    /// Whether the capacity is used up. The caller must not hold the state's lock.
     pub(crate) fn is_full(&self, port: &impl Port) -> bool {
         (self.fill)(&Reading::at(port)).is_full()
     }
@@ -159,7 +160,8 @@ impl Capacity {
 }
 
 impl Reading {
-    /// Parses the policy without the lock. A policy that cannot be read counts as empty: the gate raises that alarm.
+    /// Copies the data from the state, and parses the policy outside the lock. An unreadable policy counts as empty, because the gate
+    /// already reports it.
     fn at(port: &impl Port) -> Self {
         let (state, policy) = {
             let inventory = port.inventory();
@@ -170,7 +172,7 @@ impl Reading {
     }
 }
 
-/// How full each capacity is, by the state of this node. Call it without a lock of the state.
+/// How full each capacity is, by the state of this node. The caller must not hold the state's lock.
 pub(crate) fn read(port: &impl Port) -> Vec<CapacityUse> {
     let reading = Reading::at(port);
     ALL.iter().map(|capacity| capacity.shown((capacity.fill)(&reading))).collect()

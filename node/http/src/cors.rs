@@ -1,9 +1,9 @@
 //! Lets the pages of listed origins call the api listener (CORS).
 //!
-//! It wraps both ways into the listener, so it covers every answer: problems, event streams, and those of a node that starts. Without
-//! listed origins it changes nothing. With them, every answer has `Vary: Origin`, or a cache would give a page an answer that it may not read.
+//! It wraps both the fast path and the router, so it also covers problems, event streams and the responses of a starting node. It does
+//! nothing if no origins are configured. Otherwise every response gets `Vary: Origin`, so that no cache serves it to another origin.
 //!
-//! Requests of listed pages leave the fast path. Cookies are not allowed: no call reads them.
+//! Requests from listed origins do not use the fast path. Cookies are not allowed, because no endpoint reads them.
 
 use std::convert::Infallible;
 use std::future::{Future, ready};
@@ -29,17 +29,17 @@ use crate::spec::response_headers;
 
 const METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PATCH, DELETE");
 
-/// The headers that a page may send. A test compares them with the rows of the endpoints.
+/// The headers that a page may send. A test compares them with the endpoint definitions.
 const REQUEST_HEADERS: HeaderValue = HeaderValue::from_static(
     "Authorization, Content-Type, Cache-Control, Idempotency-Key, Apply-Before, Last-Event-ID, Holdfast-Solution, Holdfast-Metadata, \
      Signature, Signature-Input, Content-Digest, X-Request-Id, Traceparent, Tracestate",
 );
 
-/// The headers that a page may read: all that the API describes, and those that show a proxy.
+/// The response headers that a page may read: all that the API documents, and those by which a client detects a proxy.
 static EXPOSED: LazyLock<Option<HeaderValue>> =
     LazyLock::new(|| [&response_headers::names()[..], &direct::EVIDENCE].concat().join(", ").try_into().ok());
 
-/// A way into the api listener that the pages of some origins may use.
+/// Adds CORS to the fast path or the router of the api listener.
 #[derive(Clone, Debug)]
 pub struct Cors<T> {
     origins: Arc<[Origin]>,
@@ -47,7 +47,7 @@ pub struct Cors<T> {
 }
 
 impl<T> Cors<T> {
-    /// Opens `way` to the pages of `origins`.
+    /// Wraps the service `way`, and allows requests from `origins`.
     pub fn new(origins: &[Origin], way: T) -> Self {
         Self { origins: origins.into(), way }
     }
@@ -125,7 +125,7 @@ impl<F: FastPath> FastPath for Cors<F> {
     }
 }
 
-/// The same for every path, so that a page can read the problem of a wrong one.
+/// The response to a preflight request. Unknown paths get it too, so that the page can then read their `not-found` problem.
 fn preflight() -> Response {
     let kept = HeaderValue::from(PREFLIGHT_KEPT.as_secs());
     let headers =
@@ -133,7 +133,7 @@ fn preflight() -> Response {
     (StatusCode::NO_CONTENT, headers).into_response()
 }
 
-/// The answer with what caches must know, and with the permission for the page of `origin`.
+/// Adds `Vary: Origin` to a response, and the CORS headers if `origin` is given.
 fn marked(mut answer: Response, origin: Option<HeaderValue>) -> Response {
     let headers = answer.headers_mut();
     headers.append(VARY, HeaderValue::from_static("Origin"));

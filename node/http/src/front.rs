@@ -1,4 +1,5 @@
-//! The entry point of requests that the fast path leaves: orders go directly to their handler, all other calls through the router.
+//! The entry point of requests that the fast path does not serve. Single orders go directly to their handler, and all others through the
+//! router.
 //!
 //! The router's own work (matching, boxed futures of its layers, storing the path) is a measurable part of an order's cost.
 //! Reads [give way](crate::readers) here.
@@ -32,11 +33,11 @@ use crate::spec::{Listener, Permission};
 /// The service of one listener.
 pub struct Front<P> {
     gate: Arc<Gate<P>>,
-    /// [`Listener::Both`] for the calls of the api listener, which both have.
+    /// Which listener this is. [`Listener::Both`] stands for the api listener.
     listener: Listener,
     names: Arc<AdminNames>,
     readers: Arc<Readers>,
-    /// Apart from other reads: a load balancer whose probe waited behind their crowd would take the node's orders away.
+    /// A separate queue for health checks. If they waited behind a crowd of reads, a load balancer would take the node out of service.
     probes: Arc<Readers>,
     router: Router,
 }
@@ -49,12 +50,12 @@ impl<P> Clone for Front<P> {
 }
 
 impl<P: Port> Front<P> {
-    /// The calls for shops.
+    /// The service of the api listener.
     pub fn api(gate: &Arc<Gate<P>>) -> Self {
         Self::new(Listener::Both, gate)
     }
 
-    /// The calls for operators.
+    /// The service of the admin listener.
     pub fn admin(gate: &Arc<Gate<P>>) -> Self {
         Self::new(Listener::Admin, gate)
     }
@@ -70,7 +71,7 @@ impl<P: Port> Front<P> {
         }
     }
 
-    /// Sets the names by which browsers may call.
+    /// Sets the host names under which browsers may call the admin listener.
     #[must_use]
     pub fn with_names(self, names: AdminNames) -> Self {
         Self { names: Arc::new(names), ..self }
@@ -113,7 +114,7 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 }
 
-/// Whether a crowd may read this path. Metrics and exports must not wait behind one.
+/// Whether the general public can read this path. Other reads, such as metrics and exports, must not queue behind those.
 fn is_for_the_public(listener: Listener, path: &str) -> bool {
     listener == Listener::Both || router::find(listener, &Method::GET, path).is_none_or(|call| call.may == Permission::Anyone)
 }

@@ -145,7 +145,7 @@ impl<'de> Visitor<'de> for TwiceVisitor {
     }
 }
 
-/// Each other body of the contract is refused with a short problem, or it survives a round trip.
+/// Checks that every other type of request body is either refused with a short problem or survives a round trip.
 pub fn request_body(body: &[u8]) {
     fn check<T: DeserializeOwned + Serialize + PartialEq + std::fmt::Debug>(body: &[u8]) {
         match json::parse::<T>(body) {
@@ -187,7 +187,7 @@ pub fn request_body(body: &[u8]) {
     assert!(refusals.iter().flatten().all(|reply| reply.kind == ProblemType::Malformed));
 }
 
-/// Each query of the contract is read, or refused with a pointer into it.
+/// Checks that every type of query is either parsed, or refused with a problem that points at the query.
 pub fn query(bytes: &[u8]) {
     fn check<T: DeserializeOwned>(query: &str) {
         let pointer = params::read::<T>(query).err().map(|reply| reply.problem.pointer.unwrap_or_default());
@@ -213,7 +213,7 @@ pub fn query(bytes: &[u8]) {
     }
 }
 
-/// Like [`order_head`], for the head of a step or of a look at the availability.
+/// Like [`order_head`], for the head of a step or of an availability request.
 fn short_head(bytes: &[u8], under: &[u8]) {
     let Read::Plain(head) = plain_head::read_short(bytes, under) else { return };
     let whole = &bytes[..head.bytes];
@@ -226,8 +226,8 @@ fn short_head(bytes: &[u8], under: &[u8]) {
     assert_eq!(plain_head::read_short(whole, under), Read::Plain(head));
 }
 
-/// Bytes are a plain head, the start of one, or not plain. A plain head is parsed the same with and without the bytes after it, each prefix
-/// of it is incomplete, and an independent parser finds the same fields.
+/// Checks the fast path's parser of heads. For an accepted head, trailing bytes must not matter, prefixes must be incomplete, and an
+/// independent parser must find the same fields.
 pub fn order_head(bytes: &[u8]) {
     short_head(bytes, STEP_UNDER);
     short_head(bytes, AVAILABILITY_UNDER);

@@ -1,4 +1,5 @@
-//! `GET /v1/me/skus/{sku}`: what the buyer of a token has of a SKU or a sale, so that a page shows the same on every device.
+//! `GET /v1/me/skus/{sku}`: the authenticated buyer's orders and place in line for a SKU or a sale. It lets a page show the same on every
+//! device.
 //!
 //! No parameter names the buyer, so a public proxy may pass this call on in every mode. Its path is not under `/v1/skus`, which proxies
 //! cache. It costs what one page of the buyer's orders costs, and is shed like a list.
@@ -37,7 +38,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Holdings, 
     let sku = known_sku(caller, name.text()?, "path").await?;
     holdings.has_standing = caller.has_standing(sku);
     holdings.presale = caller.presale_of_token([sku].into_iter()).map(ToString::to_string);
-    // Before the orders, so that they include the offer of a served place.
+    // Read the place before the orders. If the place has been served, the orders then include its offer.
     let place = {
         let inventory = caller.port.inventory();
         holdings.sku = name_of(&inventory, sku);

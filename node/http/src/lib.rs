@@ -2,29 +2,29 @@
 //!
 //! Promises:
 //!
-//! * Every answer that is not a success is a problem of the contract, except one that nginx asks for (`reply/reroute.rs`).
+//! * Every error response is a problem, except the redirect for nginx in `reply/reroute.rs`.
 //! * The checks of a request have one fixed order.
 //! * A malformed request is refused before it reaches the Desk or the log.
-//! * What a request says is done or refused, never passed over.
-//! * No number of readers without a key starves an order.
+//! * No part of a request is silently ignored: it is either carried out or refused.
+//! * Unauthenticated reads cannot starve orders, however many there are.
 //!
 //! *Architecture invariant:* no handler decides about stock, holds a lock across an await, or spawns a task that outlives its request. One
 //! exception: all buyers' event streams share a task. Handlers reach the node only through [`Port`](port::Port), and that only through a
-//! `Caller`, which says who asks.
+//! `Caller`, which identifies the client.
 //!
 //! A module uses only those in its own row and below, and never one that uses it.
 //!
 //! | module | holds |
 //! |---|---|
-//! | `cors`, `starting`, `front`, `router`, `fast` | the ways in: by the router, or directly for the most frequent requests |
+//! | `cors`, `starting`, `front`, `router`, `fast` | the entry points: the router, and a fast path for single orders |
 //! | `sheets` | the files of the console: uploads, and lists as CSV |
 //! | `report` | how a sale went |
-//! | `orders`, `skus`, `availability`, `seats`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints: each has its row, and its handler beside it |
-//! | `readers` | how all reads give way to orders |
+//! | `orders`, `skus`, `availability`, `seats`, `line`, `holdings`, `feed`, `access`, `cluster` | the endpoints and their handlers |
+//! | `readers` | gives orders priority over reads |
 //! | `pages` | the console and the shop page |
 //! | `gate` | who may make which call |
 //! | `app` | what the handlers share |
-//! | `request`, `spec`, `reply` | reading requests; the row of an endpoint and the documents made from it; answers |
+//! | `request`, `spec`, `reply` | parsing requests; endpoint definitions and generated documents; responses |
 //! | `capacities` | what fills up over time |
 //! | `port`, `throttle`, `metrics` | the interface to the node; rate limits; what operators observe |
 //! | `digits` | numbers as text |

@@ -16,13 +16,13 @@ pub(crate) enum Planted {
     RefusalCountedAsAccepted,
     /// A buyer with a token gets into a presale by naming it in the body.
     PresaleFromBody,
-    /// A cancel at any age vouches for the index at which its read of the order log ended.
+    /// A cancel with `any_age` notes the log index after reading the order, instead of before.
     IndexAfterRead,
     /// The answer to a new order has the seats that the request asked for.
     AnswerFromRequest,
     /// A replacement ignores `if_units`.
     IgnoreIfUnits,
-    /// A payment notice looks only at its own order, and not at the rest of the chain.
+    /// A confirm looks for its payment only in its own order, and not in the rest of the chain.
     NoticeIgnoresChain,
     /// A replaced order never keeps a late payment.
     ReplacedDropsPayment,

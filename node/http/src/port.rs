@@ -41,8 +41,8 @@ pub trait Port: Send + Sync + 'static {
     /// Waits for a bounded time until this node has applied `index`. Returns whether it has.
     fn await_applied(&self, index: LogIndex) -> impl Future<Output = bool> + Send;
 
-    /// Before a plain read: waits briefly for the notice of a commit that the leader may be holding back. Otherwise a caller who has just
-    /// written at another node would regularly read the earlier state. Promises nothing.
+    /// Waits briefly for a commit notification that the leader may have delayed. Call it before a local read, which would otherwise often
+    /// miss a write just made at another node. This is best effort.
     fn await_notice(&self) -> impl Future<Output = ()> + Send;
 
     /// Waits for a bounded time for a read index that shows that this node's state is fresh. Returns whether one came.
@@ -78,13 +78,13 @@ pub trait Port: Send + Sync + 'static {
     /// Version of the access policy that this node has applied. Never behind the state of a read index.
     fn policy_version(&self) -> u64;
 
-    /// Watches that version.
+    /// Watches the version of the access policy.
     fn policy_changes(&self) -> watch::Receiver<u64>;
 
     /// The counts of the rate limits.
     fn meter(&self) -> &Meter;
 
-    /// Whether the node is too far behind to take this work now.
+    /// Whether the node is overloaded, and must shed this kind of work.
     fn sheds(&self, work: Work) -> bool;
 
     /// Whether new orders are refused because too many disks are nearly full.
@@ -93,8 +93,8 @@ pub trait Port: Send + Sync + 'static {
     /// Whether this node can accept orders now; otherwise the reason.
     fn readiness(&self) -> Result<(), String>;
 
-    /// Gives the node the function behind `/readyz`, which knows more reasons than [`readiness`](Self::readiness). It answers other
-    /// members with that.
+    /// Registers the check behind `/readyz`, which covers more than [`readiness`](Self::readiness). The node uses it when other members ask
+    /// for its health.
     fn report_readiness(&self, readiness: Readiness);
 
     /// What each member says about itself, ordered by id. Waits at most `within` for each. Needs no leader.
@@ -106,7 +106,7 @@ pub trait Port: Send + Sync + 'static {
     /// The cluster as this node sees it.
     fn cluster(&self) -> impl Future<Output = ClusterView> + Send;
 
-    /// Raises the cluster to `level` if it is lower, and returns its level. `by`, here and below: the operator, for the log of acts.
+    /// Raises the cluster to `level` if it is lower, and returns its level. Here and below, `by` is the author for the audit log.
     fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send;
 
     /// The program `holdfast`, which reads uploads in a child process.
@@ -115,10 +115,10 @@ pub trait Port: Send + Sync + 'static {
     /// The counters of the members that answer in time.
     fn counters(&self) -> impl Future<Output = Vec<NodeCounters>> + Send;
 
-    /// The members, and what their changes wait for. Without a leader, as this node has applied them.
+    /// The members and their pending changes. Without a leader, they come from this node's own state.
     fn member_records(&self) -> impl Future<Output = RecordList> + Send;
 
-    /// Changes what is wanted of a member. Going below three voters needs `no_spare`.
+    /// Changes the desired state of a member. Going below three voters needs `no_spare`.
     fn set_member(
         &self,
         node: NodeId,
@@ -143,12 +143,12 @@ pub trait Port: Send + Sync + 'static {
     fn stopping(&self) -> CancellationToken;
 }
 
-/// The Desk's answer, and what it lacks to show a new order.
+/// The Desk's answer, with the seats of an accepted order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answered {
     /// The answer.
     pub answer: Answer,
-    /// The seats of the order that it accepts.
+    /// The seats of the accepted order.
     pub assigned: AssignedSeats,
 }
 
@@ -157,14 +157,14 @@ pub struct Answered {
 pub enum AssignedSeats {
     /// The order has none, or the answer accepts no order.
     NoSeats,
-    /// These.
+    /// The order got these seats.
     Seats(Seats),
     /// The node has not seen the entry's events, because it got a snapshot instead.
     Unread,
 }
 
 impl Answered {
-    /// The answer with the seats from `entries`, which are those that the Desk is settling, in order.
+    /// Looks up an accepted order's seats in `entries`: the entries just applied, sorted by index.
     pub fn new(answer: Answer, entries: &[Applied]) -> Self {
         let Answer::Accepted { order, .. } = answer else { return Self { answer, assigned: AssignedSeats::NoSeats } };
         let assigned = match entries.binary_search_by_key(&order.index, |applied| applied.index) {
@@ -176,7 +176,7 @@ impl Answered {
 }
 
 impl From<Answer> for Answered {
-    /// An answer that comes from no entry.
+    /// Wraps an answer that was decided without a log entry.
     fn from(answer: Answer) -> Self {
         Self::new(answer, &[])
     }
@@ -185,12 +185,12 @@ impl From<Answer> for Answered {
 /// Tells whether a node can serve now; otherwise the reason.
 pub type Readiness = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
 
-/// The answer of a member that was asked about itself.
+/// A member's reply to a health request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HealthReply {
     /// It did not answer in time.
     Missing,
-    /// Its build does not know the question.
+    /// It runs an older build, which does not support the request.
     OlderBuild,
     /// It has answered.
     Received(Condition),
@@ -203,18 +203,18 @@ pub struct Condition {
     pub unready: Option<String>,
     /// The history that it lacks, oldest first.
     pub missing: Vec<Missing>,
-    /// What else an operator should look at.
+    /// The member's alarms.
     pub alarms: Vec<String>,
 }
 
-/// [`NodeFacts`] between nodes. They are JSON, so that a later build can add fields.
+/// [`NodeFacts`] as they are sent between nodes: in JSON, so that a later build can add fields.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SentFacts(String);
 
 impl SentFacts {
     /// The facts for another node.
     pub fn new(facts: &NodeFacts) -> Self {
-        // Serializing the contract's structs into memory does not fail.
+        // Serializing the API's structs into memory does not fail.
         Self(serde_json::to_string(facts).unwrap_or_default())
     }
 
@@ -284,7 +284,7 @@ pub struct ClusterView {
     pub used_bytes: u64,
     /// Bytes free on its file system.
     pub free_bytes: u64,
-    /// Number of damaged order logs and snapshots that are set aside in it.
+    /// Number of damaged order logs and snapshots that are quarantined in the data directory.
     pub set_aside: usize,
     /// Number of this node's alarms that have no metric of their own.
     pub alarms: usize,

@@ -1,10 +1,10 @@
-//! Makes the readers of a listener give way to orders and heartbeats.
+//! Gives orders and heartbeats priority over reads.
 //!
-//! The workers run tasks in the order in which they wake, so each step of an order would wait for every reader that is ready. Two rules
-//! prevent that for all reads, whatever they ask:
+//! Tokio runs tasks in the order in which they wake, so an order would wait behind every ready read each time it is polled. Two rules
+//! prevent that:
 //!
-//! * Only a few reads take a step between two rounds of the other tasks. On an idle node they still get all of the processor.
-//! * Large answers leave at a bounded rate, because sending one costs as much as many orders, however cheap it was to make.
+//! * Only a few reads are polled before the other tasks run again. On an idle node, reads can still use the whole processor.
+//! * Large responses have a bandwidth limit, because sending one costs as much as many orders.
 //!
 //! Reads that are costly to make also have a [lane](crate::app::lane).
 
@@ -20,16 +20,17 @@ use crate::app::lane::{Budget, crowded, workers};
 use crate::limits::{LARGE_ANSWER_BYTES_PER_SECOND, LATER_READ_STEPS_AT_ONCE, READ_STEPS_AT_ONCE, READ_WAIT};
 use crate::reply::Reply;
 
-/// What the readers of one listener share. So a crowd of buyers does not delay operators.
+/// Schedules the reads of one listener. Each listener has its own, so that a crowd of buyers does not delay operators.
 pub(crate) struct Readers {
     first_steps: Semaphore,
-    /// Apart from the first steps: a read that has begun may have a turn of a lane, which it must not keep while it waits behind a crowd.
+    /// Permits for resuming a read. They are separate, because a started read may hold a lane's permit, and must not queue behind new
+    /// reads.
     later_steps: Semaphore,
     sending: Budget,
     bytes_per_second: f64,
 }
 
-/// Tells that a read can take its next step.
+/// A waker that signals that a read can be polled again.
 #[derive(Default)]
 struct Woken(Notify);
 
@@ -52,15 +53,15 @@ impl Readers {
         }
     }
 
-    /// Runs `read` with a turn for each step. No turn covers a wait. A turn for only the first step would not do: readers that wait for
-    /// the same entry or read index all continue at once.
+    /// Runs `read`, and holds a permit during each poll, but not while it waits. Limiting only the first poll would not be enough: all
+    /// reads that wait for the same entry or read index wake at once.
     pub(crate) async fn in_turns<F: Future>(&self, read: F) -> F::Output {
         let (mut read, woken) = (pin!(read), Arc::<Woken>::default());
         let (waker, mut steps) = (Waker::from(Arc::clone(&woken)), &self.first_steps);
         loop {
             let turn = steps.acquire().await;
             let step = read.as_mut().poll(&mut Context::from_waker(&waker));
-            // Tokio runs other tasks and looks at the sockets before it resumes this one. It does not promise that, so a test checks it.
+            // Tokio runs other tasks and polls the sockets before it resumes this one. It does not promise that, so a test checks it.
             tokio::task::yield_now().await;
             drop(turn);
             match step {

@@ -1,6 +1,6 @@
 //! All endpoints together: the routers, and the documents that describe them.
 //!
-//! The state of a router is the gate, which keeps the node to itself: a handler gets it from its `Caller`.
+//! A router's state is the gate, whose reference to the node is private. Handlers reach the node through their `Caller`.
 
 use std::sync::{Arc, OnceLock};
 
@@ -22,7 +22,7 @@ use crate::{access, availability, cluster, feed, holdings, line, orders, pages, 
 /// Defines [`TOPICS`] and `all_routes` from one list, so that no endpoint is served without being described.
 macro_rules! topics {
     ($($topic:literal: $module:ident),* $(,)?) => {
-        /// The rows of all endpoints, under their headings in the manual.
+        /// The definitions of all endpoints, under their headings in the manual.
         const TOPICS: &[(&str, &[&Call])] = &[$(($topic, $module::CALLS)),*];
 
         fn all_routes<P: Port>(listener: Listener) -> Router<Arc<Gate<P>>> {
@@ -58,12 +58,12 @@ endpoints! {
     }
 }
 
-/// The rows of all endpoints.
+/// The definitions of all endpoints.
 pub(crate) fn calls() -> impl Iterator<Item = &'static Call> {
     TOPICS.iter().flat_map(|(_, calls)| calls.iter().copied())
 }
 
-/// The call that a request to `listener` makes.
+/// Finds the endpoint of `listener` that matches a method and a path.
 pub(crate) fn find(listener: Listener, method: &Method, path: &str) -> Option<&'static Call> {
     // A HEAD request is a GET request whose answer has no body.
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };
@@ -89,7 +89,7 @@ pub fn endpoint_table() -> String {
 async fn serve_openapi<P: Port>(_: Caller<P>) -> Response {
     static DOCUMENT: OnceLock<Bytes> = OnceLock::new();
     let mut response = json_bytes(StatusCode::OK, DOCUMENT.get_or_init(|| openapi_document().into()).clone());
-    // It changes only with an upgrade.
+    // The document changes only with an upgrade, so caches may keep it.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("max-age=3600"));
     response
 }

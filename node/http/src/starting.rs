@@ -21,7 +21,7 @@ use crate::limits::STARTING_RETRY_MS;
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, reroute};
 
-/// A way into the node that opens when the node has started.
+/// Wraps the fast path or the router, which exists only once the node has started.
 #[derive(Debug)]
 pub struct Entrance<T>(Arc<OnceLock<T>>);
 

@@ -22,8 +22,8 @@ use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 ///
 /// `fast` gets each request first, and `router` those that `fast` does not serve.
 ///
-/// A connection above `config.max_connections` takes the place of one that only waits or reads. If there is none, it is answered
-/// `503 overloaded` and closed: in the kernel's queue, the client would only notice by its own timeout.
+/// At `config.max_connections`, a new connection evicts one that is idle or serves a read. If there is none, it gets `503 overloaded` and
+/// is closed. Left in the kernel's queue, the client would have to wait for its own timeout.
 ///
 /// Returns when the last connection has ended, or closes the remaining ones after `config.drain_timeout`.
 pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, fast: F, config: ListenConfig, shutdown: CancellationToken) {
@@ -79,21 +79,21 @@ struct Acceptor {
     config: Arc<ListenConfig>,
 }
 
-/// What a new connection has.
+/// The permit of a new connection: a regular one, or a spare one if the listener is full.
 enum Entry {
     Place(OwnedSemaphorePermit),
-    /// A spare descriptor, and the places if one of them is being freed for it.
+    /// A permit above the limit. If another connection is being evicted for this one, also the semaphore to wait on.
     Spare(OwnedSemaphorePermit, Option<Arc<Semaphore>>),
 }
 
 impl Entry {
-    /// The connection with its place; `None` after it was turned away.
+    /// Returns the connection with a regular permit, or refuses it and returns `None`.
     async fn into_place(self, stream: TcpStream, takes_tls: bool) -> Option<(TcpStream, OwnedSemaphorePermit)> {
         let (_spare, places) = match self {
             Self::Place(place) => return Some((stream, place)),
             Self::Spare(spare, places) => (spare, places),
         };
-        // Boxed, because otherwise every connection would keep the memory for it.
+        // Boxed to keep every connection's future small.
         Box::pin(async {
             if let Some(places) = places
                 && let Ok(Ok(place)) = timeout(ROOM_MADE_WITHIN, places.acquire_owned()).await
@@ -116,7 +116,7 @@ impl Acceptor {
         let serving = Arc::clone(&activity).of(async move {
             let Some((stream, place)) = entry.into_place(stream, config.tls.is_some()).await else { return };
             ConnectionState::Waiting.note();
-            // Not inside the `match`, where its future would take memory until the connection ends.
+            // Awaited outside the `match`, which would keep this future's memory until the connection ends.
             let opened = Socket::open(stream, &config, &handshakes, &mut finish).await;
             match opened {
                 Ok(stream) => connection::run(stream, router, fast, config, finish, cut).await,
@@ -136,7 +136,7 @@ impl Acceptor {
         Some(Entry::Spare(spare, self.room.make().then(|| Arc::clone(&self.connections))))
     }
 
-    /// A client with TLS gets no answer, so only the log can say why.
+    /// Warns from time to time that the listener is full. Refused TLS clients get no response, so only the log shows the cause.
     fn warn_if_due(&mut self, stream: &TcpStream) {
         if self.warned.is_none_or(|at| at.elapsed() >= FULL_WARNING_EVERY)
             && let Ok(listener) = stream.local_addr()
@@ -150,7 +150,7 @@ impl Acceptor {
         }
     }
 
-    /// Ends the open connections as a shutdown does, but cuts none. Later ones get a signal of their own.
+    /// Closes the open connections gracefully, without interrupting a request. Later connections get a new signal.
     fn dismiss(&mut self) {
         let (finish, shutdown) = (std::mem::take(&mut self.finish), self.shutdown.clone());
         finish.announce();

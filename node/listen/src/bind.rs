@@ -38,7 +38,7 @@ async fn resolve(address: &str, host: Option<IpAddr>) -> io::Result<SocketAddr> 
 
 fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = match if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() } {
-        // `::` stands for all addresses, also where the kernel has no IPv6.
+        // Fall back to `0.0.0.0` for `::` if the kernel has no IPv6.
         Err(_) if address.ip() == Ipv6Addr::UNSPECIFIED => return listen((Ipv4Addr::UNSPECIFIED, address.port()).into()),
         socket => socket?,
     };

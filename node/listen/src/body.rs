@@ -36,7 +36,7 @@ pub(crate) fn bounded(body: Incoming, claim: &Arc<Claim>, config: &ListenConfig)
     Body::new(TimedBody { body, received_bytes: 0, claim: Arc::clone(claim), timeout: config.body_timeout, timer: None })
 }
 
-/// Reports the end of an answer to `phase`.
+/// Wraps a response body so that it notifies `phase` when it ends.
 ///
 /// An answer of known length counts as sent at once: the kernel's write timeout covers the rest. A stream keeps its connection busy until
 /// it ends.
@@ -64,7 +64,7 @@ impl HttpBody for TimedBody {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
-        // A request has no effect before its body is complete.
+        // The connection may be evicted while it waits for the body, because an incomplete request has had no effect.
         let state = if frame.is_ready() { ConnectionState::Working } else { ConnectionState::Waiting };
         if !state.begin() {
             return Poll::Pending;

@@ -13,10 +13,10 @@ use crate::{Dismissal, RequestMemory, Tls};
 pub struct ListenConfig {
     /// Maximum number of open connections.
     pub max_connections: usize,
-    /// Maximum number of further connections that wait for a place or are being answered `overloaded`. More are closed without an answer.
+    /// Most connections above the limit that wait for an eviction or are being answered `overloaded`. More are closed without a response.
     pub max_refusals: usize,
-    /// A full listener closes no connection that began to wait or to read less than this ago. With zero it always makes room, but a
-    /// client in steady use may then lose a request that is on its way, where a new one would have got a clear refusal.
+    /// A full listener evicts only connections that have been idle or serving a read for at least this long. With zero, an active client
+    /// may lose a request in transit, whereas the new client would have got a clear refusal.
     pub grace: Duration,
     /// Time for the first byte of a connection, and for a request's head from its first byte.
     pub header_timeout: Duration,

@@ -34,7 +34,7 @@ async fn serve<T: Stream, S: Ordinary, F: FastPath>(
         end = serving::run(&mut stream, &mut router, &fast, &config, &mut finish) => end,
         () = cut.wait() => return,
     };
-    // Boxed, because their state is many times larger than that of the loop.
+    // Boxed, because these futures are many times larger than that of the request loop.
     match end {
         End::HandOver(rest) => Box::pin(via_hyper::serve(stream, rest, router, Arc::clone(&config), finish, cut)).await,
         End::MemoryFull => Box::pin(refusal::send(&mut stream, Refusal::MemoryFull)).await,

@@ -19,15 +19,15 @@ tokio::task_local! {
 
 #[derive(Default)]
 struct Current {
-    /// Begins at a random number, and gives each request an id in case it has none.
+    /// The id for a request that brings none. It starts at a random number, and increases with each request.
     count: u64,
-    /// The caller's id.
+    /// The request id that the caller has sent.
     id: Option<Box<[u8]>>,
     traceparent: Option<Box<[u8; TRACEPARENT_FORM.len()]>>,
     can_be_rerouted: bool,
 }
 
-/// The id of the request in progress. Outside a connection it is a new one.
+/// The id of the request in progress. Outside a connection's task, returns a random id.
 pub fn request_id() -> String {
     CURRENT.try_with(|current| current.borrow().with_id(text)).unwrap_or_else(|_| new_id())
 }
@@ -61,7 +61,7 @@ pub(crate) fn can_be_rerouted() -> bool {
     CURRENT.try_with(|current| current.borrow().can_be_rerouted).unwrap_or(false)
 }
 
-/// Runs `serving` as a connection.
+/// Runs `serving` with the task-local storage for its current request.
 pub(crate) fn scope<F: Future>(serving: F) -> impl Future<Output = F::Output> {
     CURRENT.scope(RefCell::new(Current { count: rand::random(), ..Current::default() }), serving)
 }
@@ -71,7 +71,7 @@ pub(crate) fn begin(headers: &HeaderMap) {
     begin_request(headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())));
 }
 
-/// Begins a request with these names and values of headers. It may be begun again.
+/// Records the headers of the request that starts now. It may be called again for the same request.
 pub fn begin_request<'a>(headers: impl Iterator<Item = (&'a str, &'a [u8])>) {
     let _outside_a_connection = CURRENT.try_with(|current| {
         let current = &mut *current.borrow_mut();

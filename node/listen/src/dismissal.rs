@@ -1,9 +1,8 @@
 //! Makes the clients of a listener connect again, while the listener goes on serving.
 //!
-//! A TCP balancer or a Kubernetes Service chooses a node only for a new connection. Each response is therefore the last of its connection.
-//! The connections that were open at the beginning are closed a moment later, if they are idle: one in steady use has had its last
-//! response by then, so no request is on its way. A proxy that reroutes requests keeps its new connections, because it would pay a
-//! handshake for each request and gain nothing.
+//! A TCP load balancer or a Kubernetes Service chooses a node only for a new connection. So during a dismissal every response closes its
+//! connection. Idle connections are closed a moment after it starts: busy ones have closed by then, so no request is in transit. A proxy
+//! that reroutes each request keeps its new connections, because reconnecting would only cost it handshakes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,7 +11,7 @@ use tokio::sync::Notify;
 
 use crate::current;
 
-/// Whether a listener dismisses its clients. Clones share the state.
+/// Whether a listener is making its clients reconnect. Clones share the state.
 #[derive(Clone, Debug, Default)]
 pub struct Dismissal(Arc<Shared>);
 
@@ -23,7 +22,7 @@ struct Shared {
 }
 
 impl Dismissal {
-    /// Begins, continues or ends it.
+    /// Switches the dismissal on or off.
     pub fn set(&self, is_on: bool) {
         if !self.0.is_on.swap(is_on, Ordering::Relaxed) && is_on {
             self.0.began.notify_one();
@@ -35,7 +34,7 @@ impl Dismissal {
         self.0.is_on.load(Ordering::Relaxed) && !current::can_be_rerouted()
     }
 
-    /// Waits for the next beginning. Cancel safe.
+    /// Waits until the dismissal is next switched on. Cancel safe.
     pub(crate) async fn began(&self) {
         self.0.began.notified().await;
     }

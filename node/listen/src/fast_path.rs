@@ -3,8 +3,8 @@
 //! A request of the fast path costs neither a header map nor a boxed future, and the connection keeps only the parsed request until the
 //! answer. At 1,024 connections this raises the rate of orders by 40 %.
 //!
-//! A [`FastPath`] accepts only requests that are valid beyond doubt. All others go to the ordinary handlers, with every byte, so that one
-//! place judges what is unusual or wrong.
+//! A [`FastPath`] accepts only requests that are clearly valid. All others go unchanged to the ordinary handlers, so only those deal with
+//! unusual or invalid input.
 
 use std::future::Future;
 

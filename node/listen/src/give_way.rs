@@ -1,8 +1,8 @@
-//! Lets a node's other tasks pass its connections when it cannot keep up with them.
+//! Gives a node's other tasks priority over client connections during overload.
 //!
-//! Tokio knows no priorities. A heartbeat would wait for thousands of busy connections at each of its steps, and an overloaded leader
-//! would be taken for dead. So a timer watches the runtime while connections work. If it is late, they queue here instead, and go on a few
-//! at a time, in order. Threads of their own would do the same, but their wake-ups cost every order a quarter more processor time.
+//! Tokio has no priorities. A heartbeat would wait behind thousands of busy connections, and an overloaded leader would seem dead. So a
+//! timer measures the runtime's lag. While it is late, connections queue here, and resume a few at a time. Separate threads would work too,
+//! but their wake-ups add a quarter to each order's processor time.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -20,13 +20,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::limits::{CALLED_A_WORKER, LAG_WATCHED_EVERY, MAX_LAG};
 
-/// `late_at` while no timer runs.
+/// The value of `late_at` while no timer runs.
 const UNWATCHED: u64 = 0;
 
 /// The queue of one listener.
 pub(crate) struct GiveWay {
     began: Instant,
-    /// Milliseconds since `began` from which the timer is late.
+    /// The time from which the timer counts as late, in milliseconds since `began`.
     late_at: AtomicU64,
     queue: Mutex<VecDeque<oneshot::Sender<()>>>,
 }
@@ -36,7 +36,7 @@ impl GiveWay {
         Arc::new(Self { began: Instant::now(), late_at: UNWATCHED.into(), queue: Mutex::default() })
     }
 
-    /// `connection`, which queues before each of its steps while the runtime lags.
+    /// Wraps `connection` so that it queues before each poll while the runtime lags.
     pub(crate) fn queued<F: Future>(self: &Arc<Self>, connection: F) -> impl Future<Output = F::Output> + use<F> {
         let (this, mut connection, mut call) = (Arc::clone(self), Box::pin(connection), None);
         poll_fn(move |context| {
@@ -71,7 +71,7 @@ impl GiveWay {
         }
     }
 
-    /// The timer. Calls those who have queued meanwhile, until nobody is left.
+    /// The timer's task. After its sleep it wakes the queued connections in groups, until the queue is empty.
     async fn watch(self: Arc<Self>) {
         sleep(LAG_WATCHED_EVERY).await;
         let at_once = CALLED_A_WORKER * Handle::current().metrics().num_workers();
@@ -80,7 +80,7 @@ impl GiveWay {
         }
     }
 
-    /// Calls up to `most` connections. False if none had queued.
+    /// Wakes up to `most` queued connections. Returns false if the queue was empty.
     fn call(&self, most: usize) -> bool {
         let mut queue = locked(&self.queue);
         let count = queue.len().min(most);

@@ -1,4 +1,4 @@
-//! What the code of a connection is generic over.
+//! The traits over which the connection code is generic.
 
 use std::convert::Infallible;
 

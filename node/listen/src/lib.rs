@@ -3,17 +3,17 @@
 //! Promises:
 //!
 //! * A slow, silent or greedy client costs bounded time and memory, and one of a bounded number of connections.
-//! * No client keeps others out by holding connections: a full listener closes those that only wait or read.
+//! * No client can lock others out by holding connections: a full listener closes those that are idle or serve a read.
 //! * A shutdown finishes the requests in progress within a deadline.
 //! * Every response has a request id, except those with which hyper refuses a head that it cannot parse.
 //!
-//! This crate knows no paths, and only the problems of `refusal`.
+//! This crate knows no endpoints. The only problems that it sends are in `refusal`.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
 //! | `room` | which connection a full listener closes for a new one |
-//! | `give_way` | lets heartbeats pass the connections of an overloaded node |
+//! | `give_way` | gives heartbeats priority over connections during overload |
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
@@ -22,7 +22,7 @@
 //! | `via_hyper`, `stream`, `body`, `phase` | what hyper serves, with its timeouts and bounds |
 //! | `refusal`, `linger`, `signal` | connections that are not served, closing, shutdown |
 //! | `dismissal` | sends clients back to their balancer |
-//! | `platform` | what only Linux has |
+//! | `platform` | socket options that only Linux has |
 
 mod accept;
 mod answer;

@@ -32,9 +32,9 @@ impl Linger {
         Self { timer: Box::pin(sleep(CLOSE_LINGER)), left: max_bytes }
     }
 
-    /// Ready when the client has closed too, or has had its time.
+    /// Ready when the client has closed too, or the limit on time or bytes is reached.
     pub(crate) fn poll<T: Stream>(&mut self, stream: &mut T, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // Here and not in the struct, so that few connections have this memory, and only for a moment.
+        // The buffer is on the stack, so that it does not enlarge every connection's future.
         let mut unread = [0; 2_048];
         while self.left > 0 {
             let mut read = ReadBuf::new(&mut unread);

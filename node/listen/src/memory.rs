@@ -52,7 +52,7 @@ impl RequestMemory {
     }
 }
 
-/// The bytes of one request, which are freed when it is dropped. Only the reader of the request may resize it.
+/// The memory counted for one request, until this is dropped. Only the code that reads the request may resize it.
 pub(crate) struct Claim {
     account: Arc<Account>,
     bytes: AtomicUsize,

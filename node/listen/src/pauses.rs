@@ -1,12 +1,13 @@
 //! Slows down a client that is refused again and again, and does not wait as the refusals ask.
 //!
-//! An accepted order occupies its connection until the commit. A refusal takes no such time, so a refused client would get many turns for each
-//! of a buyer's, and with them the processor. So its connection rests before the next request is read. The answer itself is never late.
+//! An accepted order occupies its connection until the commit, but a refusal returns at once. So a refused client could send far more
+//! requests than a buyer, and use up the processor. Its connection therefore pauses before the next request is read. The response itself is
+//! never delayed.
 //!
 //! * The first refusal causes no pause. Each further one doubles it, and any other answer ends the series.
 //! * No pause is longer than the wait that the refusal asked for, so a client that obeys notices nothing.
-//! * A connection that may carry the requests of others rests only if its next request was sent before the answer, which proxies do not do.
-//!   Otherwise bots could make a proxy's whole pool of connections rest.
+//! * A connection that may be a proxy's pauses only if it pipelines requests, which proxies do not. Otherwise bots could stall a proxy's
+//!   whole connection pool.
 
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use crate::limits::{FIRST_REFUSAL_PAUSE, MAX_REFUSAL_PAUSE};
 pub struct Throttled {
     /// The wait that the answer asks for.
     pub retry_after: Duration,
-    /// Whether the refusal is meant for the peer of the connection itself, and not for one of the callers behind it.
+    /// Whether the limit applies to the connection's peer itself, rather than to a client behind a proxy.
     pub is_of_peer: bool,
 }
 

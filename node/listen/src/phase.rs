@@ -54,12 +54,12 @@ impl Phase {
         self.advance_from(Waiting::Head);
     }
 
-    /// The answer has no end of its own, so it must end when the client closes its sending side.
+    /// Marks the response as an endless stream, which must stop when the client closes its sending side.
     pub(crate) fn watch_client(&self) {
         self.0.is_watched.store(true, Ordering::Relaxed);
     }
 
-    /// Whether such an answer is being sent.
+    /// Whether an endless stream is being sent.
     pub(crate) fn is_watched(&self) -> bool {
         self.0.is_watched.load(Ordering::Relaxed)
     }

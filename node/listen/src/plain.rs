@@ -1,4 +1,4 @@
-//! Finds the end of plain requests, which the loop of `serving` reads by itself.
+//! Parses *plain* requests: those that the loop in `serving` handles without hyper.
 //!
 //! A request is plain if its end is known from its head, and short enough to wait for in memory: HTTP/1.1, at most one `Content-Length`,
 //! and nothing that changes how the body or the connection is read. Every ordinary call is plain. Chunked bodies, `Expect`, `Upgrade`,
@@ -24,7 +24,7 @@ pub(crate) struct PlainRequest {
     pub(crate) is_last: bool,
 }
 
-/// What a plain head says about the rest of the connection.
+/// The length of a request's body, and whether the connection closes afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Framing {
     /// Length of the body, in bytes.
@@ -55,7 +55,7 @@ pub(crate) fn is_partial_head(bytes: &[u8]) -> bool {
     bytes.len() <= MAX_PLAIN_HEAD_BYTES && httparse::Request::new(&mut fields).parse(bytes) == Ok(httparse::Status::Partial)
 }
 
-/// Whether the loop would read this request, which hyper has read.
+/// Whether a request that hyper has parsed could have been served without hyper.
 pub(crate) fn is_plain<B>(request: &Request<B>, config: &ListenConfig) -> bool {
     let fields = request.headers();
     let target = request.uri().path_and_query().map_or(0, |target| target.as_str().len());

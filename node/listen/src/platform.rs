@@ -1,4 +1,4 @@
-//! What only Linux has.
+//! Socket options that only Linux has.
 
 use std::io;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The answers with which a listener ends a connection by itself.
+//! The error responses that a listener sends itself before it closes a connection.
 
 use std::fmt::Write as _;
 

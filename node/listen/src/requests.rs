@@ -102,7 +102,7 @@ impl<'a, F: FastPath> Requests<'a, F> {
         !self.rest.is_empty()
     }
 
-    /// Hands over a connection whose last request has this answer.
+    /// Hands the connection over to hyper, which must send `answer`.
     ///
     /// hyper wants to read a request before it sends an answer, so it gets a stand-in for the one that was answered.
     pub(crate) fn hand_over_answered(&mut self, method: &Method, is_last: bool, answer: Response<Body>) -> End {

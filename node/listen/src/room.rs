@@ -1,9 +1,9 @@
-//! Makes room on a full listener by closing the connection that needs its place least.
+//! Makes room on a full listener by evicting a connection.
 //!
-//! Otherwise clients without a key could hold every place, and keep out orders and operators. A connection that has been idle for a while
-//! goes first, then the one whose wait or read began earliest. A request that may change something is never interrupted.
+//! Otherwise unauthenticated clients could hold all connections, and lock out orders and operators. Connections that have been idle for a
+//! while go first, then the one whose wait or read began earliest. A write is never interrupted.
 //!
-//! Each connection notes what it does in one atomic word. Only a full listener looks at those words.
+//! Each connection stores its state in one atomic word, which the listener reads only when it is full.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -42,11 +42,11 @@ pub(crate) struct Activity {
 pub(crate) struct Room {
     epoch: Instant,
     grace: Duration,
-    /// Also some that have ended.
+    /// All open connections, and ended ones that are not pruned yet.
     known: Vec<(Arc<Activity>, AbortHandle)>,
     /// Length of `known` at which the ended ones are removed.
     prune_at: usize,
-    /// From the last look, the next to close last: its word at that time, and its position in `known`.
+    /// Eviction candidates from the last scan, best last: each one's state word at that time, and its index in `known`.
     candidates: Vec<(u64, usize)>,
     next_look: Instant,
 }
@@ -56,18 +56,18 @@ tokio::task_local! {
 }
 
 impl ConnectionState {
-    /// While a handler has a request with this method.
+    /// The state of a connection while a handler serves a request with this method.
     pub(crate) fn serving(method: &Method) -> Self {
         if method.is_safe() { Self::Reading } else { Self::Working }
     }
 
-    /// Notes it for the connection of this task. `false` if that is being closed: it must then begin nothing.
+    /// Sets the state of this task's connection. Returns false if it is being evicted, and so must start no work.
     #[must_use]
     pub(crate) fn begin(self) -> bool {
         ACTIVITY.try_with(|activity| activity.set(self)).unwrap_or(true)
     }
 
-    /// Like [`begin`](Self::begin), where nothing with an effect follows.
+    /// Like [`begin`](Self::begin), but ignores an eviction. Use it only if no side effect follows.
     pub(crate) fn note(self) {
         let _is_open = self.begin();
     }
@@ -84,20 +84,20 @@ impl Activity {
     }
 
     fn set(&self, state: ConnectionState) -> bool {
-        // The age of work decides nothing, so an order reads the clock only once.
+        // A working connection is never evicted, so it needs no timestamp. That saves each order a clock read.
         let since = if state == ConnectionState::Working { 0 } else { u64::try_from(self.epoch.elapsed().as_micros()).unwrap_or(0) };
         self.word.fetch_update(Relaxed, Relaxed, |word| (word != EVICTED).then_some(since << STATE_BITS | state as u64)).is_ok()
     }
 }
 
 impl Room {
-    /// No connection is closed that began to wait or to read less than `grace` ago.
+    /// Connections are evicted only after they have been waiting or reading for `grace`.
     pub(crate) fn new(grace: Duration) -> Self {
         let epoch = Instant::now();
         Self { epoch, grace, known: Vec::new(), prune_at: 0, candidates: Vec::new(), next_look: epoch }
     }
 
-    /// The activity of a new connection. It counts as working until it has a place.
+    /// The activity of a new connection. It counts as working, and so cannot be evicted, until it has its permit.
     pub(crate) fn activity(&self) -> Arc<Activity> {
         Arc::new(Activity { word: AtomicU64::new(ConnectionState::Working as u64), epoch: self.epoch })
     }
@@ -107,17 +107,17 @@ impl Room {
         if self.known.len() >= self.prune_at {
             self.known.retain(|(_, task)| !task.is_finished());
             self.prune_at = 2 * self.known.len();
-            // The positions have changed.
+            // Pruning has invalidated the candidates' indexes.
             self.candidates.clear();
             self.next_look = self.epoch;
         }
         self.known.push((activity, task));
     }
 
-    /// Closes one connection, if any may be closed. Its place is free when its task has ended.
+    /// Evicts one connection if possible. Its permit is released when its task has ended.
     pub(crate) fn make(&mut self) -> bool {
         let now = Instant::now();
-        // A look at thousands of connections for each new one would itself overload the node.
+        // Reuse the last scan for a while: scanning thousands of connections for each new one would overload the node.
         if now >= self.next_look {
             self.look(now - self.epoch);
             self.next_look = now + self.grace / LOOKS_PER_GRACE;
@@ -138,7 +138,7 @@ impl Room {
             |word: u64| (ConnectionState::Waiting.is_in(word) || ConnectionState::Reading.is_in(word)) && age(word) >= self.grace;
         let words = self.known.iter().map(|(activity, _)| activity.word.load(Relaxed));
         self.candidates = words.zip(0..).filter(|(word, _)| may_close(*word)).collect();
-        // A new connection waits too. If all that wait went first, readers that connect again would push out each newcomer.
+        // Prefer only connections that have been idle for a while. New ones are waiting too, and reconnecting readers would evict them all.
         self.candidates
             .sort_unstable_by_key(|(word, _)| (ConnectionState::Waiting.is_in(*word) && age(*word) >= IDLE_AFTER, Reverse(*word)));
     }

@@ -1,18 +1,17 @@
 //! The loop that serves the requests of a connection.
 //!
-//! Each request goes the shortest way by itself: through the fast path, else through the ordinary handlers. The connection stays in the loop,
-//! whatever its clients mix. That matters behind a proxy, which sends the requests of all buyers over the same connections.
+//! Each request tries the fast path first, and then the ordinary handlers. One connection can mix both kinds. That matters behind a proxy,
+//! which sends all buyers' requests over the same connections.
 //!
-//! hyper could do it all, but keeps about 20 KiB per connection. With hundreds of connections this memory has left the
-//! processor's caches before an answer is written. With 1,024 connections, HTTP took three quarters of the leader's processor time in the
-//! hyper, and takes half here. hyper gets a connection only for what the loop cannot bound:
+//! hyper could serve everything, but keeps about 20 KiB per connection, which overflows the processor's caches with hundreds of them. With
+//! 1,024 connections, HTTP takes three quarters of the leader's processor time with hyper, and half with this loop. So hyper takes over a
+//! connection only for:
 //!
-//! * requests that are not [`plain`](super::plain), above all bodies of unknown length or of megabytes. They are read and refused piece by
-//!   piece, and a request whose body stays incomplete is one of them;
-//! * answers of unknown length, such as the event feed. It notices when the client of a feed has gone.
+//! * requests that are not [`plain`](super::plain), mainly those whose body is large, slow or of unknown length. hyper streams such bodies;
+//! * responses of unknown length, such as the event feed, where the client's disconnect must be noticed.
 //!
-//! It cannot give a connection back: the unread rest of a refused body would look like the next request. Instead it closes the connection
-//! after the next plain request, and the client's new connection starts in the loop.
+//! hyper cannot hand a connection back, because the unread rest of a refused body would look like the next request. Instead it closes the
+//! connection after the next plain request, and the client's new connection starts in this loop.
 
 use std::future::poll_fn;
 use std::io;
@@ -63,7 +62,7 @@ pub(crate) async fn run<T: Stream, S: Ordinary, F: FastPath>(
                 let last = requests.answered();
                 send(stream, |out| fast.write(answer, last, out)).await.map(|()| last)
             }
-            // Boxed, because otherwise every idle connection would have the memory for it.
+            // Boxed to keep every connection's future small.
             Next::Plain(request) => match Box::pin(serve_plain(stream, router, *request, &mut requests)).await {
                 Ok(Served::Whole { last }) => Ok(last),
                 Ok(Served::Begun(end)) => return end,

@@ -24,7 +24,7 @@ pub(crate) enum Socket {
 }
 
 impl Socket {
-    /// Makes a new connection ready for its first request. The first byte and the handshake together have the time of a head.
+    /// Prepares a new connection for its first request. The first byte and the TLS handshake share one `header_timeout`.
     pub(crate) async fn open(
         stream: TcpStream,
         config: &ListenConfig,
@@ -34,7 +34,7 @@ impl Socket {
         stream.set_nodelay(true)?;
         platform::bound_writes(&stream, config.write_timeout)?;
         let Some(tls) = &config.tls else { return Ok(Self::Plain(stream)) };
-        // Boxed, because otherwise every connection would keep the memory for it.
+        // Boxed to keep every connection's future small.
         let accepted = Box::pin(tls.accept(stream, handshakes, Instant::now() + config.header_timeout));
         tokio::select! {
             biased;

@@ -1,4 +1,4 @@
-//! A stream with timeouts for hyper's reads, and an end at which no answer is lost.
+//! The stream under hyper. It adds read timeouts, and a lingering close so that the last response is not lost.
 //!
 //! hyper's own timeout counts the idle time of a connection as part of the next head, and creates a timer for each request. Here
 //! idle connections have their own timeout, and each connection has one timer, which is reset only when it fires.
@@ -25,12 +25,12 @@ pub(crate) struct TimedStream<T> {
     /// Bytes that the loop or `check_client` has read. They are read again first.
     first: Bytes,
     phase: Phase,
-    /// Bytes read since the start of the last head. `claim` has them while the stream waits for its rest.
+    /// Bytes read since the last head began. They count as request memory while the head is incomplete.
     head_bytes: usize,
     claim: Claim,
     header_timeout: Duration,
     idle_timeout: Duration,
-    /// The last seen number of the phase, and the start of the first wait in it.
+    /// The phase's change counter as last seen, and when the first wait in that phase began.
     since: Option<(u64, Instant)>,
     timer: Option<Pin<Box<Sleep>>>,
     /// Set when the sending side has ended.
@@ -80,8 +80,8 @@ impl<T: Stream> TimedStream<T> {
         match waiting {
             Waiting::Head => self.poll_timer(since + self.header_timeout, cx),
             Waiting::NextRequest => self.poll_timer(since + self.idle_timeout, cx),
-            // Never due. But the end of an answer wakes no read, so the timer must fire to see it: an idle connection is closed after one
-            // to two idle timeouts.
+            // A busy connection never times out. But the end of a response wakes no read, so the timer must fire to notice it. An idle
+            // connection therefore closes after one to two idle timeouts.
             Waiting::Busy => self.poll_timer(Instant::now() + self.idle_timeout, cx),
         }
     }

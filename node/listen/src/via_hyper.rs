@@ -38,11 +38,11 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
     let (given, is_later) = (Cell::new(answer), Cell::new(false));
     let service = service_fn(move |request: Request<Incoming>| {
         phase.request_began();
-        // The first request is why hyper has this connection. After a later one that the loop could serve, the client shall go back.
+        // Close the connection after a later request that does not need hyper, so that the client reconnects to the faster loop.
         let goes_back = is_later.replace(true) && plain::is_plain(&request, &config);
         let stays_open = request.version() == Version::HTTP_11
             && request.headers().get(CONNECTION).is_none_or(|wish| !wish.as_bytes().eq_ignore_ascii_case(b"close"));
-        // The request of an answer that is given has begun in the loop.
+        // If the loop has already produced the response, it has also recorded the request's id.
         let given = given.take().or_else(|| {
             current::begin(request.headers());
             refusal::of_coding(request.headers()).map(Box::new)
@@ -58,7 +58,7 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
                 Some(answer) => *answer,
                 None => ask(router, request).await,
             };
-            // Not with the end of the body: the handler keeps what it has read until it answers.
+            // Release the memory only now, because the handler keeps the body until it responds.
             drop(claim);
             current::set_request_id(answer.headers_mut());
             if goes_back || dismissal.ends_connection() {
@@ -70,14 +70,14 @@ pub(crate) async fn serve<T: Stream, S: Ordinary>(
                 phase.watch_client();
                 ConnectionState::Reading.note();
             } else {
-                // No other stream can be resumed.
+                // Protect other responses from eviction: a client can resume only an event stream.
                 ConnectionState::Working.note();
             }
             Ok::<_, Infallible>(answer.map(|content| body::announced(content, phase)))
         }
     });
-    // The limit of 100 headers is hyper's default. With any other value it allocates for each request.
-    // A client that has closed its sending side still gets its answer. `TimedStream` notices when that of an event stream has gone.
+    // Keep hyper's default limit of 100 headers, because any other value makes it allocate for each request. `half_close` lets a client
+    // that has closed its sending side get its response. `TimedStream` detects when the client of an event stream has gone.
     let connection =
         http1::Builder::new().half_close(true).header_read_timeout(None).max_buf_size(max_head_bytes).serve_connection(io, service);
     let mut connection = pin!(connection);

@@ -28,7 +28,7 @@ pub(crate) struct Waits<'a> {
     /// Time for the first byte of a connection, and for each head.
     head: Duration,
     idle: Duration,
-    /// Time for an incomplete request that hyper must judge, or whose body hyper must wait for.
+    /// How long the loop waits for the rest of a request before it hands the connection to hyper.
     rest: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! `GET /v1/access/log`: what operators did, newest first.
+//! `GET /v1/access/log`: the audit log, newest entry first.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::QueryOf;
 
-/// Lists acts.
+/// Lists the entries of the audit log.
 pub(crate) async fn list_acts<P: Port>(caller: Caller<P>, query: QueryOf<ActQuery>) -> Response {
     let page = async { page(&caller, query.get()?).await }.await;
     caller.respond(page.map(|page| json_answer(StatusCode::OK, &page)))
@@ -26,7 +26,7 @@ pub(crate) async fn list_acts<P: Port>(caller: Caller<P>, query: QueryOf<ActQuer
 async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, Reply> {
     let limit = page_limit(query.limit)?;
     if query.before.is_none() {
-        // The newest acts may be those of other nodes.
+        // Catch up first: the newest entries may have been written through other nodes.
         caller.port.linearize().await.map_err(of_unavailable)?;
     }
     let (app, before) = (Arc::clone(caller), query.before.map(LogIndex));

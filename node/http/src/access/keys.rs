@@ -1,7 +1,7 @@
-//! `/v1/access`: who may ask, and what operators did.
+//! `/v1/access`: reads and changes the access policy and its API keys.
 //!
-//! A call that takes a right away answers when it holds: no node, not even one that is cut off, accepts the key any more. That takes two
-//! seconds, and a caller that gives up earlier has changed the policy nevertheless.
+//! A call that revokes access responds only when no node accepts the key any more, not even a partitioned one. That takes two seconds. The
+//! policy changes even if the caller disconnects earlier.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -37,7 +37,7 @@ pub(crate) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Respo
     caller.respond(changed)
 }
 
-/// Creates a key. The same request gives the same key.
+/// Creates an API key. Repeating the request returns the same key.
 pub(crate) async fn create_key<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let created = async {
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
@@ -45,7 +45,7 @@ pub(crate) async fn create_key<P: Port>(caller: Caller<P>, request: Request) -> 
         let now = caller.port.time().now.0;
         let action = AuditAction::new("key create", &key.name, &format!("role={}", key.role));
         let Changed { given, .. } = caller.change_policy(action, |policy, root| policy.create_key(&key, root, now)).await?;
-        // A node that has not applied it yet would answer 401, which clients take as final.
+        // Wait until every node knows the key. Otherwise a node could answer 401, which clients do not retry.
         sleep(POLICY_HOLDS_AFTER).await;
         Ok(json_answer(StatusCode::CREATED, &given))
     };
@@ -75,7 +75,7 @@ pub(crate) async fn rotate_key<P: Port>(caller: Caller<P>, name: PathParam, requ
     caller.respond(rotated)
 }
 
-/// Revokes the keys of a holder, or one of them.
+/// Revokes all keys with this name, or one numbered key.
 pub(crate) async fn revoke_key<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
     let revoked = revoke(&caller, &name).await;
     caller.respond(revoked.map(|access| json_answer(StatusCode::OK, &access)))
@@ -85,12 +85,12 @@ async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<AccessI
     let name = name.text()?;
     let action = AuditAction::new("key revoke", name, "");
     let Changed { access, .. } = caller.change_policy(action, |policy, _| Ok((policy.revoke_key(name)?, ()))).await?;
-    // Also if it was revoked before: the answer to an earlier attempt may have been lost a moment ago.
+    // Wait even if the key was already revoked: this may be the retry of a request from a moment ago.
     sleep(POLICY_HOLDS_AFTER).await;
     Ok(access)
 }
 
-/// How the log of acts calls a patch. It keeps only the start of a long one.
+/// Describes a patch for the audit log, which truncates long descriptions.
 fn of_patch(patch: &PatchAccess) -> AuditAction {
     let mut changes: Vec<String> = patch.mode.iter().map(|mode| format!("mode={mode}")).collect();
     changes.extend(patch.new_secret.then(|| "new_secret".to_owned()));

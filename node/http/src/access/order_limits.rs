@@ -1,4 +1,4 @@
-//! `/v1/limits`: how much callers may order.
+//! `/v1/limits`: reads and changes the rate limits on orders.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -45,7 +45,7 @@ async fn change<P: Port>(caller: &Caller<P>, request: Request) -> Result<Limits,
 
 type Standings = BTreeMap<String, Option<u32>>;
 
-/// The standings under the names that the state has. A misspelt name is refused, because it would protect nothing.
+/// Normalizes the SKU names in `standings`. Refuses an unknown name, because a minimum standing on a misspelt SKU would protect nothing.
 async fn of_known_skus<P: Port>(caller: &Caller<P>, standings: Standings) -> Result<Standings, Reply> {
     if standings.values().flatten().count() > MAX_STANDING_SKUS {
         return Err(of_policy(&PolicyRefusal::TooManyStandings));
@@ -58,7 +58,7 @@ async fn of_known_skus<P: Port>(caller: &Caller<P>, standings: Standings) -> Res
         let is_unknown = least.unwrap_or(0) > 0 && caller.port.inventory().sku_id(&name).is_none();
         if is_unknown { Err(Reply::unknown_sku(&name)) } else { Ok((name.into_owned(), least)) }
     };
-    // `collect` would first make a list of them all.
+    // Insert one by one: `collect` would first copy all entries into a temporary vector.
     let mut named = Standings::new();
     for standing in standings {
         named.extend([known(standing)?]);
@@ -66,7 +66,7 @@ async fn of_known_skus<P: Port>(caller: &Caller<P>, standings: Standings) -> Res
     Ok(named)
 }
 
-/// How the log of acts calls a patch. It keeps only the start of a long one.
+/// Describes a patch for the audit log, which truncates long descriptions.
 fn action(patch: &PatchLimits) -> AuditAction {
     fn set(name: &str, value: Option<impl Display>) -> String {
         value.map_or_else(|| format!("{name}=off"), |value| format!("{name}={value}"))

@@ -1,7 +1,7 @@
-//! Builds a costly answer once for all readers who wait for it.
+//! Request coalescing: builds an expensive response once for all requests that wait for it.
 //!
-//! A reader joins only a build that has not begun. So each gets state that is at least as new as its request, as if it had read alone,
-//! and nothing is kept or invalidated. The larger the crowd, the more readers share a build.
+//! A request joins only a build that has not started. So its response is at least as new as the request, and there is no cache to
+//! invalidate. The more requests arrive, the more of them share a build.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -21,7 +21,7 @@ use tokio::sync::OnceCell;
 use super::lane::Lane;
 use crate::reply::{Reply, json_bytes};
 
-/// What readers ask about a SKU.
+/// Which response about a SKU to build.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum BuildKind {
     Availability { from: Option<String>, to: Option<String> },
@@ -30,7 +30,7 @@ pub(crate) enum BuildKind {
 }
 
 impl BuildKind {
-    /// What its readers queue by. Readers who vary the journey or the page each need a build, and must not delay the board.
+    /// Chooses the lane's queue by SKU and kind of response. Each journey or page needs its own build, and those must not delay the board.
     fn subject(&self, sku: SkuId) -> impl Hash + use<> {
         (sku, std::mem::discriminant(self))
     }
@@ -56,7 +56,7 @@ pub(crate) struct Builds {
 
 #[derive(Default)]
 struct Build {
-    /// The latest time up to which one of its readers knows the state to be complete.
+    /// The latest cluster time up to which any of the waiting requests knows the state to be complete.
     complete_until: AtomicU64,
     built: OnceCell<Result<SharedResponse, Reply>>,
 }
@@ -70,7 +70,7 @@ struct Joinable<'a> {
 
 impl SharedResponse {
     pub(crate) fn new(body: &impl Serialize, as_of: Option<Stamp>, cached_for: &'static str) -> Self {
-        // Serializing the contract's structs into memory does not fail.
+        // Serializing the API's structs into memory does not fail.
         Self { body: serde_json::to_vec(body).unwrap_or_default().into(), as_of, cached_for, has_sold_out: false }
     }
 
@@ -96,8 +96,8 @@ impl Builds {
         &self.lane
     }
 
-    /// The answer of the next build for this question. `work` of one of its readers runs on a blocking thread, with the latest `complete_until`
-    /// of them all: a cluster time up to which the state is known to be complete.
+    /// Joins the next build for `key`, and returns its response. Only one waiting request runs its `work`, on a blocking thread. `work`
+    /// gets the latest `complete_until` of all of them: a cluster time up to which the state is known to be complete.
     pub(crate) async fn next(
         &self,
         key: (SkuId, BuildKind),
@@ -107,11 +107,11 @@ impl Builds {
         let build = {
             let mut waiting = locked(&self.waiting);
             let build = waiting.entry(key.clone()).or_default();
-            // Under the lock, which orders it before the start of the build.
+            // Updated under the lock, so that the build sees the value when it starts.
             build.complete_until.fetch_max(complete_until.0, Ordering::Relaxed);
             Arc::clone(build)
         };
-        // If the reader that runs this leaves, the next one takes over.
+        // If the request that runs the build is dropped, another waiting request takes over.
         let run = async {
             let joinable = Joinable { builds: self, key: &key, build: &build };
             let turn = self.lane.turn_in_time(key.1.subject(key.0)).await?;

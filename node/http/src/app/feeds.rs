@@ -12,13 +12,14 @@ use crate::limits::{MAX_CATCH_UPS, MAX_EVENT_READS};
 
 /// What the streams of a node share.
 pub(crate) struct Feeds {
-    /// Places for streams of the admin listener.
+    /// One permit for each open stream on the admin listener.
     pub(crate) admin: Arc<Semaphore>,
-    /// Places for streams of the api listener.
+    /// One permit for each open stream on the api listener.
     pub(crate) api: Arc<Semaphore>,
-    /// Concurrent reads of operators' streams.
+    /// Limits how many operators' streams read history at once.
     pub(crate) reads: Semaphore,
-    /// Reads of buyers' streams that start in the past. A buyer has one at a time, so many streams get no more than one.
+    /// Limits the history reads of buyers' streams that start in the past. Each buyer gets one read at a time, however many streams are
+    /// open.
     pub(crate) catch_ups: Lane,
     pub(crate) subscriptions: Subscriptions,
 }
@@ -35,7 +36,7 @@ impl Feeds {
     }
 }
 
-/// An open stream: has a place and is counted until it is dropped.
+/// Holds the permit of an open stream, and counts the stream in a gauge until it is dropped.
 pub(crate) struct OpenStream {
     gauge: Gauge,
     _place: OwnedSemaphorePermit,

@@ -1,10 +1,11 @@
-//! Bounds the processor time of reads that are costly and that anybody may ask for.
+//! A lane limits the processor time of expensive reads that need no API key.
 //!
-//! Such work runs on a blocking thread, because the workers carry orders and heartbeats. Its duration is charged to a budget, and further
-//! readers wait until the budget allows them. A waiting reader costs nothing but its connection. Durations are those of the wall clock, so
-//! a node whose cores are busy gives its readers less.
+//! Such a read runs on a blocking thread, because the async workers must serve orders and heartbeats. Its duration is charged to a budget,
+//! and later reads wait until the budget has recovered. A waiting read costs only its connection. Durations are wall-clock time, so a node
+//! with busy cores serves fewer reads.
 //!
-//! Readers first wait in one of several queues, by what they read. So a crowd at one sale delays the readers of another by one turn.
+//! A hash of what is read assigns each read to one of several queues. So a crowd at one sale delays the reads of another sale by only one
+//! turn.
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash};
 use std::sync::Arc;
@@ -19,13 +20,13 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::limits::{LANE_PART, LANE_QUEUES, MAX_LANE_CHARGE, READ_BURST, READ_WAIT};
 use crate::reply::Reply;
 
-/// Time that readers have used ahead of the clock.
+/// A time budget that refills in real time. It stores the instant until which it is spent.
 #[derive(Default)]
 pub(crate) struct Budget {
     used_until: std::sync::Mutex<Option<Instant>>,
 }
 
-/// The turns of one kind of costly read.
+/// Limits the concurrency and the processor time of one kind of expensive read.
 pub(crate) struct Lane {
     queues: [Mutex<()>; LANE_QUEUES],
     threads: Arc<Semaphore>,
@@ -33,7 +34,7 @@ pub(crate) struct Lane {
     cores: u32,
 }
 
-/// The right to do costly work.
+/// A permit to run expensive work in a lane.
 pub(crate) struct Turn<'a> {
     lane: &'a Lane,
     thread: Arc<OwnedSemaphorePermit>,
@@ -64,15 +65,15 @@ impl Budget {
 }
 
 impl Lane {
-    /// A lane with at most `at_once` turns, which together get one in [`LANE_PART`] of the time of `cores` cores.
+    /// A lane that runs at most `at_once` reads at a time. Together they get 1/[`LANE_PART`] of the time of `cores` cores.
     pub(crate) fn new(at_once: u32, cores: u32) -> Self {
         let threads = Arc::new(Semaphore::new(at_once as usize));
         Self { queues: std::array::from_fn(|_| Mutex::default()), threads, budget: Arc::default(), cores }
     }
 
-    /// Waits for a turn, however long that takes. Readers of one `subject` have one at a time.
+    /// Waits for a turn, without a timeout. Reads with the same `subject` run one at a time.
     pub(crate) async fn turn(&self, subject: impl Hash) -> Option<Turn<'_>> {
-        // Without random keys, so that a seed of the simulation repeats its run.
+        // The hasher is not randomized, so that simulation runs are deterministic.
         let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(subject);
         let first = self.queues[usize::try_from(hash % LANE_QUEUES as u64).ok()?].lock().await;
         let thread = Arc::new(Arc::clone(&self.threads).acquire_owned().await.ok()?);
@@ -90,7 +91,7 @@ impl Lane {
 }
 
 impl Turn<'_> {
-    /// `work` for a blocking thread. It is charged, and keeps the thread's permit, also if its reader has left.
+    /// Wraps `work` for a blocking thread. The wrapper holds the permit and charges the budget even if the request is dropped meanwhile.
     pub(crate) fn charged<T, W: FnOnce() -> T>(&self, work: W) -> impl FnOnce() -> T + use<T, W> {
         let (thread, budget, cores) = (Arc::clone(&self.thread), Arc::clone(&self.lane.budget), self.lane.cores);
         move || {

@@ -1,6 +1,6 @@
 //! The first request that needs a higher level of the cluster raises it.
 //!
-//! A cluster in which nobody uses what came after a release goes on writing that release's formats, so an upgrade can be undone.
+//! Until somebody uses a new feature, the cluster keeps writing the older release's formats. So an upgrade can be rolled back.
 
 use holdfast_api::ProblemType;
 use holdfast_inventory::{Level, NodeId};
@@ -11,12 +11,12 @@ use crate::port::{Port, RaiseError, Unavailable};
 use crate::reply::{Reply, problem};
 
 impl<P: Port> App<P> {
-    /// Makes sure that the cluster may write what a request needs. Raises the level at the first use.
+    /// Raises the cluster to `level` if it is lower.
     pub(crate) async fn ensure_level(&self, level: Level) -> Result<(), Reply> {
         if level == Level::L0_FIRST_RELEASE || self.port.inventory().level() >= level {
             return Ok(());
         }
-        // Boxed, because every waiting order would have the memory for it.
+        // Boxed to keep the future of every waiting order small.
         Box::pin(self.raise_to(level)).await
     }
 
@@ -38,7 +38,7 @@ impl<P: Port> App<P> {
             },
         };
         Err(match error {
-            // Whatever became of the level, the request itself was not sent.
+            // Even if the level was raised, the caller's own request was never sent. So it certainly had no effect.
             RaiseError::Unavailable(Unavailable::Unknown) => problem::of_unavailable(Unavailable::NoLeader),
             error => refused(error, "The request uses what older builds do not know, and had no effect."),
         })

@@ -1,4 +1,5 @@
-//! Where history begins, and which of its gaps a reader may pass: those that this node lacks *and* that an operator has accepted.
+//! The history that this node does not have: the dropped beginning, and gaps. A read may skip a gap only if an operator has accepted its
+//! loss.
 
 use holdfast_api::{HistoryBegin, HistoryGap, Time};
 use holdfast_inventory::{AcceptedGaps, Gap, LogIndex};
@@ -7,23 +8,23 @@ use holdfast_storage::{LogPosition, Missing};
 use super::App;
 use crate::port::Port;
 
-/// The contract's struct.
+/// Converts it to the API's type.
 pub(crate) fn gap_to_api(gap: Gap, accepted: &AcceptedGaps) -> HistoryGap {
     HistoryGap::new(gap.from.0, gap.through.0, accepted.since(gap).map(|since| Time(since.0)))
 }
 
 impl<P: Port> App<P> {
-    /// Where history begins, if its oldest part was dropped. Call it after a read of history, which a drop may have overtaken.
+    /// Where history begins, if its oldest part was dropped. Call it after reading history, because a drop may happen during the read.
     pub(crate) fn history_begin(&self) -> Option<HistoryBegin> {
         self.port.inventory().history_begin().map(|begin| HistoryBegin::new(begin.index.0, Time(begin.at.0)))
     }
 
-    /// Whether the history of this entry is dropped. Call it after a read of that history too.
+    /// Whether the history of this entry is dropped. Call it after reading that history, because a drop may happen during the read.
     pub(crate) fn is_dropped(&self, index: LogIndex) -> bool {
         index < self.port.orders().begin()
     }
 
-    /// The dropped history, as the feed names it. None if the entry `index` is kept.
+    /// The dropped range as a gap for the change feed. `None` if the entry `index` is not dropped.
     pub(crate) fn dropped_with(&self, index: LogIndex) -> Option<HistoryGap> {
         let begin = self.port.orders().begin();
         if index >= begin {
@@ -37,7 +38,8 @@ impl<P: Port> App<P> {
     }
 }
 
-/// The history that this node lacks. Take it before a read: a page that arrives in between then still counts as missing, which is safe.
+/// The ranges of history that this node lacks. Capture them before a read: a page that arrives in between then still counts as missing,
+/// which is safe.
 pub(crate) struct MissingHistory {
     /// All ranges, oldest first.
     pub(crate) missing: Vec<Missing>,
@@ -56,17 +58,17 @@ impl MissingHistory {
         self.missing.iter().copied().filter(|range| self.is_lost(range)).collect()
     }
 
-    /// The ranges that may still arrive.
+    /// The ranges that may still be fetched from a peer.
     pub(crate) fn awaited(&self) -> Vec<Missing> {
         self.missing.iter().copied().filter(|range| !self.is_lost(range)).collect()
     }
 
-    /// The first lost range that has a place of `from..to`.
+    /// The first lost range that overlaps `from..to`.
     pub(crate) fn lost_in(&self, from: LogPosition, to: LogPosition) -> Option<Missing> {
         self.missing.iter().copied().find(|range| range.meets(from, to) && self.is_lost(range))
     }
 
-    /// A range as answers name it.
+    /// Converts a range to its API type.
     pub(crate) fn name(&self, range: &Missing) -> HistoryGap {
         gap_to_api(range.entries(), &self.accepted)
     }

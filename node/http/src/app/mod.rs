@@ -76,17 +76,17 @@ impl Default for HttpLimits {
 }
 
 impl HttpLimits {
-    /// Longest body with a plan, in bytes. The listener reads none that is longer than a batch.
+    /// Longest body with a seating plan, in bytes. The listener accepts no body above the limit for batches.
     pub(crate) fn max_plan_bytes(&self) -> usize {
         MAX_PLAN_BYTES.min(self.max_batch_body_bytes)
     }
 
-    /// Largest body of a batch of confirms. Clients fill it to nearly 64 KiB, whatever a single request may have.
+    /// Longest body of a batch of confirms, in bytes. Clients send nearly 64 KiB, even if the limit for single requests is lower.
     pub(crate) fn max_confirms_bytes(&self) -> usize {
         self.max_body_bytes.max(64 << 10)
     }
 
-    /// The same for an upload.
+    /// Longest body of an upload, in bytes.
     pub(crate) fn max_upload_bytes(&self) -> usize {
         MAX_UPLOAD_BODY_BYTES.min(self.max_batch_body_bytes)
     }
@@ -99,20 +99,20 @@ pub(crate) struct App<P> {
     pub(crate) limits: HttpLimits,
     pub(crate) names: SkuNames,
     pub(crate) plan_bodies: PlanBodies,
-    /// Large sales and rolls.
+    /// Coalesces expensive reads: the availability and board of large sales, and the rolls of waiting lines.
     pub(crate) builds: Builds,
-    /// Lists of one buyer's orders for callers without a key.
+    /// Limits how much time callers without an API key can spend on listing a buyer's orders.
     pub(crate) lists: Lane,
     pub(crate) feeds: Feeds,
     pub(crate) reports: Reports,
     pub(crate) refusals: Refusals,
     /// A permit for each backup that is being sent.
     pub(crate) backups: Arc<Semaphore>,
-    /// The same for log files, which must not wait for a base.
+    /// A permit for each incremental backup that is being sent. Separate, so that those do not wait for a full backup.
     pub(crate) backup_logs: Arc<Semaphore>,
     /// Held while an upload is read.
     pub(crate) uploads: Mutex<()>,
-    /// Room for requests that wait for a place's turn.
+    /// A permit for each long poll on a place in a waiting line.
     pub(crate) polls: Arc<Semaphore>,
     /// Held by the request that raises the cluster's level.
     level_raise: Mutex<Option<FailedRaise>>,
@@ -120,7 +120,8 @@ pub(crate) struct App<P> {
     failures: FailureLog,
 }
 
-/// Makes and reads the cluster's order ids. Does not change while the process runs.
+/// Encodes and decodes the public ids of orders and places. It also caches the other values that are fixed when the cluster is
+/// bootstrapped.
 #[derive(Clone, Copy)]
 pub(crate) struct IdCodec {
     /// Hashes of keys, buyers and request content, under the cluster's secret.
@@ -142,12 +143,12 @@ impl IdCodec {
         seal_place(&self.secret, place, buyer)
     }
 
-    /// The place to look at for this id. It is the right one if [`place_id`](Self::place_id) gives the same id.
+    /// Decodes the id of a place. The caller must still check its buyer: [`place_id`](Self::place_id) must return the same id.
     pub(crate) fn parse_place_id(&self, id: &str) -> Option<PlaceRef> {
         unseal_place(&self.secret, id)
     }
 
-    /// The order with this public id. A valid id of another epoch is an unknown order.
+    /// Decodes the id of an order. A well-formed id of another epoch gives `unknown-order`.
     pub(crate) fn parse_order_id(&self, id: &str) -> Result<OrderRef, Reply> {
         let malformed = || Reply::malformed_at("path", "This is not an order id of this cluster. Copy the whole id from the order.");
         let (epoch, order) = unseal(&self.secret, id).ok_or_else(malformed)?;
@@ -163,15 +164,15 @@ pub(crate) struct ReachedReadIndex {
 }
 
 impl ReachedReadIndex {
-    /// Adds the position to an `unknown-sku` problem that was found after the read index: the SKU did not exist there, or was removed in the
-    /// moment since.
+    /// Adds this log position to an `unknown-sku` problem. The SKU was looked up after the read index, so it did not exist at this
+    /// position, or was removed just afterwards.
     pub(crate) fn confirm(self, reply: Reply) -> Reply {
         if reply.kind == ProblemType::UnknownSku { reply.at(self.index, self.stamp) } else { reply }
     }
 }
 
 impl<P: Port> App<P> {
-    /// The shared state of a node's handlers. Only the gate makes one, so that nobody else hands it out.
+    /// Creates the state that the handlers share. Only the gate calls this, so that no handler can bypass authentication.
     pub(crate) fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits) -> Arc<Self> {
         let workers = lane::workers();
         Arc::new(Self {
@@ -195,7 +196,7 @@ impl<P: Port> App<P> {
         })
     }
 
-    /// The seal of order ids. Fails until the cluster is bootstrapped.
+    /// The codec of public ids. Fails until the cluster is bootstrapped.
     pub(crate) fn id_codec(&self) -> Result<&IdCodec, Reply> {
         if let Some(id_codec) = self.id_codec.get() {
             return Ok(id_codec);
@@ -250,7 +251,7 @@ impl<P: Port> App<P> {
 
     /// Runs a handler. If it panics, logs the panic and answers `internal`.
     ///
-    /// An `async fn` would have the memory for the handler twice, as its argument and as what it awaits.
+    /// Not an `async fn`, whose future would store the handler twice: as an argument and as the awaited value.
     pub(crate) fn guarded(&self, handler: impl Future<Output = Response>) -> impl Future<Output = Response> {
         self.caught(handler).map(|outcome| outcome.unwrap_or_else(Reply::into_response))
     }

@@ -1,7 +1,7 @@
-//! The JSON of the plans that were read last.
+//! Caches the JSON of recently requested seating plans.
 //!
-//! Anybody may read a plan, and writing that of a stadium takes milliseconds and a megabyte. So a crowd shares one copy, and the node writes
-//! one plan at a time, in a lane: readers who ask for more plans than are kept get only its part of the processor.
+//! Anybody may read a plan, and serializing a stadium takes milliseconds and a megabyte. So all requests share one copy. Cache misses are
+//! serialized one at a time in a lane, which limits their processor time.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -14,7 +14,7 @@ use super::lane::Lane;
 use crate::limits::MAX_PLAN_BODIES;
 use crate::reply::Reply;
 
-/// The kept bodies, oldest first.
+/// The cached bodies, oldest first.
 pub(crate) struct PlanBodies {
     kept: Mutex<VecDeque<(PlanId, Bytes)>>,
     writer: Lane,
@@ -27,7 +27,7 @@ impl Default for PlanBodies {
 }
 
 impl PlanBodies {
-    /// The body of a plan. If it is not kept, `write` runs on a blocking thread.
+    /// The JSON of a seating plan. On a cache miss, `write` makes it on a blocking thread.
     pub(crate) async fn of(&self, plan: PlanId, write: impl FnOnce() -> Bytes + Send + 'static) -> Result<Bytes, Reply> {
         if let Some(body) = self.find(plan) {
             return Ok(body);

@@ -1,7 +1,7 @@
 //! Counts the orders that this node has refused, by item and reason, for the report of a sale.
 //!
-//! Once a sale is sold out, nearly every answer is a refusal. So one costs two atomic operations and no lock. SKUs have dense numbers and
-//! keep their slot for good; when the slots near a number are taken, its refusals are not counted, and its report says so.
+//! Once a sale is sold out, nearly every response is a refusal, so counting takes only two atomic operations and no lock. The table uses
+//! linear probing by SKU id, and never frees a slot. If a SKU finds no slot, its refusals are not counted, and its report says so.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use crate::limits::{REFUSAL_PROBES, REFUSAL_SLOTS};
 
-/// The refusals that show demand.
+/// The refusals that are counted, because they indicate unmet demand.
 const REASONS: [ProblemKind; 9] = [
     ProblemKind::Released(ProblemType::SoldOut),
     ProblemKind::Released(ProblemType::InsufficientStock),
@@ -33,7 +33,7 @@ pub(crate) struct Refusals {
 
 #[derive(Default)]
 struct Slot {
-    /// The SKU's number plus one; zero while the slot is free.
+    /// The SKU's id plus one; zero while the slot is free.
     owner: AtomicU64,
     counts: [AtomicU64; REASONS.len()],
 }
@@ -43,13 +43,13 @@ impl Refusals {
         Self { since: Instant::now(), slots: OnceLock::new() }
     }
 
-    /// Counts the answer to an order of these lines, if it is such a refusal.
+    /// Counts the answer to an order with these lines, if it is one of the [`REASONS`].
     #[inline]
     pub(crate) fn count(&self, lines: &[Line], answer: &Answer) {
         if let Answer::Refused { refusal, .. } = answer
             && let Some((reason, refused)) = reason(*refusal)
         {
-            // The refusal may name the sale above the item.
+            // The refusal may name the parent sale. If the order has only one SKU, count it for that SKU instead.
             self.add(if let [only] = lines { only.sku } else { refused }, reason);
         }
     }

@@ -1,4 +1,4 @@
-//! The reports that this node has worked on lately. The next request for one goes on where the last has stopped.
+//! The sale reports that this node has worked on recently. The next request for a report resumes where the previous one stopped.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,45 +9,47 @@ use holdfast_storage::{LogPosition, Missing};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-/// The last used one is last. Its lock lets one request at a time read history for a report.
+/// The most recently used report is last. The lock lets only one request at a time read history for a report.
 pub(crate) type Reports = Arc<Mutex<Vec<Job>>>;
 
-/// What a tally depends on besides history. If that changes, the count begins anew.
+/// The inputs of a report other than history. If they change, counting starts again.
 #[derive(PartialEq)]
 pub(crate) struct Subject {
     pub(crate) sku: SkuId,
-    /// That SKU and all under it, ascending.
+    /// The report's SKU and all SKUs under it, sorted by id.
     pub(crate) skus: Vec<SkuId>,
-    /// For each of the goods, ascending: itself and the sales above it.
+    /// The path of each of the goods, sorted by the goods' id.
     pub(crate) paths: Vec<Vec<SkuId>>,
     /// For each of the goods, whether it has no stock.
     pub(crate) is_unstocked: Vec<bool>,
-    /// Those of the top sale, if it has presales that history does not name.
+    /// The top sale's settings, if it has presales and history does not record the presale of each order.
     pub(crate) presales: Option<Arc<Settings>>,
     pub(crate) lost: Vec<Missing>,
     /// The first entry that is not dropped.
     pub(crate) begin: LogIndex,
 }
 
-/// A count of history up to `next`.
+/// A report in progress. History before `next` is counted.
 pub(crate) struct Job {
     pub(crate) subject: Subject,
     pub(crate) tally: Tally,
-    /// The SKUs on the paths that have no free units at `next`.
+    /// The SKUs of `subject.paths` that are sold out at the position `next`.
     pub(crate) out: Vec<SkuId>,
     pub(crate) recent: Recent,
     pub(crate) next: LogPosition,
-    /// The last entry to count, with its time. It stays while somebody waits for the report, which could otherwise chase new orders for ever.
+    /// The last entry to count, with its time. It is fixed while a caller waits for the report, which might otherwise never catch up with
+    /// new orders.
     pub(crate) goal: (LogIndex, Stamp),
     pub(crate) asked: Instant,
 }
 
-/// What later events of an order do not repeat.
+/// Facts from earlier events that are needed to count an order's later events.
 #[derive(Default)]
 pub(crate) struct Recent {
     /// The presale of each open hold that has one.
     pub(crate) presales: BTreeMap<OrderRef, Arc<str>>,
-    /// The last entry that expired holds of the sale, and those holds. A late confirm in the same entry looks like a punctual one.
+    /// The last entry that expired holds of the sale, and those holds. Without this, a late confirm in the same entry would seem to be on
+    /// time.
     pub(crate) expired: (LogIndex, Vec<OrderRef>),
     /// The order of the sale that was cancelled last. Its replacement, if any, follows at once.
     pub(crate) cancelled: Option<OrderRef>,

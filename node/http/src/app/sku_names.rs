@@ -1,8 +1,8 @@
-//! Names of SKUs: their normal form, and a cache of names and numbers.
+//! A cache that maps between the names and ids of SKUs.
 //!
-//! With the cache an order finds its SKU without a lock of the state, which would delay the next apply. A number belongs to its SKU for good.
-//! A name does not: a SKU can be removed or retired, and another one get its name. So only names of SKUs that this node has sold are cached. A SKU that
-//! was created by mistake is never among them, and an order for a name that was cached too long is refused once, with a request to repeat it.
+//! It lets an order find its SKU without locking the state, which would delay the next apply. Ids are never reused, but the name of a
+//! removed or retired SKU can be. So look-ups by name are cached only for SKUs that this node has sold, which leaves out those created by
+//! mistake. An order that hits a stale entry is refused once, and asked to retry.
 
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, Weak};
@@ -12,7 +12,7 @@ use holdfast_inventory::{Inventory, Line, Plan, Seated, Seating, SkuId, Stops};
 use crate::limits::MAX_KNOWN_NAMES;
 use crate::request::text::normal;
 
-/// The cached names and numbers.
+/// The cached names and ids.
 #[derive(Default)]
 pub(crate) struct SkuNames {
     known: RwLock<Known>,
@@ -30,11 +30,11 @@ struct Known {
 
 struct Entry {
     name: Arc<str>,
-    /// Whether `by_name` has it too.
+    /// Whether this node has sold the SKU, and so also caches it in `by_name`.
     is_sold: bool,
-    /// Only of a SKU that has a plan itself, because that never changes. Goods can move from one sale to another.
+    /// Set only if the SKU has its own seating plan, which never changes. An inherited plan changes when goods move to another sale.
     ///
-    /// The cache keeps no plan alive. The entry is read again when the state has removed the plan, or got it back.
+    /// The reference is weak, so that a removed plan is freed. The entry is then reloaded from the state.
     seating: Option<(Weak<Plan>, Stops)>,
 }
 
@@ -45,7 +45,7 @@ impl Entry {
 }
 
 impl SkuNames {
-    /// The number of a SKU, from the cache or from `inventory`.
+    /// The id of a SKU, from the cache or from `inventory`.
     pub(crate) fn id<'a>(&self, name: &str, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Option<SkuId> {
         if let Some(id) = self.read().0.by_name.get(name) {
             return Some(*id);
@@ -54,7 +54,8 @@ impl SkuNames {
         inventory().sku_id(&normal(name).ok()?)
     }
 
-    /// Like [`id`](Self::id), but also finds a retired SKU. The Desk refuses an order of it, unless that repeats one that stands.
+    /// Like [`id`](Self::id), but also finds a retired SKU. The Desk refuses new orders for it, but a retry must still get its existing
+    /// order.
     pub(crate) fn ordered<'a>(&self, name: &str, inventory: impl Fn() -> RwLockReadGuard<'a, Inventory>) -> Option<SkuId> {
         self.id(name, &inventory).or_else(|| inventory().retired_sku_id(&normal(name).ok()?))
     }
@@ -65,7 +66,7 @@ impl SkuNames {
         cached.or_else(|| inventory().seating(sku))
     }
 
-    /// Locks the cache after adding the SKUs of `lines` and the maps of `seats` to it.
+    /// Adds the SKUs that `lines` and `seats` refer to, and returns a read lock on the cache.
     pub(crate) fn covering<'a>(
         &self,
         lines: &[Line],
@@ -80,7 +81,7 @@ impl SkuNames {
         self.covering(&[Line { sku, units: 1 }], &[], inventory).name(sku).to_owned()
     }
 
-    /// Like [`covering`](Self::covering), for an order that this node has just accepted.
+    /// Like [`covering`](Self::covering), for an order that this node has just accepted. Also caches its SKUs for look-ups by name.
     pub(crate) fn sold<'a>(
         &self,
         lines: &[Line],
@@ -102,7 +103,7 @@ impl SkuNames {
         is_sold: bool,
         inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
     ) -> Names<'_> {
-        // The lines come last, so that their entries replace those of maps with the same number.
+        // Order lines come last: if a SKU is in both lists, the entry with `is_sold` must win.
         let wanted = || seats.iter().map(|seated| (seated.map, false)).chain(lines.iter().map(|line| (line.sku, is_sold)));
         let names = self.read();
         if wanted().all(|(sku, is_sold)| names.0.by_id.get(&sku).is_some_and(|entry| (entry.is_sold || !is_sold) && entry.is_current())) {
@@ -111,7 +112,7 @@ impl SkuNames {
         drop(names);
         let found: Vec<(SkuId, Entry)> = {
             let inventory = inventory();
-            // History also names removed SKUs.
+            // Include removed SKUs, because old orders refer to them.
             let entry = |(sku, is_sold): (SkuId, bool)| {
                 let name = inventory.sku_or_removed(sku)?.name.as_str().into();
                 let seating = inventory.seating(sku).filter(|seating| seating.map == sku).map(|it| (Arc::downgrade(&it.plan), it.stops));
@@ -156,12 +157,12 @@ impl SkuNames {
 }
 
 impl Names<'_> {
-    /// A SKU's name. An unknown number, which would be a defect elsewhere, has the name `?`.
+    /// A SKU's name. An unknown id, which would be a defect elsewhere, has the name `?`.
     pub(crate) fn name(&self, id: SkuId) -> &str {
         self.0.by_id.get(&id).map_or("?", |entry| &entry.name)
     }
 
-    /// The plan and the stops of a SKU that has them itself.
+    /// The seating plan and stops of the SKU `map`. `None` if it has no plan of its own.
     pub(crate) fn seating(&self, map: SkuId) -> Option<Seating> {
         let (plan, stops) = self.0.by_id.get(&map)?.seating.as_ref()?;
         Some(Seating { map, plan: plan.upgrade()?, stops: Arc::clone(stops) })

@@ -1,4 +1,4 @@
-//! The streams that the shared reader serves.
+//! The subscriptions of buyers' event streams to the one task that reads history for all of them (`feed/shared_reader.rs`).
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,15 +16,15 @@ pub(crate) struct Subscriptions(Mutex<Registry>);
 
 #[derive(Default)]
 struct Registry {
-    /// The reader has handed out everything before this place. `None`: no reader runs.
+    /// The shared reader has delivered all events before this log position. `None` if it is not running.
     reached: Option<LogPosition>,
     by_buyer: HashMap<Arc<str>, Vec<Arc<Mailbox>>>,
 }
 
 impl Subscriptions {
-    /// Subscribes a stream that needs the events from `from` on. `None` if the reader is past that place already.
+    /// Subscribes a stream to the events from `from` on. `None` if the shared reader has already passed that position.
     ///
-    /// Calls `start` if no reader runs. It must then start one at `end`, the place behind all applied entries.
+    /// If the shared reader is not running, calls `start`, which must start it at `end`: the position after all applied entries.
     pub(crate) fn take(&self, buyer: &Arc<str>, from: LogPosition, end: LogPosition, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
         let mut registry = self.lock();
         if from < registry.reached.unwrap_or(end) {
@@ -48,8 +48,8 @@ impl Subscriptions {
         }
     }
 
-    /// Moves the reader to `next`, and pairs `events`, which are before it, with the mailboxes that get them. A stream that subscribes later
-    /// does not get them: it must have read them for itself. `audience` names an event's buyer, and whether all buyers get it.
+    /// Moves the shared reader to `next`, and pairs each of `events` with its recipients' mailboxes. Streams that subscribe later must read
+    /// these events themselves. `audience` returns an event's buyer, and whether the event goes to all buyers.
     pub(crate) fn advance<'a, E>(
         &self,
         next: LogPosition,
@@ -82,7 +82,7 @@ impl Subscriptions {
         registry.by_buyer.into_values().flatten().for_each(|mailbox| mailbox.close());
     }
 
-    /// A panic leaves no change half done here.
+    /// Ignores poisoning, because a panic cannot leave the registry inconsistent.
     fn lock(&self) -> MutexGuard<'_, Registry> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -101,9 +101,9 @@ impl<P> Drop for Subscription<P> {
     }
 }
 
-/// Frames that wait for their stream.
+/// The queue of server-sent events that one stream has yet to send.
 pub(crate) struct Mailbox {
-    /// The stream has all events before this place already.
+    /// The stream already has all events before this log position.
     from: LogPosition,
     content: Mutex<Content>,
     changed: Notify,
@@ -120,7 +120,7 @@ struct Content {
 /// Why a mailbox gets no more frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MailboxEnd {
-    /// It was full. The stream must read for itself from this place on.
+    /// The mailbox was full. The stream must read history itself from this position on.
     Behind(LogPosition),
     /// The reader has ended.
     Closed,
@@ -132,7 +132,7 @@ impl Mailbox {
         log_position >= self.from && self.lock().end.is_none()
     }
 
-    /// Adds the frame of the event at `log_position`. Never waits: if there is no room for it, the stream must read it for itself.
+    /// Queues the event at `log_position` without waiting. If the mailbox is full, the stream must read the event from history itself.
     pub(crate) fn put(&self, log_position: LogPosition, (frame, bytes): (Frame, usize)) {
         let mut content = self.lock();
         if content.end.is_some() {

@@ -1,10 +1,11 @@
 //! `POST /v1/backup` and `POST /v1/backup/base`: stream a backup file while the node sells.
 //!
-//! The next chunk is made when the connection takes it, so a slow reader costs no memory for history. A node gives one backup at a time, because
-//! each keeps a copy of the state alive.
+//! A chunk is made only when the connection can send it, so a slow client does not make the node buffer history. A node sends one backup at
+//! a time, because each holds a copy of the state.
 //!
-//! The cluster records backups without unaccepted gaps, so that `doctor` finds a lack of them at any node. Only the caller knows whether a file
-//! was stored, so a base counts with its receipt. Older callers send none: their backup counts when its last byte is sent.
+//! The cluster records each complete backup, so that `doctor` can tell at any node that backups are missing. Gaps that an operator has
+//! accepted do not count against it. Only the caller knows whether the file was stored, so `/base` is recorded when the caller reports
+//! that. `/backup` serves older callers, and is recorded after its last byte.
 
 use std::io;
 use std::sync::Arc;
@@ -33,19 +34,19 @@ const BUSY: &str = "This node is giving a backup already. Ask another node, or r
 const HAS_GAPS: &str = "This node lacks a part of the history of orders. Ask another node, or repeat when it has fetched that part. If no node \
                         has it, accept the gap with `holdfast history accept`, or allow a backup that may lack orders.";
 
-/// Answers with the file, and records it.
+/// Streams a full backup, and records it after the last byte.
 pub(crate) async fn create<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
     let begun = begin(&caller, query).await;
     caller.respond(begun.map(|(chunks, turn, whole)| send(&caller, &head, chunks, turn, note(caller.clone(), whole))))
 }
 
-/// Answers with the file.
+/// Streams a full backup without recording it.
 pub(crate) async fn base<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
     let begun = begin(&caller, query).await;
     caller.respond(begun.map(|(chunks, turn, _)| send(&caller, &head, chunks, turn, async {})))
 }
 
-/// Streams a file, unless the node stops or the caller's key ends.
+/// Streams a backup file. Aborts if the node stops, or if the caller's key expires or is revoked.
 pub(super) fn send<P: Port>(
     caller: &Caller<P>,
     head: &HeaderMap,
@@ -61,7 +62,7 @@ pub(super) fn send<P: Port>(
     ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], Body::from_stream(bytes(chunks, turn, broken_off, sent))).into_response()
 }
 
-/// Records the backup of the state at this index. It raises no level, and a failure does not spoil the backup.
+/// Records a backup of the state at the index `whole`, if the cluster's level supports that. A failure is only logged.
 async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
     let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::L9_YEARS) else { return };
     let command = Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(caller.author());
@@ -70,7 +71,7 @@ async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
     }
 }
 
-/// Also returns the index of the backup, unless it may lack orders.
+/// Starts a backup. Also returns its log index, or `None` if it may lack orders.
 async fn begin<P: Port>(
     caller: &Caller<P>,
     query: QueryOf<BackupQuery>,
@@ -85,7 +86,7 @@ async fn begin<P: Port>(
     let cluster = ClusterId(port.cluster().await.cluster_id);
     let state = port.inventory().clone();
     let index = state.last_index();
-    // An entry reaches the order log a moment after the state.
+    // Wait for the order log, which gets each entry a moment after the state.
     if !port.await_applied(index).await {
         return Err(of_unavailable(Unavailable::Stale));
     }
@@ -100,8 +101,8 @@ async fn begin<P: Port>(
     Ok((chunks, turn, is_whole.then_some(index)))
 }
 
-/// An early end is an error, which breaks the connection. Otherwise `curl` would take half a file for a whole one. `sent` runs behind
-/// the last chunk.
+/// Turns the chunks into a response body, and runs `sent` after the last one. An abort yields an error, which breaks the connection.
+/// Otherwise `curl` would accept a truncated file as complete.
 fn bytes(
     chunks: impl Iterator<Item = io::Result<Vec<u8>>> + Send + 'static,
     turn: OwnedSemaphorePermit,

@@ -1,4 +1,5 @@
-//! The calls of a continuous backup: it says where it is, takes the entries after that, and reports what it has stored. None raises the level.
+//! The endpoints for a continuous backup. It reports its log position, downloads the later entries, and confirms what it has stored. None
+//! of these calls raises the cluster's level.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +23,7 @@ const BUSY: &str = "This node is giving as many log files as it may. Ask another
 const PURGED: &str = "This node no longer has these entries. Ask another node, or take a new base.";
 const FUTURE: &str = "The cluster has not reached this index.";
 
-/// Keeps the entries that a reader lacks.
+/// Retains the Raft log entries that a continuous backup has not downloaded yet.
 pub(crate) async fn reader<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = hold(&caller, request).await;
     caller.respond(outcome.map(|source| json_answer(StatusCode::OK, &source)))
@@ -49,7 +50,7 @@ async fn hold<P: Port>(caller: &Caller<P>, request: Request) -> Result<BackupSou
     Ok(source)
 }
 
-/// Answers with a log file.
+/// Streams an incremental backup.
 pub(crate) async fn log<P: Port>(caller: Caller<P>, query: QueryOf<BackupLogQuery>, head: HeaderMap) -> Response {
     let outcome = begin(&caller, query, &head).await;
     caller.respond(outcome)
@@ -61,7 +62,7 @@ async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupLogQuery>, head
         return Err(of_unavailable(Unavailable::Draining));
     }
     let turn = Arc::clone(&caller.backup_logs).try_acquire_owned().map_err(|_| Reply::new(ProblemType::Overloaded, BUSY))?;
-    // Otherwise a node that is cut off would give an old end, and its receipt would count as a fresh backup.
+    // Catch up first. Otherwise a partitioned node would send an outdated file, which would be recorded as a fresh backup.
     port.linearize().await.map_err(of_unavailable)?;
     caller.require_bootstrapped()?;
     let chunks = port.log_source().file(ClusterId(port.cluster_id()), port.node(), &port.inventory(), after);
@@ -99,7 +100,7 @@ async fn record<P: Port>(caller: &Caller<P>, request: Request) -> Result<bool, R
             return Ok(false);
         }
     }
-    // Two log files a minute would bury everything else in the audit log.
+    // Incremental backups get no author, which keeps them out of the audit log. Two a minute would flood it.
     let author = caller.author().filter(|_| !receipt.of_log);
     port.operate(Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(author)).await.map_err(of_unavailable)?;
     Ok(true)

@@ -16,22 +16,22 @@ use crate::port::{HealthReply, Port};
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 
-/// Answers with all accepted gaps.
+/// Accepts the gaps that no member can fill, and returns all accepted gaps.
 pub(crate) async fn accept<P: Port>(caller: Caller<P>) -> Response {
     let accepted = run(&caller).await;
     caller.respond(accepted.map(|list| json_answer(StatusCode::OK, &list)))
 }
 
 async fn run<P: Port>(caller: &Caller<P>) -> Result<GapList, Reply> {
-    // An old list of members could leave out one that has the pages.
+    // Catch up first: an outdated member list could omit a member that has the missing history.
     caller.port.linearize().await.map_err(of_unavailable)?;
     let mut lost = lost_by_all(&caller.port.health(HEALTH_TIMEOUT).await).map_err(may_have_it)?;
     lost.truncate(MAX_GAPS);
     let before = caller.port.inventory().accepted_gaps().clone();
     if lost.iter().any(|gap| before.since(*gap).is_none()) {
-        // A member that has just joined has recorded no gap yet, and must not take an accepted one back.
+        // Keep the gaps accepted earlier. A member that has just joined reports no gaps yet, so they may be missing from `lost`.
         let gaps = Gap::merged(lost.into_iter().chain(before.iter().map(|(gap, _)| gap)));
-        // With an author in every mode: the audit log must tell when history was given up.
+        // Set an author in every access mode, so that the audit log always records the loss of history.
         let who = caller.author().unwrap_or_else(Who::anyone);
         let command = Command::By { who, command: Box::new(OperatorCommand::AcceptGaps(gaps)) };
         caller.ensure_level(command.level()).await?;
@@ -49,7 +49,7 @@ fn may_have_it(node: NodeId) -> Reply {
     Reply::new(ProblemType::OlderMember, detail)
 }
 
-/// The entries that every member lacks. Fails with a member that has not said what it lacks.
+/// The ranges that every member lacks. The error is a member that has not reported its gaps.
 pub(crate) fn lost_by_all(replies: &[(NodeId, HealthReply)]) -> Result<Vec<Gap>, NodeId> {
     let mut lost: Option<Vec<Gap>> = None;
     for (node, reply) in replies {

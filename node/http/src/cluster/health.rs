@@ -15,7 +15,7 @@ use crate::gate::Caller;
 use crate::port::{HealthReply, Port};
 use crate::reply::json_answer;
 
-/// Answers also without a leader.
+/// Reports the cluster's health. Needs no leader.
 pub(crate) async fn health<P: Port>(caller: Caller<P>) -> Response {
     json_answer(StatusCode::OK, &read(&caller).await)
 }

@@ -1,6 +1,6 @@
-//! `/v1/cluster/members` and `/v1/cluster/leader`: what operators want of the members, and how far the cluster is with it.
+//! `/v1/cluster/members` and `/v1/cluster/leader`: requests membership changes, and shows their progress.
 //!
-//! Each call returns when the wish is logged. The leader carries it out by itself, also if the caller has gone.
+//! A call returns when the requested change is in the log. The leader then carries it out, even if the caller has disconnected.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -21,13 +21,13 @@ use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
 use crate::request::{asked, body, json};
 
-/// Lists the members. Answers also without a leader.
+/// Lists the members. Works without a leader.
 pub(crate) async fn list<P: Port>(caller: Caller<P>) -> Response {
     let (mut records, health) = tokio::join!(caller.port.member_records(), caller.port.health(MEMBERS_HEALTH_WITHIN));
     let is_unready = |node| {
         health.iter().any(|(id, reply)| *id == node && matches!(reply, HealthReply::Received(condition) if condition.unready.is_some()))
     };
-    // A drained member is unready at once, but finishes its orders until its session ends.
+    // Skip drained members: they report "not ready" at once, but keep finishing orders until their session ends.
     for status in records.records.iter_mut().filter(|status| !status.record.drained) {
         status.sells &= !is_unready(status.record.node);
     }
@@ -39,7 +39,7 @@ pub(crate) async fn list<P: Port>(caller: Caller<P>) -> Response {
     json_answer(StatusCode::OK, &list)
 }
 
-/// Changes what is wanted of a member.
+/// Changes the desired state of a member.
 pub(crate) async fn patch<P: Port>(caller: Caller<P>, node: PathParam, request: Request) -> Response {
     let changed = async {
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
@@ -84,7 +84,7 @@ fn member(node: &PathParam) -> Result<NodeId, Reply> {
     id.map(NodeId).ok_or_else(|| Reply::malformed_at("path", "A member's id is a whole number, as in cluster.toml."))
 }
 
-/// The one change that a body asks for. Each is an entry of its own, so two could be done by half.
+/// Parses the one change in a body. Two are refused: each needs its own log entry, so only one of them might take effect.
 fn wanted(patch: &PatchMember) -> Result<RecordChange, Reply> {
     match (patch.drained, patch.vote, patch.weight) {
         (Some(drained), None, None) => Ok(RecordChange::Drained(drained)),
@@ -95,7 +95,7 @@ fn wanted(patch: &PatchMember) -> Result<RecordChange, Reply> {
     }
 }
 
-/// Answers once this node has applied the change, so that a list from it has the change too.
+/// Responds once this node has applied the change, so that its list of members already shows it.
 async fn done<P: Port>(app: &App<P>, outcome: Result<MemberDone, MemberError>) -> Result<Response, Reply> {
     let MemberDone { node, changed, index } = outcome.map_err(|error| refused(&error))?;
     app.port.await_applied(index).await;
@@ -118,7 +118,7 @@ fn refused(error: &MemberError) -> Reply {
     Reply::new(kind, sentence(&error.to_string()))
 }
 
-/// The core's text as a sentence.
+/// Capitalizes `text`, and adds a full stop.
 fn sentence(text: &str) -> String {
     let mut letters = text.chars();
     let first: String = letters.next().into_iter().flat_map(char::to_uppercase).collect();
@@ -140,13 +140,13 @@ fn record(status: RecordStatus) -> MemberSeat {
         api,
         admin,
         peer,
-        // A member without any log.
+        // `u64::MAX` means that the member has no log yet.
         behind: behind.filter(|behind| *behind < u64::MAX),
         silent_ms: silent.map(|silent| silent.0),
     }
 }
 
-/// The contract's word for where a member stands.
+/// Converts a member's standing to its API type.
 pub(crate) fn standing(standing: core::Standing) -> Standing {
     match standing {
         core::Standing::Joining => Standing::Joining,
@@ -156,7 +156,7 @@ pub(crate) fn standing(standing: core::Standing) -> Standing {
     }
 }
 
-/// A change that is not complete, in the words of the contract.
+/// Converts a pending membership change to its API type.
 pub(crate) fn change(pending: &Pending) -> MemberChange {
     let change = match pending.change {
         Change::Join => ChangeKind::Join,

@@ -73,7 +73,7 @@ endpoints! {
     }
     /// Raises the cluster to the newest level that the node's build knows.
     RAISE_LEVEL = "raiseLevel" POST LEVEL => level::raise { answer: json::<ClusterLevel>(), problems: &[P::OlderMember] }
-    /// Lists the members, and what their changes wait for.
+    /// Lists the members, and what each pending membership change waits for.
     LIST_MEMBERS = "listMembers" GET MEMBERS => members::list { may: Read, guard: AboutTheNode, answer: json::<MemberList>() }
     /// Drains or resumes a member, or changes its vote or its weight.
     PATCH_MEMBER = "patchMember" PATCH MEMBER => members::patch {
@@ -90,7 +90,7 @@ endpoints! {
     }
     /// Streams a backup file with everything that was acknowledged before the call.
     CREATE_BACKUP = "createBackup" POST BACKUP => backup::create { may: Backup, query: query::<BackupQuery>(), answer: Answer::Backup }
-    /// Streams the same file, which counts as a backup only with its receipt.
+    /// Streams a backup file, which the cluster records only when the caller reports that it is stored.
     CREATE_BACKUP_BASE = "createBackupBase" POST BACKUP_BASE => backup::base { may: Backup, query: query::<BackupQuery>(), answer: Answer::Backup }
     /// Streams a log file with the committed entries after an index.
     CREATE_BACKUP_LOG = "createBackupLog" POST BACKUP_LOG => backup_log::log { may: Backup, query: query::<BackupLogQuery>(), answer: Answer::Backup }
@@ -102,7 +102,7 @@ endpoints! {
     RECORD_BACKUP = "recordBackup" POST BACKUP_RECEIPTS => backup_log::receipt {
         may: Backup, body: takes::<BackupReceipt>(), answer: json::<BackupRecorded>(),
     }
-    /// Records how far a backup, or its copy at another site, is done.
+    /// Records the progress of a backup, or of its copy at another site.
     REPORT_BACKUP = "reportBackup" POST BACKUP_MONITORS => monitors::backup {
         may: Backup, body: takes::<BackupReport>(), answer: json::<MonitorsChanged>(), problems: &[P::Capacity],
     }

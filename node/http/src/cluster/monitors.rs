@@ -1,6 +1,6 @@
 //! `/v1/monitors`: backups and webhook senders report their work, and an operator removes one that is gone. No call raises the level.
 //!
-//! A report has ages instead of times, so the clock of the reporting machine does not matter.
+//! Reports contain ages instead of timestamps, so the reporting machine's clock does not matter.
 
 use std::sync::Arc;
 
@@ -126,7 +126,7 @@ async fn has_monitors<P: Port>(caller: &Caller<P>) -> Result<bool, Reply> {
     Ok(caller.port.inventory().level() >= Level::L13_JOURNALS)
 }
 
-/// Without an author: two reports a minute would bury everything else in the audit log.
+/// Stores the monitors. The command has no author, which keeps it out of the audit log: two reports a minute would flood that.
 async fn set<P: Port>(caller: &Caller<P>, monitors: Vec<Monitor>) -> Result<bool, Reply> {
     if monitors.is_empty() {
         return Ok(false);

@@ -1,7 +1,7 @@
 //! `GET /v1/overview`: everything that the console shows.
 //!
-//! It is one short request, not a stream: a browser has six connections to a host, and a few tabs with streams would use them up. It
-//! writes nothing to the log and needs no leader, because operators look when the cluster is busiest or broken.
+//! The console polls instead of streaming, because a few tabs with streams would use up a browser's six connections to a host. The call
+//! writes nothing to the log and needs no leader, because operators need it most when the cluster is busy or broken.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::QueryOf;
 
-/// Answers also without a leader.
+/// Returns the overview. Needs no leader.
 pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<OverviewQuery>) -> Response {
     let outcome = async { read(&caller, query.get()?).await }.await;
     caller.respond(outcome.map(|overview| json_answer(StatusCode::OK, &overview)))
@@ -31,7 +31,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
 
 async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value, Reply> {
     let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
-    // Events name buyers and orders. A node that is cut off does not know whether the caller's key was revoked.
+    // Events reveal buyers and orders. A partitioned node omits them, because it cannot know whether the caller's key was revoked.
     let shows_events = caller.port.has_recent_read_index();
     let (cluster, health, nodes, changes) =
         tokio::join!(cluster::read(caller), cluster_health::read(caller), caller.port.counters(), changes(caller));
@@ -49,7 +49,7 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value
     let Survey { skus, matching, held } = sales;
     let overview = Overview { now_ms, cluster, alarms, changes, nodes, skus, matching, held, events: Vec::new() };
     let mut shown = to_value(OverviewWithHealth::new(overview, health)).map_err(|_| Reply::internal())?;
-    // The events of the released struct have no field for seats.
+    // Insert the events as JSON, because the frozen type `Overview` cannot hold events with seats.
     shown["events"] = to_value(events).map_err(|_| Reply::internal())?;
     Ok(shown)
 }

@@ -22,7 +22,7 @@ pub(crate) async fn livez<P: Port>(caller: Caller<P>) -> Response {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReadyQuery {
-    /// Also answer 503 while the node shall vote and does not vote yet. For a program that decides whether another node may stop.
+    /// Also answer 503 while the node is meant to be a voter but is not one yet. Use it to decide whether another node may stop.
     #[serde(default)]
     #[param(required = false)]
     voting: bool,
@@ -41,7 +41,8 @@ pub(crate) async fn readyz<P: Port>(caller: Caller<P>, query: QueryOf<ReadyQuery
     json_answer(if health.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, &health)
 }
 
-/// During joint consensus the old set of voters still needs its own majority, so the node must be in both.
+/// Whether the node should be a voter but is not yet. During joint consensus it must be in both sets of voters, because each needs its own
+/// majority.
 fn awaits_vote(records: &MemberRecords, node: NodeId) -> bool {
     records.wants_vote(node) && !records.membership().voters.iter().all(|voters| voters.contains(&node))
 }

@@ -1,9 +1,9 @@
 //! `POST /v1/cluster/history/drop`: drops the history before a time.
 //!
-//! A ticket for next year's show may be older than that time, and only history knows its owner. So the node first searches the history for
-//! confirmed orders of SKUs that are not retired, and for the paid orders that such orders have replaced, which have their payments. The result
-//! stays true until the command is applied: the state has forgotten all these orders, so none of them can become confirmed, and a retired SKU
-//! stays retired.
+//! An old order may still matter, such as a ticket for next year's show, and only history knows its owner. So the node first searches that
+//! history for confirmed orders of SKUs that are not retired. It also searches for paid orders that such orders have replaced, because
+//! those hold the payments. The result cannot change before the command is applied: a forgotten order cannot become confirmed, and a
+//! retired SKU stays retired.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -67,12 +67,12 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<HistoryDro
     Ok(answer)
 }
 
-/// The SKUs that the request names, and the goods whose confirmed orders must not be dropped. Both ascend.
+/// Returns the SKUs that the request names, and the goods whose confirmed orders must be kept. Both lists are sorted by id.
 async fn protected_skus<P: Port>(app: &App<P>, asked: &DropHistory) -> Result<(Vec<SkuId>, Vec<SkuId>), Reply> {
     let (mut agreed, mut named) = (BTreeSet::new(), Vec::new());
     for (position, name) in asked.skus.iter().enumerate() {
         let sku = match known_sku(app, name, &format!("/skus/{position}")).await {
-            // A saved command must go on working after one of its SKUs was retired.
+            // Accept a retired SKU too, so that a script that names it keeps working.
             Err(unknown) => app.port.inventory().retired_sku_id(&normalized(name)).ok_or(unknown)?,
             Ok(sku) => sku,
         };
@@ -85,8 +85,8 @@ async fn protected_skus<P: Port>(app: &App<P>, asked: &DropHistory) -> Result<(V
     Ok((agreed.into_iter().collect(), sold.filter(|sku| named.binary_search(sku).is_err()).collect()))
 }
 
-/// What a drop before `time` would do. The history before `limit` may be dropped, and the order log has reached `applied`. None if this node
-/// still waits for a part of that history.
+/// Computes what dropping the history before `time` would do. Only entries before `limit` may be dropped, and `applied` is the order log's
+/// last entry. `None` if this node is still fetching missing history.
 fn preview<P: Port>(
     app: &App<P>,
     time: Stamp,
@@ -119,8 +119,8 @@ fn preview<P: Port>(
     Ok(Some(answer))
 }
 
-/// Moves those of the query's SKUs to `found` of which it lists an order that needs the history before `begin`. The search ends at `oldest`.
-/// An order counts as confirmed if an accepted gap may have its payment. Returns false if history is missing.
+/// Finds the SKUs that block a drop, because one of their orders needs the history before `begin`. Moves them from `query` to `found`, and
+/// searches back to `oldest`. An order counts as confirmed if its payment may be in an accepted gap. Returns false if history is missing.
 fn find_blocking(
     log: &OrderLog,
     query: &mut Query,
@@ -131,7 +131,7 @@ fn find_blocking(
         let Some(page) = log.list(query)? else { return Ok(false) };
         for stored in page.orders.iter().filter(|stored| !matches!(stored.status.status, Status::Cancelled | Status::Released)) {
             if stored.order.at < begin || is_paid_before(log, stored, begin)? {
-                // One order is enough, so the search goes on without its SKUs.
+                // One order is enough to block the drop, so stop searching for its SKUs.
                 for line in &stored.order.lines {
                     found.extend(query.skus.binary_search(&line.sku).map(|position| query.skus.remove(position)));
                 }
@@ -145,7 +145,7 @@ fn find_blocking(
     Ok(true)
 }
 
-/// Whether the order has replaced one from before `begin` that was paid.
+/// Whether the order's chain of replacements has a paid order from before `begin`.
 fn is_paid_before(log: &OrderLog, order: &StoredOrder, begin: OrderRef) -> io::Result<bool> {
     let mut next = order.options.replaces();
     for _ in 0..MAX_CHAIN_ORDERS {
@@ -155,7 +155,7 @@ fn is_paid_before(log: &OrderLog, order: &StoredOrder, begin: OrderRef) -> io::R
         }
         next = earlier.options.replaces();
     }
-    // A chain from below level 12 has no bound.
+    // Chains from before level 12 can be longer than the limit. Assume that the unread part has a payment.
     Ok(next.is_some())
 }
 

@@ -25,7 +25,8 @@ pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8"), (CACHE_CONTROL, NO_STORE)], page).into_response()
 }
 
-/// The SKUs that get series. Removed and retired ones do not count, or each season would push out what is sold all year.
+/// The SKUs that get their own metric series. Removed and retired ones do not count towards the limit, or seasonal SKUs would displace
+/// permanent ones.
 fn newest_skus<P: Port>(app: &App<P>) -> Vec<SkuId> {
     let (mut newest, mut end) = (Vec::new(), app.port.inventory().sku_numbers());
     while end > 0 && newest.len() < MAX_SKU_SERIES {
@@ -108,7 +109,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
     }
 }
 
-/// Removed members too: an alert must not wait for them.
+/// The state and vote of each member. Removed members are listed as `gone`, so that alerts can ignore them.
 fn members(view: &ClusterView, gone: Vec<NodeId>) -> Vec<MemberVote> {
     let present = view.members.iter().map(|member| MemberVote {
         node: member.node,
@@ -143,8 +144,7 @@ fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
     }
 }
 
-/// Counts the units in slices of members that do not report. Reads the SKUs in groups, so that no apply waits long for the lock, and none
-/// if all members report.
+/// Counts the units in the slices of `silent` members. Locks the state for one group of SKUs at a time, so that no apply waits long.
 fn stranded<P: Port>(app: &App<P>, silent: &BTreeSet<NodeId>) -> u64 {
     let mut units = 0;
     let mut first = 0_u32;

@@ -37,7 +37,7 @@ async fn change<P: Port>(caller: &Caller<P>, request: Request) -> Result<Respons
     let refused = |refusal| caller.upkeep_refused(refusal);
     let next = (now.0.patched(&patch).map_err(refused)?, now.1.patched(&more).map_err(refused)?);
     if next != now {
-        // The older command needs a lower level.
+        // Prefer `SetParams` if it is enough, because it needs a lower cluster level.
         let is_older = next.1 == now.1;
         caller.upkeep(if is_older { OperatorCommand::SetParams(patch) } else { OperatorCommand::SetParamsWith { patch, more } }).await?;
     }

@@ -19,16 +19,16 @@ use crate::request::paging::page_limit;
 use crate::request::params::QueryOf;
 use crate::skus::{is_unlimited, known_sku, sale_state, seating};
 
-/// Which SKUs may be rows.
+/// Which SKUs the table lists.
 #[derive(Clone, Copy)]
 enum Scope {
-    /// Those that lie in no sale.
+    /// The SKUs that belong to no sale.
     Top,
     Under(SkuId),
     One(SkuId),
 }
 
-/// What a row is sorted by. Its id decides among equals.
+/// The sort key of a row. The SKU's id breaks ties.
 type Key = (u64, String, SkuId);
 
 /// Reads a page of the table.
@@ -71,7 +71,7 @@ fn page<P: Port>(app: &App<P>, scope: Scope, text: &str, query: &SkuTableQuery, 
         }
     });
     if let Scope::Under(sale) = scope {
-        // Its goods share its capacity.
+        // The goods share the sale's capacity, so their total cannot exceed what is left of it.
         visit(app, vec![sale], |_| true, |sale| table.totals.left = table.totals.left.into_iter().chain(sale.left()).min());
     }
     (table.now_ms, table.matching) = (now.0, keys.len() as u64);
@@ -86,7 +86,7 @@ fn page<P: Port>(app: &App<P>, scope: Scope, text: &str, query: &SkuTableQuery, 
     table
 }
 
-/// Shows `see` those of `skus` that exist and that `is_row` accepts.
+/// Calls `see` for each of `skus` that exists and passes `is_row`.
 fn visit<P: Port>(app: &App<P>, skus: Vec<SkuId>, is_row: impl Fn(&Sku) -> bool, mut see: impl FnMut(LockedSku<'_>)) {
     let mut skus = skus.into_iter().peekable();
     while skus.peek().is_some() {
@@ -101,11 +101,11 @@ fn visit<P: Port>(app: &App<P>, skus: Vec<SkuId>, is_row: impl Fn(&Sku) -> bool,
     }
 }
 
-/// A SKU under the lock.
+/// A SKU, borrowed while the state is locked.
 struct LockedSku<'a> {
     inventory: &'a Inventory,
     sku: &'a Sku,
-    /// What buyers can get of it.
+    /// The SKU's availability for buyers.
     offer: SkuView,
     under: Vec<&'a Sku>,
 }
@@ -124,12 +124,12 @@ impl<'a> LockedSku<'a> {
         self.under.iter().chain([&self.sku]).map(|sku| u32::from(!sku.settings.options.is_sale())).sum()
     }
 
-    /// `None` if nothing limits it.
+    /// The available units; `None` if the stock is unlimited.
     fn left(&self) -> Option<u64> {
         (!is_unlimited(&self.offer, self.inventory)).then(|| self.offer.available())
     }
 
-    /// `has_goods_beside`: the goods of a sale are rows too, and add their units themselves.
+    /// Adds this row to the totals. With `has_goods_beside`, a sale adds no units, because its goods have their own rows.
     fn add_to(&self, totals: &mut SkuTotals, has_goods_beside: bool) {
         totals.sales += u64::from(self.offer.is_sale);
         if !(self.offer.is_sale && has_goods_beside) {
@@ -169,7 +169,7 @@ impl<'a> LockedSku<'a> {
         row
     }
 
-    /// The first presale of its path that runs now.
+    /// The name of the first presale that is running now for this SKU.
     fn presale(&self, now: Stamp) -> Option<&'a str> {
         let top = self.inventory.sku(*self.inventory.path(self.sku.id).last()?).filter(|_| !self.offer.stopped)?;
         let mut presales = top.settings.options.presales().iter();

@@ -1,4 +1,4 @@
-//! Chooses the SKUs of an overview: of too many, those in which something happens.
+//! Chooses the SKUs for the console's overview. If there are too many, it prefers those that are not closed and have changed recently.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -16,13 +16,13 @@ use crate::request::text::folded;
 use crate::skus::audit::slices;
 use crate::skus::reply::sale_state;
 
-/// The result of a look at all SKUs.
+/// The result of scanning all SKUs.
 #[derive(Default)]
 pub(crate) struct Survey {
-    /// Newest first and closed ones last, so that rows keep their places while they sell.
+    /// Newest first and closed ones last, so that the rows do not move during a sale.
     pub(crate) skus: Vec<SkuOverview>,
     pub(crate) matching: u64,
-    /// Of all goods, matching or not.
+    /// The held units of all goods, including those that do not match the search.
     pub(crate) held: u64,
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn survey<P: Port>(app: &App<P>, text: &str, limit: usize) -> Survey 
     survey
 }
 
-/// The parameter `q`, as [`matches`] needs it.
+/// Validates the search parameter `q`, and folds its case and accents.
 pub(super) fn searched(text: Option<&str>) -> Result<String, Reply> {
     let text = text.unwrap_or_default();
     if text.chars().count() > MAX_TEXT_CHARS {
@@ -65,7 +65,7 @@ pub(super) fn matches(sku: &Sku, text: &str) -> bool {
     text.is_empty() || has_text(sku.name.as_str()) || sku.settings.title.as_deref().is_some_and(has_text)
 }
 
-/// Its own units, and the hours of its path.
+/// Converts a SKU to its row. The units are its own, but state and opening time take the sales above it into account.
 pub(super) fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOverview {
     let offer = inventory.terms(sku.id).unwrap_or_else(|| sku.view(None));
     SkuOverview {

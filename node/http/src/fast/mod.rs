@@ -1,13 +1,15 @@
-//! The calls of the fast path: new orders, the steps of an order, and the availability of a SKU. A busy shop makes hardly any others.
+//! The fast path serves three frequent requests without hyper or the router: a single new order, a single step such as a confirm, and the
+//! availability of a SKU. It does not serve joined calls, which busy SDKs send: those go through the router to `orders/batch.rs` and
+//! `orders/confirms.rs`.
 //!
 //! The fast path accepts only plain and valid HTTP/1.1 requests:
 //!
-//! * a new order needs a length, one key, and a valid body with known SKUs;
+//! * a new order needs `Content-Length`, one idempotency key, and a valid body with known SKUs;
 //! * a step needs a valid order id, and no body unless it is a confirm;
-//! * a look at the availability needs a known SKU that is neither a sale nor a train, and no query.
+//! * an availability request needs a known SKU that is neither a sale nor a train, and no query.
 //!
-//! The ordinary handlers [`create`], [`transition`] and [`availability`] get everything else, and answer what is wrong with it. So one place
-//! judges faulty requests. A test compares the answers of both ways.
+//! All other requests go to the ordinary handlers [`create`], [`transition`] and [`availability`], so only those report invalid requests. A
+//! test compares the responses of both paths.
 
 pub(crate) mod plain_head;
 
@@ -46,7 +48,7 @@ use crate::spec as calls;
 /// First line of a new order.
 pub(crate) const REQUEST_LINE: &[u8] = b"POST /v1/orders HTTP/1.1\r\n";
 
-/// Start of a step's first line.
+/// Prefix of the request line of a step, such as a confirm.
 pub(crate) const STEP_UNDER: &[u8] = b"POST /v1/orders/";
 
 /// Start of the first line of an availability call, and the end of its path.
@@ -56,12 +58,12 @@ const AVAILABILITY: &str = "availability";
 /// The fast path of one node.
 pub struct FastOrders<P> {
     gate: Arc<Gate<P>>,
-    /// Its own, so that cheap reads do not wait behind costly ones.
+    /// Separate from the router's read queue, so that cheap reads do not wait behind expensive ones.
     readers: Arc<Readers>,
 }
 
 impl<P> FastOrders<P> {
-    /// A fast path through `gate`.
+    /// Creates a fast path whose requests `gate` authorizes.
     pub fn new(gate: &Arc<Gate<P>>) -> Self {
         Self { gate: Arc::clone(gate), readers: Arc::new(Readers::new()) }
     }
@@ -73,7 +75,7 @@ impl<P> Clone for FastOrders<P> {
     }
 }
 
-/// A plain and valid request that was let in.
+/// A valid request that the gate has admitted.
 pub struct FastRequest<P> {
     caller: Caller<P>,
     call: Call,
@@ -157,7 +159,7 @@ impl<P: Port> FastPath for FastOrders<P> {
             }
         }));
         if written.is_err() {
-            // The order exists nevertheless: the caller finds it by repeating the request.
+            // The order exists although writing the response failed. The caller gets it by retrying.
             let reply = caller.finish(Reply::internal());
             out.truncate(start);
             write_refused(&reply, last, out);
@@ -191,7 +193,7 @@ impl<P: Port> FastOrders<P> {
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
         self.let_in(&CREATE_ORDER, head.authorization, head.reroutes, end, |app| {
             let deadline = app.deadline(head.apply_before).ok()?;
-            // An order that only the admin listener takes fails here, and goes the general way.
+            // An order that is allowed only on the admin listener fails here, and falls back to the ordinary handler.
             let prepared = create::prepare(app, crate::spec::Listener::Both, content, &head.key, deadline).ok()?;
             Some(Call::Order(prepared, app.limited(|name| plain_head::lines(&bytes[..head.bytes], name))))
         })
@@ -228,17 +230,17 @@ impl<P: Port> FastOrders<P> {
         if head.action != AVAILABILITY || head.length > 0 || head.bytes > MAX_PLAIN_HEAD_BYTES {
             return Parsed::NotFast;
         }
-        // A question mark would begin the query. The ordinary handler asks the cluster about unknown SKUs.
+        // Leave queries to the ordinary handler. It also gets unknown SKUs, because they need a read index.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
         self.let_in(&READ_AVAILABILITY, head.authorization, false, head.bytes, |app| {
             let sku = app.names.id(&name, || app.port.inventory())?;
-            // Readers share the answers of costlier reads.
+            // Leave expensive reads to the ordinary handler, which coalesces them.
             availability::is_cheap(&app.port.inventory(), sku).then_some(Call::Availability(sku))
         })
     }
 
-    /// The complete request of `end` bytes, if the gate lets it in and `read` finds nothing wrong. Otherwise hyper's handler judges
-    /// it again and answers what is wrong.
+    /// Accepts a request of `end` bytes if the gate admits it and `read` can parse it. Otherwise the ordinary handler gets it, and reports
+    /// the error.
     fn let_in(
         &self,
         call: &'static calls::Call,
@@ -345,7 +347,7 @@ fn write_json_head(stamp: Stamp, cached_for: &str, out: &mut Vec<u8>) {
     put_number(out, stamp.0);
 }
 
-/// Appends a problem, which has its request id by now.
+/// Appends the response for a problem whose request id is already set.
 fn write_refused(reply: &Reply, last: bool, out: &mut Vec<u8>) {
     BODY.with_borrow_mut(|body| {
         body.clear();

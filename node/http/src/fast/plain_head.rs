@@ -1,4 +1,5 @@
-//! Parses the heads of plain requests in place, for the fast path. Everything unusual is left to the ordinary handlers.
+//! Parses request heads for the fast path, without copying. A head is *plain* if it has nothing unusual. All others go to the ordinary
+//! handlers.
 
 use std::borrow::Cow;
 
@@ -6,11 +7,11 @@ use holdfast_api::{headers, parse_key};
 
 use crate::request::origin;
 
-/// A head with more headers is not plain.
+/// Most headers that the fast path accepts.
 const MAX_HEADERS: usize = 32;
-/// A `Content-Length` with more digits is not plain.
+/// Most digits of `Content-Length` that the fast path accepts.
 const MAX_LENGTH_DIGITS: usize = 7;
-/// A head with a longer rest of the path is not plain. A SKU's name fits, even if each of its bytes is percent-encoded.
+/// Longest path after its prefix that the fast path accepts. Any SKU name fits, even if it is fully percent-encoded.
 const MAX_PATH_BYTES: usize = 448;
 
 /// The head of a new order.
@@ -30,7 +31,7 @@ pub(crate) struct PlainHead<'a> {
     pub(crate) reroutes: bool,
 }
 
-/// The head of a step of an order, or of a look at the availability of a SKU.
+/// The head of a request for a step on an order, or for the availability of a SKU.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ShortHead<'a> {
     /// Length of the head with its empty line, in bytes.
@@ -72,7 +73,7 @@ pub(crate) fn read<'a>(bytes: &'a [u8], request_line: &[u8]) -> Read<PlainHead<'
     })
 }
 
-/// Parses a head whose first line is `under` (method and start of the path), the subject, a slash and the action.
+/// Parses a head whose request line is `{under}{subject}/{action}`. `under` is the method and the path's prefix.
 pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a>> {
     if !bytes.starts_with(under) {
         return if under.starts_with(bytes) { Read::Incomplete } else { Read::NotPlain };
@@ -92,7 +93,8 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
     })
 }
 
-/// The lines of a header in a plain head. For headers that only some clusters need, so that the others do not pay for them.
+/// Finds the values of the header `name` in a raw head. Headers that few clusters need are looked up this way, so that they cost the others
+/// nothing.
 pub(crate) fn lines<'a>(head: &'a [u8], name: &'static str) -> impl DoubleEndedIterator<Item = &'a [u8]> {
     head.split(|byte| *byte == b'\n').filter_map(move |line| {
         let (start, rest) = line.split_at_checked(name.len())?;
@@ -141,7 +143,7 @@ fn fields_of<'a>(fields: &[httparse::Header<'a>]) -> Option<Fields<'a>> {
             Field::Authorization => once(&mut read.authorization, value)?,
             Field::Reroute => read.reroutes = true,
             Field::Connection if value.eq_ignore_ascii_case(b"keep-alive") => {}
-            // Its handler refuses it.
+            // Leave a cross-site request to the ordinary handler, which refuses it.
             Field::FetchSite if value == origin::CROSS_SITE => return None,
             Field::Connection | Field::Special => return None,
             Field::FetchSite | Field::Other => {}
@@ -172,7 +174,7 @@ enum Field {
     Connection,
     /// Whether a page of another site sent the request.
     FetchSite,
-    /// Changes how the body or the connection must be read, who sends the request, or whether it may run.
+    /// A header that the fast path cannot handle, because it affects framing, authentication or preconditions.
     Special,
     Other,
 }

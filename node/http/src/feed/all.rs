@@ -1,4 +1,4 @@
-//! The stream of an operator: all events. It reads history for itself, and holds one chunk of it.
+//! The stream of all events, for operators. Each such stream reads history itself, one chunk at a time.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

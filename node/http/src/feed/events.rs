@@ -23,9 +23,9 @@ use crate::port::{Port, Unavailable};
 use crate::reply::{Reply, problem};
 use crate::request::params::QueryOf;
 
-/// Read by nginx, and by hosting platforms that use it.
+/// Turns off response buffering in nginx, and in hosting platforms that use it.
 const X_ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
-/// A proxy that compresses or caches a stream holds its events back.
+/// Forbids proxies to compress or cache a stream, which would delay its events.
 const PASSED_ON_AS_IT_IS: HeaderValue = HeaderValue::from_static("no-store, no-transform");
 
 /// Streams all events: for operators.
@@ -45,7 +45,7 @@ pub(crate) async fn events_own<P: Port>(caller: Caller<P>, query: QueryOf<EventQ
     caller.respond(outcome)
 }
 
-/// Opens a stream that takes one of `places`.
+/// Opens a stream, which holds one permit of `places` until it ends.
 async fn open<P: Port>(
     caller: &Caller<P>,
     places: &Arc<Semaphore>,
@@ -64,7 +64,7 @@ async fn open<P: Port>(
     let next = start(headers, query.from, now)?;
     let counted = caller.take_share(Share::Stream)?;
     if !position::is_reached(caller, next) {
-        // The reader may come from a node that is ahead of this one.
+        // Catch up before refusing the position: the client may have got it from a node that is ahead.
         caller.wait_for_read_index().await?;
         position::refuse_future(caller, next, if headers.contains_key(LAST_EVENT_ID) { "header/last-event-id" } else { "query/from" })?;
     }
@@ -89,9 +89,9 @@ async fn open<P: Port>(
 
 /// The answer that sends `frames`, which begin at `start`.
 ///
-/// The first frame tells browsers how long to wait before they reconnect. The time is random, so that the pages of a stopped node do not all
-/// come to the others at the same moment. It also makes proxies pass on the head of the answer that wait for its first bytes. Its id is
-/// that of the place before `start`: a client that loses the connection before the first event would otherwise resume at a later "now".
+/// The first frame has no event. It sets a random reconnection delay, so that the clients of a stopped node do not all reconnect at once.
+/// It makes proxies forward the response head, for which some wait for the first body bytes. And its id is the position before `start`, so
+/// that a client that disconnects before the first event misses nothing.
 fn answer(start: LogPosition, frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
     let first = Frame::default().retry(Duration::from_millis(rand::random_range(EVENT_RETRY_MS))).id(before(start).to_string());
     let frames = stream::iter([first]).chain(frames).map(Ok::<_, Infallible>);
@@ -102,7 +102,7 @@ fn answer(start: LogPosition, frames: impl Stream<Item = Frame> + Send + 'static
     response
 }
 
-/// The id after which a stream continues at `log_position`. The log begins at index 1, so index 0 needs none before it.
+/// The `Last-Event-ID` that makes a stream resume at this log position. Index 0 needs no predecessor, because the log begins at 1.
 fn before((LogIndex(index), position): LogPosition) -> EventId {
     position.checked_sub(1).map_or(EventId { index: index.saturating_sub(1), position: u16::MAX }, |position| EventId { index, position })
 }

@@ -1,4 +1,4 @@
-//! Reads the order log in chunks, and finds what it reports.
+//! Reads the order log in chunks, and converts its events to feed items.
 
 use std::io;
 
@@ -22,7 +22,7 @@ pub(super) struct Chunk {
 }
 
 impl Chunk {
-    /// One event in place of all events of a gap.
+    /// A chunk with a single item that reports the gap.
     fn of_gap(gap: HistoryGap) -> Self {
         let (log_position, at) = ((LogIndex(gap.through), u16::MAX), Stamp(gap.accepted_at.map_or(0, |at| at.0)));
         Self {
@@ -45,9 +45,9 @@ pub(super) enum Rest {
     Gap,
 }
 
-/// Reads a chunk of history from `from` on. `next` is behind the last applied entry if there is nothing more.
+/// Reads a chunk of history from `from` on. At the end of history, its `next` is the position after the last applied entry.
 pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk> {
-    // Both before the events: an entry or a page that arrives in between then still counts as absent, which is safe.
+    // Capture the end and the gaps before reading. An entry or page that arrives in between then still counts as absent, which is safe.
     let end = end(app);
     let lacks = MissingHistory::of(app);
     if let Some(lost) = lacks.lost_in(from, after(from)) {
@@ -81,13 +81,13 @@ pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk
     Ok(chunk)
 }
 
-/// The place behind all applied entries.
+/// The log position after all applied entries.
 pub(super) fn end<P: Port>(app: &App<P>) -> LogPosition {
     let applied = *app.port.applied().borrow();
     (LogIndex(applied.0.saturating_add(1)), 0)
 }
 
-/// The place behind `log_position`.
+/// The next log position.
 pub(crate) fn after((index, position): LogPosition) -> LogPosition {
     position.checked_add(1).map_or((LogIndex(index.0.saturating_add(1)), 0), |position| (index, position))
 }

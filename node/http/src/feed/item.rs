@@ -1,4 +1,4 @@
-//! What the feed reports of an event of the order log, and its frame.
+//! Converts events of the order log into items of the change feed, and those into server-sent events (frames).
 
 use std::io;
 use std::sync::Arc;
@@ -25,11 +25,12 @@ pub(super) struct FeedItem {
 
 /// What happened.
 pub(super) enum ItemKind {
-    /// An order has changed. It has the lines that are left.
+    /// An order has changed. The content has the order lines that remain after the change.
     Order(Box<Content>, Status, OrderUpdate),
-    /// Stock or a line changed. Only operators see this.
+    /// A SKU's stock or waiting line has changed. Only operators see this.
     Stock { change: Box<FeedChange>, is_retired: bool },
-    /// History is lost or dropped. With an order and its new status: the order has changed, and its content was lost. Only operators see that.
+    /// A range of history is lost or dropped. If an order is given, it has changed to that status, but its content was in the range. Only
+    /// operators see that form.
     Gap(HistoryGap, Option<(OrderRef, Status)>),
 }
 
@@ -53,7 +54,7 @@ pub(super) enum OrderUpdate {
     Status,
     /// These units were returned.
     Reduced(Lines),
-    /// It has more options.
+    /// An option, such as a payment, was added to the order.
     Amended,
 }
 
@@ -66,13 +67,13 @@ impl FeedItem {
         }
     }
 
-    /// Whether every buyer gets it: a gap may have taken events of anybody.
+    /// Whether the item goes to every buyer's stream. A gap does, because it may hide any buyer's events.
     pub(super) fn is_for_all(&self) -> bool {
         matches!(self.kind, ItemKind::Gap(_, None))
     }
 }
 
-/// What the feed reports of an event of the order log.
+/// The result of converting one event of the order log for the feed.
 pub(super) enum Reported {
     Event(ItemKind),
     Nothing,
@@ -80,10 +81,11 @@ pub(super) enum Reported {
     ContentMissing,
 }
 
-/// `next` is the event behind it, if that has been read. `lacks` must have been read before the event.
+/// Converts one event of the order log. `next` is the following event, if it has been read. `lacks` must have been captured before the
+/// event was read.
 ///
-/// A new kind of event about an order must also count for
-/// [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), by which `leap` skips history.
+/// A new kind of order event must also update [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), which `leap` uses to skip
+/// history.
 pub(super) fn reported<P: Port>(
     app: &App<P>,
     log_position: LogPosition,
@@ -138,7 +140,7 @@ pub(super) fn reported<P: Port>(
     Ok(Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired }))
 }
 
-/// The retired SKUs of an order's lines, and of the lines that it has just returned whole.
+/// The retired SKUs among an order's lines, including lines that this event has returned completely.
 fn retired<P: Port>(app: &App<P>, order: &core::Order, update: &OrderUpdate) -> Vec<SkuId> {
     let mut lines = order.lines.clone();
     if let OrderUpdate::Reduced(returned) = update {
@@ -147,7 +149,7 @@ fn retired<P: Port>(app: &App<P>, order: &core::Order, update: &OrderUpdate) -> 
     orders::reply::retired_skus(&app.port.inventory(), &lines)
 }
 
-/// An adjustment with the seats that it blocked or unblocked. The next event of its entry has them.
+/// Adds the blocked or unblocked seats to an adjustment. They are in the next event of the same log entry.
 fn with_blocked<P: Port>(
     app: &App<P>,
     change: FeedChange,
@@ -162,8 +164,8 @@ fn with_blocked<P: Port>(
     })
 }
 
-/// An order after the event at `log_position`. `known`: what the event has of it, which it has as long as the order is held. None if a missing page
-/// may have a part of it. Options in an accepted gap are left out.
+/// The order as it was after the event at `log_position`. `known` is the content in the event itself, which events of held orders have.
+/// `None` if a part of the order may be on a missing page. Options that were lost in an accepted gap are left out.
 fn content<P: Port>(
     app: &App<P>,
     at: OrderRef,
@@ -189,8 +191,8 @@ fn content<P: Port>(
     }))
 }
 
-/// An order from the order log, as it was after the event at `log_position`. None if a missing page may have the order, its payment, or a partial
-/// return of it. Lines only shrink, so none had one if the state still has the same lines.
+/// Reads an order from the order log, as it was after the event at `log_position`. `None` if the order, its payment or a partial return may
+/// be on a missing page. Order lines only shrink, so no return is missing if the state has the same lines.
 fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &MissingHistory) -> io::Result<Option<Content>> {
     let stored = app.port.orders().order_at(order, log_position)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), log_position)) {
@@ -203,13 +205,13 @@ fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lac
     stored.map(Some).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, format!("the order log has no order at {order:?}")))
 }
 
-/// A frame of the feed, and about its size in bytes.
+/// Encodes an item as a server-sent event. Also returns its approximate size in bytes.
 pub(super) fn frame<P: Port>(app: &App<P>, event: &FeedItem) -> Option<(Frame, usize)> {
     let event = match event.kind {
         ItemKind::Gap(gap, changed) => FeedEvent::Gap(gap_event(app, event, gap, changed)?),
         _ => FeedEvent::Change(to_api(app, event)?),
     };
-    // Serializing the contract's structs cannot fail.
+    // Serializing the API's structs cannot fail.
     let data = serde_json::to_string(&event).ok()?;
     Some((Frame::default().id(event.id().to_string()).event(event.name()).data(&data), data.len()))
 }
@@ -222,7 +224,7 @@ fn gap_event<P: Port>(app: &App<P>, event: &FeedItem, gap: HistoryGap, changed: 
     Some(shown)
 }
 
-/// The contract's struct. None for a gap.
+/// Converts an item to its API type. `None` for a gap.
 pub(super) fn to_api<P: Port>(app: &App<P>, event: &FeedItem) -> Option<ChangeEvent> {
     let (index, position) = event.log_position;
     let change = change(app, index, &event.kind)?;
@@ -245,7 +247,7 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, kind: &ItemKind) -> Option<Fee
         ItemKind::Gap(..) => return None,
     };
     let mut order = orders::to_api(app, (&content.order, &[]), &content.options, status, index).ok()?;
-    // These may include returned lines, whose names the order does not look up.
+    // Look the names up here: they may belong to returned lines, which the order no longer has.
     order.retired = content.retired.iter().map(|sku| name(app, *sku)).collect();
     Some(match update {
         OrderUpdate::Status => FeedChange::of_status(order),

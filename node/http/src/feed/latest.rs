@@ -13,7 +13,7 @@ use crate::app::App;
 use crate::limits::{LATEST_CHUNKS, LATEST_EVENTS, LATEST_SPANS};
 use crate::port::Port;
 
-/// Up to [`LATEST_EVENTS`] events, newest first. Looks further back only while it has too few. May access the disk.
+/// Up to [`LATEST_EVENTS`] events, newest first. Searches backwards until it has enough. May access the disk.
 pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
     let (mut before, _) = history::end(app);
     let mut events = Vec::new();
@@ -21,7 +21,7 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
         let last = last_between(app, from, before)?;
         let shown = last.iter().rev().filter_map(|event| item::to_api(app, event));
-        // An overview has the released types of events, which are all that move units.
+        // Keep only the events that the frozen type `Change` can express. That includes all events that move units.
         events.extend(shown.filter(|event| Change::from(event.change.clone()) != Change::Unknown));
         if events.len() >= LATEST_EVENTS {
             break;
@@ -34,7 +34,7 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
 
 /// The last events of the entries `from..before`, or of their first [`LATEST_CHUNKS`] chunks.
 fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::Result<VecDeque<FeedItem>> {
-    // A read stops at a gap, and the newest events are behind it.
+    // Start after the last gap, because a read would stop at it.
     let behind_gap = app.port.orders().missing().iter().rfind(|range| range.from.0 < before).map(Missing::end);
     let (mut last, mut next) = (VecDeque::new(), behind_gap.unwrap_or_default().max((from, 0)));
     for _ in 0..LATEST_CHUNKS {

@@ -1,9 +1,9 @@
 //! Skips history in which a buyer did nothing.
 //!
-//! A page that was closed for an hour, or that asks for everything from the beginning, would otherwise make the node read gigabytes for a
-//! few events. When a node stops, thousands of pages continue at the others at the same moment.
+//! Without this, a browser that reconnects after an hour, or asks for all history, would make the node read gigabytes for a few events. And
+//! when a node stops, thousands of browsers reconnect to the others at once.
 //!
-//! The order log finds a buyer's orders. Nothing happens to an order before it is accepted or after its latest event.
+//! The order log has an index of each buyer's orders. A stream needs to read only between each order's first and last event.
 
 use std::io;
 
@@ -16,29 +16,28 @@ use crate::app::App;
 use crate::limits::MAX_LEAP_ORDERS;
 use crate::port::Port;
 
-/// Where a buyer's next event can be.
+/// How much history a buyer's stream can skip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Leap {
-    /// Not before this place.
+    /// Skip to this log position.
     To(LogPosition),
-    /// Anywhere, until an event after this cluster time was read.
+    /// Skip nothing, and try again after reading an event later than this cluster time.
     NotBefore(Stamp),
 }
 
-/// Looks from `from` on for an event of the buyer's orders. `since` is a cluster time before which no event from `from` on happened, if one
-/// is known.
+/// Finds how far a buyer's stream can skip from `from`. `since` is a lower bound on the times of all events from there on, if one is known.
 pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: LogPosition, since: Option<Stamp>) -> io::Result<Leap> {
     let log = app.port.orders();
-    // Both before the look-up: what comes later may be read twice, but is never skipped.
+    // Capture the end and the gaps before the look-up, so that newer events are never skipped.
     let end = history::end(app);
-    // The next read reports the dropped history, and then the stream asks again.
+    // Do not skip dropped history: the next read must report it as a gap.
     if end <= from || app.is_dropped(from.0) {
         return Ok(Leap::To(from));
     }
     if log.missing().iter().any(|range| range.meets(from, end)) {
         return Ok(Leap::NotBefore(Stamp(u64::MAX)));
     }
-    // A restore may have set the time back since that stamp.
+    // Ignore `since` across a restore, which may have set cluster time back.
     let is_same_cluster = end.0.0 - from.0.0 < RESTORE_LEAP_ENTRIES;
     let since = since.filter(|since| is_same_cluster && *since <= app.port.inventory().clock());
     let chain = {

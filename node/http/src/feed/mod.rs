@@ -1,21 +1,21 @@
 //! The streams of the change feed.
 //!
-//! Operators' streams read the order log for themselves, because they send nearly all of it. There may be thousands of buyers' streams, and
-//! each sends a few events. So one task reads the order log for all of them and gives each event to the streams of its buyer. A stream that
-//! starts in the past first reads for itself up to the place that the task has reached.
+//! Each operator's stream reads the order log itself, because it sends nearly all of it. Buyers may have thousands of streams with a few
+//! events each. So one shared task reads the order log, and delivers each event to its buyer's streams. A stream that starts in the past
+//! first catches up with that task.
 //!
 //! Promises:
 //!
 //! * A stream sends every event once and in order. Any node can continue it after its `Last-Event-ID`, also before its first event.
-//! * A slow client delays nobody. A stream holds at most [`MAX_WAITING_BYTES`] for its client, and then reads for itself again. The kernel
+//! * A slow client delays nobody. A stream buffers at most [`MAX_WAITING_BYTES`], and then falls back to reading history itself. The kernel
 //!   closes the connection of a client that reads nothing.
-//! * Buyers' streams take no places and no reads from those of operators.
+//! * Buyers and operators have separate limits on open streams and on concurrent reads.
 //! * A stream cannot begin at a position that the cluster has not reached.
 //! * Streams end when the node drains.
 //!
-//! A node that installed a snapshot may still lack pages of history, which it fetches from a peer. A stream waits for them and never skips
-//! them. It also waits if an event is about an order whose content, or an earlier partial return of it, is on a missing page. Once a gap is
-//! accepted, a stream sends the event `history-gap` in both cases, and goes on.
+//! A node that installed a snapshot may still be fetching history from a peer. A stream waits for missing pages, and never skips them. It
+//! also waits if an event refers to an order whose data is on such a page. Once an operator accepts the gap, the stream sends `history-gap`
+//! instead, and continues.
 //!
 //! | module | holds |
 //! |---|---|

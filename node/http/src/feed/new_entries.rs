@@ -26,8 +26,8 @@ impl NewEntries {
         self.applied.borrow_and_update();
     }
 
-    /// Waits until there may be more events, and then a moment longer to collect several entries: thousands are applied a second, and each
-    /// read wakes a thread. Fetched pages wake nobody, so at a gap it returns after [`EVENT_HOLE_LOOK`]. `None` when the node drains.
+    /// Waits until there may be more events. It then waits a moment longer to batch entries, because each read wakes a thread. Backfilled
+    /// pages send no notification, so at a gap it polls every [`EVENT_HOLE_LOOK`]. `None` when the node drains.
     pub(super) async fn wait(&mut self, rest: Rest) -> Option<()> {
         tokio::select! {
             biased;

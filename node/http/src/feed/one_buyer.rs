@@ -22,7 +22,7 @@ pub(crate) struct OneBuyer<P> {
     app: Arc<App<P>>,
     buyer: Arc<str>,
     subscription: Option<Subscription<P>>,
-    /// Where to read without a subscription.
+    /// Where the stream reads history while it is not subscribed to the shared reader.
     at: Position,
     ready: VecDeque<Frame>,
     _open: OpenStream,
@@ -31,11 +31,11 @@ pub(crate) struct OneBuyer<P> {
 /// A position in history.
 #[derive(Clone, Copy)]
 struct Position {
-    /// The next place to read.
+    /// The next log position to read.
     next: LogPosition,
-    /// A cluster time before which no event from `next` on happened.
+    /// A lower bound on the cluster times of all events from `next` on.
     since: Option<Stamp>,
-    /// No history can be skipped before an event after this time was read.
+    /// Do not try to skip history until an event later than this time has been read.
     no_leap_before: Option<Stamp>,
 }
 
@@ -73,7 +73,8 @@ impl<P: Port> OneBuyer<P> {
         }
     }
 
-    /// Reads a chunk, or takes a subscription if the shared reader is not ahead. `None` if the node drains or its order log cannot be read.
+    /// Subscribes to the shared reader if the stream has caught up, and otherwise reads one chunk. `None` if the node drains or its order
+    /// log cannot be read.
     async fn catch_up(&mut self) -> Option<()> {
         let stopping = self.app.port.stopping();
         if stopping.is_cancelled() {

@@ -1,4 +1,4 @@
-//! Judges a reader's position in the feed: whether the cluster has reached it, and how old the first event from there on is.
+//! Checks a client's position in the feed: whether the cluster has reached it, and how old the first unread event is.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub(super) fn is_reached<P: Port>(app: &App<P>, next: LogPosition) -> bool {
     next <= history::end(app)
 }
 
-/// Refuses a position that the cluster has not reached. Its reader would skip events in silence. Call it after a read index.
+/// Refuses a position that the cluster has not reached, because the client would silently miss events. Wait for a read index first.
 pub(crate) fn refuse_future<P: Port>(app: &App<P>, next: LogPosition, pointer: &str) -> Result<(), Reply> {
     if is_reached(app, next) {
         return Ok(());
@@ -36,7 +36,7 @@ pub(crate) async fn first_stamp<P: Port>(app: Arc<App<P>>, mut next: LogPosition
     let find = move || {
         for _ in 0..MAX_LAG_CHUNKS {
             let chunk = history::read(&app, next)?;
-            // A reader that had passed the entries before they were dropped never gets the event of that gap.
+            // Ignore gaps: a client that had read past those entries before they were dropped never receives the gap's event.
             match (chunk.events.iter().find(|event| !matches!(event.kind, ItemKind::Gap(..))), chunk.rest) {
                 (Some(first), _) => return Ok(Some(Some(first.at))),
                 (None, Rest::More) => next = chunk.next,

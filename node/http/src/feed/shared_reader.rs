@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::app::subscriptions::{Mailbox, Subscription};
 use crate::port::Port;
 
-/// Takes a subscription for a stream that needs the events from `from` on. `None` if the reader is past that place already.
+/// Subscribes a stream to the events from `from` on. `None` if the shared reader has already passed that position.
 pub(super) fn join<P: Port>(app: &Arc<App<P>>, buyer: &Arc<str>, from: LogPosition) -> Option<Subscription<P>> {
     let end = history::end(app);
     let start = || drop(tokio::spawn(run(Arc::clone(app), end)));
@@ -27,7 +27,7 @@ async fn run<P: Port>(app: Arc<App<P>>, from: LogPosition) {
     }
 }
 
-/// Hands out events from `next` on until no subscription is taken. `None` if the node drains or its order log cannot be read.
+/// Delivers events from `next` on, until no subscriber is left. `None` if the node drains or its order log cannot be read.
 async fn read_on<P: Port>(app: &Arc<App<P>>, mut next: LogPosition) -> Option<()> {
     let mut new_entries = NewEntries::new(app);
     while !app.feeds.subscriptions.are_empty() {

@@ -56,14 +56,14 @@ impl<P: Port> Gate<P> {
         let (proxies, shares, is_stranded) = (OnceLock::new(), Arc::default(), AtomicBool::new(false));
         let gate =
             Arc::new(Self { app, policy, proxies, shares, is_stranded, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
-        // Weak, because the gate owns the port.
+        // A weak reference avoids a cycle, because the gate owns the port.
         let asked = Arc::downgrade(&gate);
         let readiness = move || asked.upgrade().map_or_else(|| Err("the node is shutting down".to_owned()), |gate| gate.readiness());
         gate.app.port.report_readiness(Box::new(readiness));
         gate
     }
 
-    /// Names the proxies whose `X-Forwarded-For` is believed. Only the first call has an effect.
+    /// Sets the proxies whose `X-Forwarded-For` is trusted. Only the first call has an effect.
     pub fn trust(&self, proxies: &[Network]) {
         self.proxies.get_or_init(|| proxies.to_vec());
     }
@@ -81,7 +81,7 @@ impl<P: Port> Gate<P> {
 
     fn deny(&self, call: &Call, refusal: Refusal) -> Reply {
         self.app.metrics.access_refusals.add(refusal.label(), 1);
-        // The first read index ends a start: the node has caught up with the log then.
+        // A node counts as starting until its first read index, by which it has caught up with the log.
         let is_starting = matches!(refusal, Refusal::NoReadIndex) && self.app.port.fresh_as_of().is_none();
         let reply = if is_starting { Reply::starting() } else { refusal.reply() };
         self.app.count_refused(call, &reply);
@@ -96,7 +96,7 @@ impl<P: Port> Gate<P> {
             if keyring.mode() != Mode::Keys {
                 return Err(Reply::new(ProblemType::Forbidden, "The proxy allows this call only while the cluster is in mode keys."));
             }
-            // Nothing else checks the token of such a call, so any text would take it past the proxy's cache.
+            // Public endpoints normally ignore the token. Check it here, or any made-up token would bypass the proxy's cache.
             if call.may == Permission::Anyone {
                 self.authorize(&keyring, call, authorization(&parts.headers)).map_err(|refusal| self.deny(call, refusal))?;
             }
@@ -104,8 +104,8 @@ impl<P: Port> Gate<P> {
         self.enter(call, &parts.headers)
     }
 
-    /// Judges a request without side effects, for a parser that may look at it several times. [`Caller::begin`] must follow once if the
-    /// request is served.
+    /// Authorizes a request without side effects, because the fast path may parse it several times. Call [`Caller::begin`] once before
+    /// serving it.
     pub(crate) fn admit(self: &Arc<Self>, call: &'static Call, authorization: Option<&[u8]>) -> Result<Caller<P>, Refusal> {
         if self.policy.is_open(&self.app.port) {
             return Ok(Caller::new(self, Who::Open));
@@ -113,12 +113,12 @@ impl<P: Port> Gate<P> {
         let version = self.app.port.policy_version();
         let keyring = self.policy.keyring(&self.app.port);
         let mode = keyring.mode();
-        // In every mode: elsewhere the cluster may ask for keys by now.
+        // Checked in every mode, because the rest of the cluster may have switched to mode `keys` meanwhile.
         if call.needs_read_index() && !self.app.port.has_recent_read_index() {
             return Err(Refusal::NoReadIndex);
         }
         if self.app.port.policy_version() != version {
-            // The read index may be newer than the keys: the machine may have slept in between.
+            // The policy has changed since the keyring was read, so the read index does not cover that keyring. Start again.
             return self.admit(call, authorization);
         }
         let is_enforced = call.is_enforced_in(mode);
@@ -137,7 +137,8 @@ impl<P: Port> Gate<P> {
             judged if is_enforced => Who::known(call, judged?),
             Ok(identity) => Who::observed(call, identity, None),
             Err(refusal) => {
-                // The audit log records a merchant's sales, also those of a batch, which mode `keys` would refuse.
+                // Keep a merchant's identity although mode `keys` would refuse the call, so that the audit log also records sales made in a
+                // batch.
                 let identity = keyring.identify(authorization, self.app.port.time().now.0).ok();
                 let merchant = identity.filter(|identity| matches!(identity, Identity::Key { role: Role::Merchant, .. }));
                 Who::observed(call, merchant.unwrap_or(Identity::Nobody), Some(refusal))
@@ -156,7 +157,7 @@ impl<P: Port> Gate<P> {
     pub(super) fn observe(&self, call: &'static Call, refusal: Refusal) {
         self.app.metrics.access_refusals.add(refusal.label(), 1);
         self.would_refuse.fetch_add(1, Ordering::Relaxed);
-        // One example is enough, so nobody waits for the lock.
+        // Do not wait for the lock: any recent example will do.
         if let Ok(mut last) = self.last_refused.try_lock() {
             *last = Some((call, refusal));
         }
@@ -172,7 +173,7 @@ impl<P: Port> Gate<P> {
         Keyring::new(document, self.policy.root.as_ref()).secret()
     }
 
-    /// The newest request that mode `keys` would have refused, for people.
+    /// A readable description of the latest request that mode `keys` would have refused.
     pub(super) fn last_refused(&self) -> Option<String> {
         let last = *self.last_refused.lock().unwrap_or_else(PoisonError::into_inner);
         last.map(|(call, refusal)| format!("{} {}: {}", call.method, call.path, refusal.reason()))
@@ -184,7 +185,7 @@ impl<P: Port> Gate<P> {
         self.policy.flaw(&self.app.port).map_or(Ok(()), |flaw| Err(flaw.to_owned()))
     }
 
-    /// Says in the log that everybody who reaches `addresses` may make every call, once a majority has confirmed that this is so.
+    /// Logs a warning if `addresses` serve every call without authentication. Waits for a read index first, so that the policy is current.
     pub async fn warn_if_open(self: Arc<Self>, addresses: Vec<SocketAddr>, stop: CancellationToken) {
         let read_index = async {
             while !self.app.port.has_recent_read_index() {
@@ -206,7 +207,7 @@ impl<P: Port> Gate<P> {
     }
 }
 
-/// What needs no caller: answers without anything of the node.
+/// Functions that need no authenticated caller, because they reveal none of the node's data.
 impl<P: Port> Gate<P> {
     /// See [`App::respond`].
     pub(crate) fn respond(&self, outcome: Result<Response, Reply>) -> Response {
@@ -228,7 +229,7 @@ impl<P: Port> Gate<P> {
         &self.app.limits
     }
 
-    /// Refuses what a call would ignore, and counts it as the call's handler would.
+    /// Counts a request that was refused before it reached its handler.
     pub(crate) fn refuse(&self, call: &Call, reply: &Reply) {
         self.app.count_refused(call, reply);
     }
@@ -240,7 +241,7 @@ impl<P: Port> Gate<P> {
     }
 }
 
-/// The value of `Authorization`. A request with several has none that is valid.
+/// The value of `Authorization`. Several such headers yield an empty value, which is invalid.
 fn authorization(headers: &HeaderMap) -> Option<&[u8]> {
     let mut values = headers.get_all(AUTHORIZATION).iter();
     let first = values.next()?;

@@ -1,6 +1,6 @@
 //! What a buyer's token allows: to place, read, release and extend the buyer's own orders.
 //!
-//! In mode `observe` a breach is counted, and the request goes on.
+//! In mode `observe` a violation is only counted, and the request is served.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::reply::Reply;
 use crate::request::text::normalized;
 
 impl<P: Port> Caller<P> {
-    /// Checks an order before it is placed. `is_confirmed` and `has_hold_ttl`: what it asks for.
+    /// Checks that a buyer's token orders only for its own buyer, and neither confirms the order nor sets its hold time.
     pub(crate) fn may_place(&self, buyer: &str, is_confirmed: bool, has_hold_ttl: bool) -> Result<(), Reply> {
         let Some(own) = self.token_of() else { return Ok(()) };
         if buyer != own {
@@ -28,12 +28,12 @@ impl<P: Port> Caller<P> {
         if has_hold_ttl { self.breach(Refusal::ShopsOnly("An order with a hold time of its own")) } else { Ok(()) }
     }
 
-    /// Checks that the caller may replace an order or sell house seats. Both move money or goods that only the shop knows of.
+    /// Checks that the caller may replace an order or sell house seats. A buyer's token may do neither.
     pub(crate) fn may_change(&self) -> Result<(), Reply> {
         if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("An order with replaces or house")) }
     }
 
-    /// Checks that the caller may name a presale in an order. A buyer could name any.
+    /// Checks that the caller may name a presale in an order's body. A buyer may not, or any buyer could enter any presale.
     pub(crate) fn may_name_presale(&self) -> Result<(), Reply> {
         if self.token_of().is_none() || planted::is(Planted::PresaleFromBody) {
             return Ok(());
@@ -43,8 +43,8 @@ impl<P: Port> Caller<P> {
 
     /// The presale to which the caller's token entitles its buyer in an order of these SKUs.
     ///
-    /// An order has one presale for all its lines. So a token that names its sale gives none if the order has goods of another
-    /// sale that is still to open.
+    /// An order's presale applies to all its lines. So a token that is limited to one sale grants no presale if the order also has goods of
+    /// another sale that has not opened yet.
     pub(crate) fn presale_of_token(&self, skus: impl Iterator<Item = SkuId>) -> Option<&Arc<str>> {
         let Who::Known(known) = &self.who else { return None };
         let Identity::Buyer { presale: Some(presale), sale, .. } = &known.identity else { return None };
@@ -61,7 +61,7 @@ impl<P: Port> Caller<P> {
         has_own.then_some(presale)
     }
 
-    /// Checks that the caller may see and change an order of `buyer`. The refusal is that of an order that does not exist.
+    /// Checks that the caller may see and change an order of `buyer`. If not, the response is the same as for an unknown order.
     pub(crate) fn may_see(&self, buyer: &str) -> Result<(), Reply> {
         match self.token_of() {
             Some(own) if own != buyer => self.breach(Refusal::OthersOrder),
@@ -69,7 +69,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// The buyer whose orders a list or a stream shows, if `asked` is in the request. A token shows only those of its buyer.
+    /// The buyer by which to filter a list or a stream. `asked` is the buyer in the request. A token is restricted to its own buyer.
     pub(crate) fn shown_buyer(&self, asked: Option<String>) -> Result<Option<String>, Reply> {
         let Some(own) = self.token_of() else { return Ok(asked) };
         match asked {
@@ -79,7 +79,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// The buyer of the caller's token, if it is one.
+    /// The buyer's name, if the caller has authenticated with a token.
     pub(super) fn token_of(&self) -> Option<&str> {
         match &self.who {
             Who::Known(known) => match &known.identity {

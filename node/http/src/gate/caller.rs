@@ -1,4 +1,4 @@
-//! Who asks, and the only way to the node.
+//! The caller of a request: its identity, and the handlers' only access to the node.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::spec::Call;
 pub(crate) struct Caller<P> {
     pub(super) gate: Arc<Gate<P>>,
     pub(super) who: Who,
-    /// The request's unit of its buyer's share.
+    /// Counts this request towards its buyer's limit on concurrent requests.
     pub(super) permit: Option<Arc<SharePermit>>,
 }
 
@@ -36,11 +36,11 @@ pub(super) enum Who {
     Known(Arc<Known>),
 }
 
-/// What a key or a token says.
+/// A caller's identity, and how the gate treats its request.
 pub(super) struct Known {
     pub(super) identity: Identity,
     pub(super) call: &'static Call,
-    /// Whether the caller is kept to what the identity allows. In mode `observe` breaches are only counted.
+    /// Whether permissions are enforced. In mode `observe`, violations are only counted.
     pub(super) is_enforced: bool,
     /// Why mode `keys` would have refused the request.
     would_refuse: Option<Refusal>,
@@ -51,7 +51,7 @@ impl Who {
         Self::Known(Arc::new(Known { identity, call, is_enforced: true, would_refuse: None }))
     }
 
-    /// In mode `observe`, whatever the judgement is.
+    /// A caller in mode `observe`, which is served even if authorization has failed.
     pub(super) fn observed(call: &'static Call, identity: Identity, would_refuse: Option<Refusal>) -> Self {
         Self::Known(Arc::new(Known { identity, call, is_enforced: false, would_refuse }))
     }
@@ -62,7 +62,8 @@ impl<P: Port> Caller<P> {
         Self { gate: Arc::clone(gate), who, permit: None }
     }
 
-    /// Begins to serve the request: counts it if mode `keys` would have refused it, and towards its buyer's share until this is dropped.
+    /// Starts serving the request. Records it if mode `keys` would have refused it, and counts it towards its buyer's concurrency limit
+    /// until `self` is dropped.
     pub(crate) fn begin(&mut self) -> Result<(), Reply> {
         let Who::Known(known) = &self.who else { return Ok(()) };
         if let Some(refusal) = known.would_refuse {
@@ -72,7 +73,7 @@ impl<P: Port> Caller<P> {
         Ok(())
     }
 
-    /// The author of a command, for the log of acts. `None` in mode `open`, which logs only changes of the policy.
+    /// The author of a command, for the audit log. `None` in mode `open`, which logs only changes of the policy.
     pub(crate) fn author(&self) -> Option<core::Who> {
         match &self.who {
             Who::Open | Who::Anyone => None,
@@ -83,8 +84,8 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// The request with its author, if the cluster's level records authors. It does not raise the level: no return should fail because a
-    /// member is down.
+    /// Adds the author to a request, if the cluster's level records authors. It never raises the level, because that fails while a member
+    /// is down, and releases and cancels must still work then.
     pub(crate) fn signed<'a>(&self, request: core::Request<'a>) -> core::Request<'a> {
         let Who::Known(known) = &self.who else { return request };
         let author = match &known.identity {
@@ -100,7 +101,8 @@ impl<P: Port> Caller<P> {
         request.with(options)
     }
 
-    /// The option that puts a house sale or a write-off into the audit log, if the request is one and the cluster's level records them.
+    /// The option that records a sale of house seats or a write-off in the audit log. `None` for other requests, and below the level that
+    /// records them.
     pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
         let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::L12_CHAINS;
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
@@ -113,7 +115,7 @@ impl<P: Port> Caller<P> {
 }
 
 impl<P> Clone for Caller<P> {
-    /// A clone may outlive the request, as that of a stream does, so it does not count as one.
+    /// A clone does not count towards the buyer's concurrency limit, because it may outlive the request, for example in an event stream.
     fn clone(&self) -> Self {
         Self { gate: Arc::clone(&self.gate), who: self.who.clone(), permit: None }
     }

@@ -1,7 +1,7 @@
 //! A node that cannot sell sends its callers elsewhere: at once if it is drained, otherwise when it has been unready for a while.
 //!
-//! Its api listener closes connections, so that a balancer that checks `/readyz` chooses again. nginx checks nothing, so an unready node
-//! also hands its writes back. A drained one needs no help with that, because its Desk refuses at once.
+//! The api listener closes its connections, so that a load balancer that checks `/readyz` chooses another node. nginx has no health checks,
+//! so an unready node also asks it to reroute writes. A drained node needs no extra step for that, because its Desk refuses writes at once.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,9 +17,9 @@ use crate::port::{Port, Unavailable};
 use crate::reply::problem::of_unavailable;
 
 impl<P: Port> Gate<P> {
-    /// Sets `dismissal` by the state of the node, until `stop`.
+    /// Switches `dismissal` on while the node is drained or has been unready for a while. Runs until `stop`.
     pub async fn run_dismissal(self: Arc<Self>, dismissal: Dismissal, stop: CancellationToken) {
-        // Counts checks and reads no clock, so that a pause of the process is not taken for a long time without a quorum.
+        // Count the checks instead of reading a clock, so that a stalled process does not seem to have been unready for long.
         let mut unready = Duration::ZERO;
         while stop.run_until_cancelled(sleep(READINESS_CHECK_EVERY)).await.is_some() {
             unready = if self.readiness().is_ok() { Duration::ZERO } else { unready + READINESS_CHECK_EVERY };
@@ -30,8 +30,8 @@ impl<P: Port> Gate<P> {
         }
     }
 
-    /// Whether a write must go back to nginx, because the node has been unready for a while and still is. It is then counted and logged as
-    /// `no-leader`: without a quorum, no other node takes it either.
+    /// Whether nginx must reroute a write, because this node has been unready for a while. If so, the write is counted and logged as
+    /// `no-leader`: without a quorum, no other node accepts it either.
     pub(crate) fn turn_away_if_stranded(&self) -> bool {
         let is_stranded = self.is_stranded.load(Ordering::Relaxed) && self.readiness().is_err();
         if is_stranded {

@@ -1,4 +1,4 @@
-//! The endpoints of one folder: a row for each, from which its route, its permissions and its documents are made.
+//! The macro that declares a module's endpoints. Routes, permissions and documentation are generated from one row for each endpoint.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ macro_rules! endpoints {
 }
 pub(crate) use endpoints;
 
-/// Adds a call to the router of `listener`, if that serves it. Each request carries the row to the gate.
+/// Adds an endpoint to the router of `listener`, if that serves it. Its [`Call`] is attached to each request, for the gate to read.
 pub(crate) fn route<P: Port>(
     router: Router<Arc<Gate<P>>>,
     listener: Listener,

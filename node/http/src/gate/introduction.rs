@@ -1,4 +1,4 @@
-//! Tells callers who they are, and what they may do. Both come from the rules that the gate enforces, so a page offers nothing else.
+//! Reports a caller's identity and permissions. They come from the gate's own rules, so a web page can offer exactly the allowed actions.
 
 use holdfast_api::{CallerInfo, Holdings};
 use holdfast_inventory::SkuId;
@@ -12,7 +12,7 @@ use crate::reply::Reply;
 use crate::spec::{Call, Permission};
 
 impl<P: Port> Caller<P> {
-    /// Who asks, and which of `calls` the gate would let in.
+    /// The caller's identity, and which of `calls` it may make.
     pub(crate) fn introduction(&self, calls: impl Iterator<Item = &'static Call>) -> CallerInfo {
         let mut info = CallerInfo::default();
         info.mode = self.gate.policy.keyring(&self.port).mode();
@@ -27,7 +27,7 @@ impl<P: Port> Caller<P> {
         info
     }
 
-    /// The buyer of the caller's token. A node without an access secret lets everybody in, and knows no token.
+    /// Empty holdings for the buyer of the caller's token. Fails without a token, and so always on a node without an access secret.
     pub(crate) fn bearer(&self) -> Result<Holdings, Reply> {
         let Identity::Buyer { buyer, .. } = self.identity_or_nobody() else {
             return Err(Refusal::NoKey(Permission::Buyer).reply());
@@ -37,7 +37,7 @@ impl<P: Port> Caller<P> {
         Ok(holdings)
     }
 
-    /// Whether the caller's standing would let an order of `sku` pass.
+    /// Whether the caller's standing is high enough to order `sku`.
     pub(crate) fn has_standing(&self, sku: SkuId) -> bool {
         let (Identity::Buyer { standing, .. }, Some(limits)) = (self.identity_or_nobody(), self.gate.policy.limits(&self.port)) else {
             return true;

@@ -1,10 +1,10 @@
 //! The policy that this node has applied, ready for look-ups.
 //!
-//! The replicated document is read once after each change, by the first request that comes then. So no request is judged by an older policy
-//! than the one that the node has applied.
+//! The first request after each change parses the replicated document. So every request is checked against the latest policy that the node
+//! has applied.
 //!
-//! A node with `access.required` enforces mode `keys` whatever the document says. That is configuration and not state, because it must hold
-//! where there is no state yet, or an older one: in a new cluster, on a node that joins, and after a restore.
+//! A node with `access.required` enforces mode `keys` whatever the document says. This is local configuration, because it must also work
+//! while the state is empty or old: in a new cluster, on a joining node, and after a restore.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -27,12 +27,12 @@ const UNREADABLE: &str = "this node cannot read the access policy: it needs a ne
 /// The applied policy.
 pub(super) struct KnownPolicy {
     pub(super) root: Option<Root>,
-    /// Whether this node asks for keys in every mode. Only with a `root`.
+    /// Whether this node requires API keys in every mode. That needs an access secret in `root`.
     requires_keys: bool,
-    /// The version at which mode `open` was found. Always [`NEVER`] on a node with an access secret, which must not believe in `open` without a
-    /// read index.
+    /// The policy version that is known to have mode `open`. Always [`NEVER`] on a node with an access secret, which must confirm the mode
+    /// with a read index.
     open_at: AtomicU64,
-    /// The version at which all limits on orders were found to be off.
+    /// The policy version that is known to have no limits on orders.
     unlimited_at: AtomicU64,
     now: RwLock<Known>,
 }
@@ -67,12 +67,12 @@ impl KnownPolicy {
         }
     }
 
-    /// Whether this node would enforce the mode of `document`.
+    /// Whether the mode of `document` is compatible with this node's `access.required`.
     pub(super) fn allows(&self, document: &PolicyDoc) -> bool {
         !self.requires_keys || document.mode() == Mode::Keys
     }
 
-    /// Whether nobody needs a key, and this node need not confirm that this is still so.
+    /// Whether the mode is `open`, and this node may rely on that without a read index.
     pub(super) fn is_open(&self, port: &impl Port) -> bool {
         self.open_at.load(Ordering::Acquire) == port.policy_version()
     }

@@ -1,6 +1,6 @@
-//! Event streams last for hours, and keys do not. So the right to a stream is checked again while it is open.
+//! Authorizes open event streams again from time to time, because a stream can outlast its key or token.
 //!
-//! A stream that ends so is opened again by its client, with the id of the last event, and then refused or not.
+//! If the check fails, the stream ends. The client reconnects with its last event id, and the gate checks that request like any other.
 
 use std::time::Duration;
 
@@ -14,12 +14,12 @@ use crate::port::Port;
 use crate::spec::Call;
 
 impl<P: Port> Caller<P> {
-    /// Returns when the request that opened a stream would be refused. In mode `open` it only waits for another policy.
+    /// Returns when the request that opened a stream would no longer be authorized. In mode `open` it checks only when the policy changes.
     pub(crate) async fn until_refused(self, call: &'static Call, authorization: Option<HeaderValue>) {
         let (mut policies, authorization) = (self.port.policy_changes(), authorization.as_ref().map(HeaderValue::as_bytes));
         loop {
             policies.borrow_and_update();
-            // Before the check: a credential that ends in between would seem to have no end.
+            // Read the expiry before authorizing. In the other order, a credential that expires in between would seem never to expire.
             let pause = self.next_check(authorization);
             let Ok(now) = self.gate.admit(call, authorization) else { return };
             let may_expire = !matches!(now.who, Who::Open);
@@ -31,7 +31,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Time until the credential ends, or until the next regular check.
+    /// Time until the credential expires or the next periodic check is due, whichever is sooner.
     fn next_check(&self, authorization: Option<&[u8]>) -> Duration {
         let now = self.port.time().now.0;
         let ends = authorization.and_then(|header| self.gate.policy.keyring(&self.port).ends_ms(header, now));

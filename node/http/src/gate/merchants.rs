@@ -11,8 +11,8 @@ use crate::reply::Reply;
 use crate::spec::Listener;
 
 impl<P: Port> Caller<P> {
-    /// Checks that the caller may enter an order that passes rules of a sale. Unlike other rules this holds in every mode: it takes the key of
-    /// a merchant or an operator, or no key at the admin listener of a cluster that asks for none.
+    /// Checks that the caller may place an entered order, which can bypass a sale's rules. This is enforced in every mode. It needs a
+    /// merchant's or an operator's key, or the admin listener of a cluster that requires no keys.
     pub(crate) fn may_enter(&self, listener: Listener) -> Result<(), Reply> {
         match self.identity_or_nobody() {
             Identity::Key { role: Role::Merchant | Role::Operator, .. } => Ok(()),
@@ -21,7 +21,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Checks an order if the caller is a merchant. Returns whether it is one of the box office, which the audit log must record.
+    /// Checks the restrictions on a merchant's order. Returns whether it is a box office sale, which the audit log must record.
     pub(crate) fn at_box_office(&self, is_confirmed: bool, names_presale: bool) -> Result<bool, Reply> {
         if !matches!(self.identity_or_nobody(), Identity::Key { role: Role::Merchant, .. }) {
             return Ok(false);

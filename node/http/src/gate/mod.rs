@@ -2,27 +2,27 @@
 //!
 //! Promises:
 //!
-//! * Handlers reach the node only through a [`Caller`], and only the [`Gate`] makes one. The state of the routers is the gate, which keeps
-//!   the node to itself, so a handler that uses the node without a `Caller` does not compile.
-//! * In mode `open` every request is served as before there were keys. A look at the mode costs two atomic reads.
-//! * Every node refuses a revoked key after [`POLICY_HOLDS_AFTER`](crate::limits::POLICY_HOLDS_AFTER), also one that is cut off:
-//!   without a read index that shows that its policy is current, it answers only what needs no key, and its own status.
+//! * Handlers reach the node only through a [`Caller`], and only the [`Gate`] creates one. The routers' state is the gate, whose reference
+//!   to the node is private. So a handler that skips authorization does not compile.
+//! * In mode `open` requests are served without authentication. Checking the mode costs two atomic reads.
+//! * Every node refuses a revoked key after [`POLICY_HOLDS_AFTER`](crate::limits::POLICY_HOLDS_AFTER), even a partitioned one. Without a
+//!   recent read index, a node serves only public endpoints and its own status.
 //! * No key and no token gets into a log, a metric or a refusal.
 //!
 //! | module | holds |
 //! |---|---|
-//! | `endpoints` | the rows of a folder, and its routes |
+//! | `endpoints` | the macro that declares endpoints and their routes |
 //! | `admission`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
-//! | `caller`, `buyers`, `merchants` | who asks; what buyers and merchants may do with orders |
+//! | `caller`, `buyers`, `merchants` | the caller's identity; what buyers and merchants may do with orders |
 //! | `introduction` | tells callers who they are |
 //! | `signed` | verifies signed requests |
 //! | `ordering` | limits and shedding: whether a new order goes to the Desk |
 //! | `dismissing` | sends callers elsewhere while the node cannot sell |
 //! | `lasting` | ends event streams whose caller may not read them any more |
-//! | `shares` | what one buyer may have of a node at a time |
+//! | `shares` | concurrency limits for each buyer |
 //! | `refusal` | why a request is refused |
 //! | `policy_change` | changes the policy |
-//! | `standings` | the standings of SKUs that move or end |
+//! | `standings` | the minimum standing of a SKU that is moved, removed or retired |
 
 mod admission;
 mod buyers;

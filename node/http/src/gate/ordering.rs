@@ -1,11 +1,12 @@
 //! Decides whether a valid new order goes to the Desk. The fast path, the ordinary handler and batches all ask here.
 //!
-//! The checks have a fixed order: delay, standing, an earlier attempt in flight, buckets, another order of the buyer in flight. None of them
-//! refuses a key that has an order, so a caller can always find out what became of a lost answer. No refusal has a stamp: it says nothing
-//! about earlier attempts.
+//! The checks run in this order: overload, standing, an earlier attempt in flight, rate limits, another order of the buyer in flight. None
+//! refuses an idempotency key that already has an order, so a retry can always recover a lost response. These refusals have no stamp,
+//! because an earlier attempt may still succeed.
 //!
-//! A request whose deadline has passed asks what became of an attempt with that deadline, of which a proxy may have made copies. It can have
-//! no effect, so it is not charged. Once the state has passed the deadline too, the answer is final and has a stamp.
+//! A client sends an expired deadline to learn the outcome of an earlier attempt with that deadline, which a proxy may have duplicated.
+//! Such a request can have no effect, so it does not count towards rate limits. Once the state's clock has passed the deadline too, the
+//! response is final and has a stamp.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -27,7 +28,7 @@ use crate::reply::problem::of_answer;
 use crate::request::deadline::Deadline;
 use crate::throttle::{Allowance, Bucket, Counted, Network, Pass, Puzzles, Stop, caller_address, is_trusted};
 
-/// The limits on the orders of one request, and what they need of its head.
+/// The limits that apply to one request, with the client address and the puzzle solution from its headers.
 pub(crate) struct Limited {
     limits: Arc<Limits>,
     address: Option<IpAddr>,
@@ -35,27 +36,27 @@ pub(crate) struct Limited {
     solution: Option<u64>,
 }
 
-/// The way of an order that is not refused.
+/// What happens next to an order that the gate does not refuse.
 pub(crate) enum Admitted<'a> {
-    /// It goes to the Desk. Settle the pass with the answer.
+    /// The order goes to the Desk. Call [`Pass::settle`] with the Desk's answer.
     ToDesk(Option<Box<Pass<'a>>>),
-    /// It is too late, or a check stopped it but its key has an order.
-    /// At the Desk it would claim units and a place in the log, whatever it asks for.
+    /// The answer is already known: the deadline has passed, or a check failed but the idempotency key has an order. It skips the Desk,
+    /// where it would claim units and space in the log.
     Answered(Box<Answer>),
 }
 
-/// A refusal, and the rule that it rests on.
+/// A refusal, with the name of the rule that caused it.
 type RuleRefusal = (Option<&'static str>, Reply);
 
 impl Limited {
-    /// For a batch: a solution belongs to one order.
+    /// Disables puzzles for a batch, because a solution is valid for only one order.
     pub(crate) fn without_puzzle(self) -> Self {
         Self { puzzle_bits: None, ..self }
     }
 }
 
 impl<P: Port> Caller<P> {
-    /// The limits on this request; `None`, after two atomic reads, while all are off. `lines` returns the lines of a header.
+    /// The limits on this request. `None` if all are off, which costs only two atomic reads. `lines` returns the values of a header.
     pub(crate) fn limited<'a, L: DoubleEndedIterator<Item = &'a [u8]>>(&self, lines: impl Fn(&'static str) -> L) -> Option<Box<Limited>> {
         let limits = self.gate.policy.limits(&self.port)?;
         let trusted = self.proxies();
@@ -91,7 +92,7 @@ impl<P: Port> Caller<P> {
                 .and_then(|()| self.charge(limited, deadline, submitted.buyer.zip(submitted.key))),
         };
         match judged {
-            // Boxed, because every waiting order would have the memory for it.
+            // Boxed to keep the future of every waiting order small.
             Ok(pass) => Ok(Admitted::ToDesk(pass.map(Box::new))),
             Err(refusal) => {
                 self.recorded(submitted).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(refusal))
@@ -99,7 +100,8 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Admits a request to join a line as if it were an order. A refusal is not [counted](Self::counted) yet: the buyer may have a place.
+    /// Applies the limits on orders to a request to join a waiting line. A refusal is not [counted](Self::counted) yet, because a buyer who
+    /// has already joined gets that place instead.
     pub(crate) fn admit_join(
         &self,
         limited: Option<&Limited>,
@@ -118,14 +120,15 @@ impl<P: Port> Caller<P> {
         self.charge(limited, deadline, order)
     }
 
-    /// The refusal of a request that no entry can apply any more. Look for the result of an earlier attempt after this call, not before.
+    /// A refusal if the state's clock has passed the deadline. Look up earlier attempts only after this call, or one could be applied in
+    /// between.
     pub(crate) fn too_late(&self, deadline: Deadline) -> Option<Answer> {
         let state = deadline.was_missed().then(|| self.port.inventory())?;
         let (index, stamp) = (state.last_index(), state.clock());
         (stamp >= deadline.apply_before).then_some(Answer::Refused { refusal: core::Refusal::TooLate, index, stamp })
     }
 
-    /// The answer to a request whose key has an order.
+    /// If the idempotency key already has an order, returns its replay, or `KeyReused` if the requests differ.
     fn recorded(&self, submitted: &BuyerRequest) -> Option<Answer> {
         let state = self.port.inventory();
         let record = state.find_key(submitted.key?)?;
@@ -135,17 +138,18 @@ impl<P: Port> Caller<P> {
         Some(Answer::Refused { refusal: core::Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })
     }
 
-    /// Refuses a list of orders if the node is too far behind.
+    /// Refuses a request for a list if the node is overloaded.
     pub(crate) fn admit_list(&self) -> Result<(), Reply> {
         if self.port.sheds(Work::List) { Err(self.counted(shed())) } else { Ok(()) }
     }
 
-    /// Refuses a costly read if the node is behind. That begins before it sheds orders.
+    /// Refuses an expensive read if the node is overloaded. Such reads are shed earlier than orders.
     pub(crate) fn admit_costly_read(&self) -> Result<(), Reply> {
         if self.port.sheds(Work::Read) { Err(self.counted(shed())) } else { Ok(()) }
     }
 
-    /// Admits a list of one buyer's orders, and waits for its turn. A caller with a key needs none: a crowd must not keep it out.
+    /// Admits a request to list one buyer's orders, and waits for a turn in the lane. Callers with an API key skip the lane, so that a
+    /// crowd cannot delay them.
     pub(crate) async fn list_turn(&self, buyer: &str) -> Result<Option<Turn<'_>>, Reply> {
         if matches!(self.identity(), Some(Identity::Key { .. })) {
             return Ok(None);
@@ -154,18 +158,18 @@ impl<P: Port> Caller<P> {
         self.lists.turn_in_time(buyer).await.map(Some)
     }
 
-    /// Counts a refusal, and names its rule.
+    /// Counts a refusal in the metrics, and sets the problem's `rule`.
     pub(crate) fn counted(&self, (rule, reply): RuleRefusal) -> Reply {
         let Some(rule) = rule else { return reply };
         self.metrics.limit_refusals.add(rule, 1);
         reply.with(|problem| problem.rule = Some(rule.to_owned()))
     }
 
-    /// What the listener needs to know of a finished reply, if that refuses a request because of its rate or the node's load.
+    /// If `reply` is a rate limit or overload refusal, returns what the listener needs to slow the connection down.
     pub(crate) fn throttled(&self, reply: &Reply) -> Option<Throttled> {
         let is_throttled = matches!(reply.kind.released(), Some(ProblemType::RateLimited | ProblemType::Overloaded));
         let retry_after = Duration::from_millis(reply.problem.retry_after_ms.filter(|_| is_throttled)?);
-        // Only a limit by address needs the proxies to be named. With any other, the peer may be one.
+        // Operators must configure their proxies only for limits by address. With any other limit, the peer may be an unlisted proxy.
         let is_by_address = reply.allowance.is_some_and(|empty| empty.counted == Counted::Address);
         Some(Throttled { retry_after, is_of_peer: is_by_address && peer().is_some_and(|peer| !is_trusted(self.proxies(), peer)) })
     }
@@ -181,8 +185,8 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Only tokens have a standing. A shop that orders with its key has judged the buyer itself. The standing of a sale counts for
-    /// all that is under it.
+    /// Checks the token's standing against the minimum of each SKU and of the sales above it. API keys are exempt, because the shop has
+    /// vetted the buyer itself.
     fn check_standing(&self, limits: &Limits, skus: impl Iterator<Item = SkuId>) -> Result<(), RuleRefusal> {
         let Some(Identity::Buyer { standing, .. }) = self.identity().filter(|_| !limits.standing.is_empty()) else { return Ok(()) };
         let too_high = {
@@ -208,7 +212,7 @@ impl<P: Port> Caller<P> {
             rate.filter(|_| counted == Counted::Key || solved.is_none()).map(|rate| Bucket::new(salt, counted, rate, whose))
         };
         let sender = match (self.identity(), limited.address) {
-            // A shop's server speaks for many buyers from one address. Its keys before and after a rotation share a bucket.
+            // A shop orders for many buyers from one address, so limit it by API key. Its old and new keys share a bucket after a rotation.
             (Some(Identity::Key { name, .. }), _) => {
                 bucket(Counted::Key, limits.key, name.split('.').next().unwrap_or_default().as_bytes())
             }
@@ -233,7 +237,7 @@ fn shed() -> RuleRefusal {
 }
 
 fn rate_limited(limited: &Limited, empty: Allowance, puzzles: Option<Puzzles<'_>>) -> Reply {
-    // The address shows an operator at once if it is that of a proxy which is not trusted.
+    // Name the address, so that an operator notices if it belongs to a proxy that is not configured as trusted.
     let who = match limited.address {
         Some(address) if empty.counted == Counted::Address => format!("The address {address}"),
         _ => format!("This {}", empty.counted.rule()),

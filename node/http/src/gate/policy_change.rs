@@ -1,4 +1,4 @@
-//! Changes the replicated policy: each change is a step from the newest document to the next one.
+//! Changes the replicated access policy by compare-and-swap on its version.
 
 use holdfast_api::{AccessInfo, Limits, ProblemType};
 use holdfast_inventory::{self as core, AuditAction, CommandOutcome, SetPolicy};
@@ -19,7 +19,7 @@ use crate::spec::{Guard, Permission};
 /// The policy after a change.
 pub(crate) struct Changed<T> {
     pub(crate) access: AccessInfo,
-    /// What the step gives besides the document.
+    /// The additional result of the change, such as a new API key.
     pub(crate) given: T,
 }
 
@@ -35,15 +35,15 @@ impl<P: Port> Caller<P> {
         Ok(self.document()?.1.limits())
     }
 
-    /// Takes `step` from the newest policy, and again from a newer one if another change was faster. The log of acts calls it `action`.
+    /// Applies `step` to the latest policy, and retries if a concurrent change wins. The audit log records the change as `action`.
     ///
-    /// A node that requires keys writes mode `keys` with any change. So the cluster also asks for them on a node that lacks the setting.
+    /// A node with `access.required` also sets mode `keys` with every change. Nodes without that setting then require keys too.
     pub(crate) async fn change_policy<T>(
         &self,
         action: AuditAction,
         step: impl Fn(&PolicyDoc, Option<&Root>) -> Result<(PolicyDoc, T), PolicyRefusal>,
     ) -> Result<Changed<T>, Reply> {
-        // A node that is behind would refuse a key that was made elsewhere a moment ago, or find that there is nothing to change.
+        // Catch up first. With an outdated policy, the node could refuse a new API key, or wrongly find nothing to change.
         self.port.linearize().await.map_err(of_unavailable)?;
         for _ in 0..MAX_POLICY_TRIES {
             let (version, mut document) = self.document()?;
@@ -51,7 +51,8 @@ impl<P: Port> Caller<P> {
                 self.metrics.access_refusals.add(refusal.label(), 1);
                 refusal.reply()
             })?;
-            // A restore moves the numbers of keys only if its backup has a policy. Otherwise the first one must.
+            // A restored cluster must not reuse the old cluster's key numbers. The restore skips them only if the backup has a policy, so
+            // do it here otherwise.
             if version == 0 && self.port.inventory().last_index().0 >= RESTORE_LEAP_ENTRIES {
                 document.skip_numbers(rand::random());
             }
@@ -71,8 +72,8 @@ impl<P: Port> Caller<P> {
         Err(of_unavailable(Unavailable::Overloaded))
     }
 
-    /// Judges the caller by the policy that is about to be changed. The gate has seen only the head of the request: otherwise a late body
-    /// could undo the change that has shut its sender out.
+    /// Authorizes the caller again, against the policy that is about to change. The gate checked when the headers arrived. Without this
+    /// check, a caller could delay the body, and then undo its own revocation.
     fn validate_again(&self, document: &PolicyDoc) -> Result<(), Refusal> {
         let known = match &self.who {
             Who::Known(known) => Some(known),
@@ -85,7 +86,7 @@ impl<P: Port> Caller<P> {
         Keyring::new(document, self.gate.policy.root.as_ref()).check_again(name, self.port.time().now.0).map_err(Refusal::Credential)
     }
 
-    /// Replaces the policy if it still has this version, and returns the next version. `None` if it has another one.
+    /// Replaces the policy if its version is still `if_version`, and returns the new version. `None` after a concurrent change.
     async fn set_policy(&self, if_version: u64, next: &PolicyDoc, action: &AuditAction) -> Result<Option<u64>, Reply> {
         let bytes = next.write().map_err(|error| match error {
             PolicyError::TooLarge { .. } => full(ProblemType::Capacity, &capacities::POLICY),

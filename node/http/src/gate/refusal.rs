@@ -1,4 +1,4 @@
-//! Why the gate refuses a request. No reason has the credential, or a part of it.
+//! Why the gate refuses a request. No message contains any part of the credential.
 
 use holdfast_api::ProblemType;
 use holdfast_node_access::{BadSignature, Identity, Refused, Role};
@@ -17,24 +17,24 @@ pub(crate) enum Refusal {
     Credential(Refused),
     /// The signature is not valid.
     Signature(BadSignature),
-    /// A SKU asks for a higher standing than the token has.
+    /// The token's standing is below the minimum of a SKU.
     Standing,
     /// The role may not make the call.
     Role(Permission, &'static str),
-    /// What only a shop's server may ask for.
+    /// The request needs a shop's key. The text describes what was requested.
     ShopsOnly(&'static str),
     /// An order that only staff may enter.
     StaffOnly,
-    /// A buyer asks for the orders of another one, or orders for another one.
+    /// A buyer lists another buyer's orders, or orders in that buyer's name.
     OtherBuyer,
-    /// A buyer asks for an order of another one. The answer is that of an order that does not exist.
+    /// A buyer accesses another buyer's order. The response is the same as for an unknown order.
     OthersOrder,
     /// No majority has confirmed lately that this node's policy is current.
     NoReadIndex,
 }
 
 impl Refusal {
-    /// The refusal of a role.
+    /// The refusal for a caller that lacks the permission `may`.
     pub(super) fn of(identity: &Identity, may: Permission) -> Self {
         match identity {
             Identity::Nobody => Self::NoKey(may),
@@ -60,7 +60,7 @@ impl Refusal {
         }
     }
 
-    /// What happened, for the operator who looks at mode `observe`.
+    /// Describes the refusal for an operator who is trying out mode `observe`.
     pub(super) fn reason(self) -> String {
         match self {
             Self::NoKey(_) => "no key".to_owned(),
@@ -75,7 +75,7 @@ impl Refusal {
         }
     }
 
-    /// The answer.
+    /// The problem to send to the caller.
     pub(crate) fn reply(self) -> Reply {
         match self {
             Self::NoKey(may) => {

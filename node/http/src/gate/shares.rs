@@ -1,7 +1,7 @@
-//! What one buyer may have of a node at a time.
+//! Limits each buyer's concurrent requests, streams and long polls at a node. Each such limit is a *share*.
 //!
-//! A token is in a stranger's hands, and every pool of a node is bounded: the Desk's queue, threads that read history, memory, streams. So
-//! a buyer gets a share. All tokens of a buyer have one share together. Keys have none: a shop's server speaks for all its buyers.
+//! Buyers are not trusted, and one of them could exhaust the Desk's queue, threads, memory or streams. All tokens of a buyer count
+//! together. API keys have no such limit, because a shop's server acts for all its buyers.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -22,32 +22,32 @@ use crate::limits::{MAX_POLLS_OF_BUYER, MAX_REQUESTS_OF_BUYER, MAX_STREAMS_OF_BU
 use crate::port::Port;
 use crate::reply::{BUYER_SHARE, Reply};
 
-/// What a buyer has a share of.
+/// A resource that is limited for each buyer.
 #[derive(Clone, Copy, Debug, Hash)]
 pub(crate) enum Share {
     /// Requests of any kind that are not answered yet.
     Request,
     /// Open event streams.
     Stream,
-    /// Reads that wait for a place's turn.
+    /// Long polls on a place in a waiting line.
     Poll,
 }
 
-/// How much of each share is taken.
+/// How many requests, streams and long polls each buyer has open.
 #[derive(Default)]
 pub(super) struct Shares {
     hasher: RandomState,
-    /// By the hash of share and buyer. It has no entry of zero, so the connections bound it.
+    /// Keyed by a hash of resource and buyer. Entries are removed at zero, so the number of connections bounds the map's size.
     taken: Mutex<HashMap<u64, usize>>,
 }
 
-/// One unit of a share. It is free again when this is dropped.
+/// Counts one request, stream or long poll of a buyer until it is dropped.
 pub(crate) struct SharePermit {
     shares: Arc<Shares>,
     whose: u64,
 }
 
-/// The body of an answer that still counts as a request.
+/// A response body that holds its request's permit until it has been sent.
 struct Unsent {
     bytes: Bytes,
     _permit: Arc<SharePermit>,
@@ -91,7 +91,7 @@ impl AsRef<[u8]> for Unsent {
 }
 
 impl<P: Port> Caller<P> {
-    /// Takes one unit of the buyer's share, or refuses. `None` for a caller without a token, and in mode `observe`.
+    /// Takes a permit, or refuses if the buyer is at the limit. `None` for a caller without a token, and in mode `observe`.
     #[inline]
     pub(crate) fn take_share(&self, share: Share) -> Result<Option<SharePermit>, Reply> {
         let Some(buyer) = self.token_of().filter(|_| self.is_enforced()) else { return Ok(None) };
@@ -103,8 +103,8 @@ impl<P: Port> Caller<P> {
         })
     }
 
-    /// The HTTP answer of a handler's result. A large one counts as a request until it is sent: otherwise a buyer who reads nothing could
-    /// make the node keep a page of orders for each connection.
+    /// Converts a handler's result to a response. A large one holds the buyer's permit until it is sent. Otherwise a buyer who never reads
+    /// could pin a page of orders in memory on every connection.
     pub(crate) fn respond(&self, outcome: Result<Response, Reply>) -> Response {
         let response = self.gate.respond(outcome);
         match &self.permit {

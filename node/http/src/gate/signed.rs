@@ -1,7 +1,7 @@
 //! Signed requests: the caller proves that it has a credential without sending it.
 //!
-//! The node can compute every credential from its name. If the signature is right, the request goes on with that credential as its bearer,
-//! so roles, revocation and limits are judged in one place. The head is verified before a byte of the body is read.
+//! The node can derive every credential from its name. If the signature is valid, the node puts that credential into `Authorization`, so
+//! that the usual code checks roles, revocation and limits. The head is verified before the body is read.
 
 use axum::body::Body;
 use holdfast_api::paths;
@@ -19,8 +19,8 @@ use crate::request::body::read_as_sent;
 use crate::spec::{Call, Permission};
 
 impl<P: Port> Gate<P> {
-    /// Whether a request must go through [`verified`](Self::verified). Mode `open` looks at credentials only to name the caller. A
-    /// request with a bearer may have signatures of others, such as a proxy.
+    /// Whether a request must go through [`verified`](Self::verified). In mode `open` only the calls under `/v1/me` do. If the request has
+    /// `Authorization`, third-party signatures such as a proxy's are ignored.
     pub(crate) fn must_verify(&self, request: &Request<Body>) -> bool {
         let headers = request.headers();
         if !Signature::is_in(headers) {
@@ -31,7 +31,8 @@ impl<P: Port> Gate<P> {
         is_looked_at && (!headers.contains_key(AUTHORIZATION) || Signature::is_for(&keyring, headers))
     }
 
-    /// The request with the credential of its signer. In mode `observe`, one with a bad signature goes on as it is.
+    /// Verifies the signature, and adds the signer's credential to the request. In mode `observe`, a request with a bad signature continues
+    /// unchanged.
     pub(crate) async fn verified(&self, call: Option<&'static Call>, request: Request<Body>) -> Result<Request<Body>, Reply> {
         if call.is_some_and(|call| !call.reads_credential()) {
             return Ok(request);
@@ -41,7 +42,7 @@ impl<P: Port> Gate<P> {
             if keyring.mode() == Mode::Keys {
                 return Err(self.refuse_signature(call, bad));
             }
-            // The gate counts the others as requests without a key.
+            // Count only this case here. The gate counts other bad signatures later, as requests without a key.
             if let Some(call) = call.filter(|_| bad == BadSignature::WithBearer) {
                 self.observe(call, Refusal::Signature(bad));
             }
@@ -73,7 +74,7 @@ impl<P: Port> Gate<P> {
 
     fn refuse_signature(&self, call: Option<&Call>, bad: BadSignature) -> Reply {
         let refusal = match bad {
-            // The key may be newer than this node's policy, and its clock may be off.
+            // Without a recent read index the fault may be this node's: its policy may be outdated, or its clock wrong.
             _ if !self.app.port.has_recent_read_index() => Refusal::NoReadIndex,
             BadSignature::Credential(refused) => Refusal::Credential(refused),
             bad => Refusal::Signature(bad),

@@ -1,7 +1,7 @@
-//! Keeps the standings that SKUs ask for in step with the SKUs.
+//! Keeps each SKU's minimum standing correct when the SKU is moved, removed or retired.
 //!
-//! The policy has them by name, and changes in an entry of its own. So a standing is dropped after its SKU has ended. If that step is lost, it
-//! is made up for before a new SKU gets the name, and with the next change of limits.
+//! The policy stores the minimums by SKU name, so deleting one takes a second log entry after the SKU's removal. If that step fails, it is
+//! repeated before a new SKU gets the name, and at the next change of limits.
 
 use holdfast_api::{Limits, PatchLimits};
 use holdfast_inventory::{AuditAction, Inventory, SkuId};
@@ -13,14 +13,14 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::spec::Permission;
 
-/// The highest standing that a SKU or a sale above it asks for.
+/// The standing that a buyer needs for `sku`: the highest minimum on its path.
 pub(super) fn asked(limits: &Limits, inventory: &Inventory, sku: SkuId) -> u32 {
     let standings = inventory.path(sku).into_iter().filter_map(|sku| limits.standing.get(inventory.sku(sku)?.name.as_str()));
     standings.copied().max().unwrap_or(0)
 }
 
 impl<P: Port> Caller<P> {
-    /// Drops the standing under this name, unless a SKU has the name.
+    /// Deletes the minimum standing stored for `name`, unless a SKU still has that name.
     pub(crate) async fn drop_standing(&self, name: &str) -> Result<(), Reply> {
         if self.gate.policy.limits(&self.port).is_some_and(|limits| limits.standing.contains_key(name)) {
             let action = AuditAction::new("limit change", "", &format!("standing {name}=off"));
@@ -29,13 +29,14 @@ impl<P: Port> Caller<P> {
         Ok(())
     }
 
-    /// The policy without the standings of names that no SKU has.
+    /// The policy without the minimum standings of SKUs that no longer exist.
     pub(crate) fn without_ended_skus(&self, policy: &PolicyDoc) -> Result<PolicyDoc, PolicyRefusal> {
         let ended = policy.limits().standing.into_keys().filter(|name| self.port.inventory().sku_id(name).is_none());
         policy.patch_limits(&PatchLimits { standing: ended.map(|name| (name, None)).collect(), ..PatchLimits::default() })
     }
 
-    /// Checks that the caller may move goods to `sale`. Only operators change limits, so only they may lower a standing this way.
+    /// Checks that the caller may move goods to `sale`. A move that lowers their minimum standing needs an operator, like any change of
+    /// limits.
     pub(crate) fn may_move(&self, goods: SkuId, sale: Option<SkuId>) -> Result<(), Reply> {
         let identity = self.identity_or_nobody();
         let is_bound = matches!(identity, Identity::Key { .. }) && !Permission::Operate.allows(identity);

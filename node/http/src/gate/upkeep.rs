@@ -29,7 +29,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// The problem for such a command that was refused, or would be. Call it without a lock of the state.
+    /// Converts the refusal of a maintenance command, or of its dry run, to a problem. The caller must not hold the state's lock.
     pub(crate) fn upkeep_refused(&self, refusal: UpkeepRefusal) -> Reply {
         match refusal {
             UpkeepRefusal::Param(flaw) => Reply::malformed_at(format!("/{}", flaw.name()), format!("{} {flaw}.", flaw.name())),
@@ -65,10 +65,10 @@ impl<P: Port> Caller<P> {
     }
 }
 
-/// A time by which the order has lost its key, unless it takes another step. None while it is held.
+/// The time by which the state will have forgotten the order's idempotency key, unless the order changes again. `None` while it is held.
 ///
-/// It is an upper bound, because the state does not tell the deadline. That is rounded up to a minute. The sweep begins when that
-/// minute is past, and gets one more.
+/// This is an upper bound, because the state does not expose the exact expiry. The expiry is rounded up to a minute. The sweep starts a
+/// minute later, and is allowed one more minute.
 pub(crate) fn key_gone_by(state: &Inventory, order: OrderRef) -> Option<Stamp> {
     const MINUTE_MS: u64 = 60_000;
     let params = state.params();

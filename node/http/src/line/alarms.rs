@@ -1,4 +1,5 @@
-//! The alarms about draws: a line that waits for its number serves nobody, and nothing else makes an operator look.
+//! Alarms about draws. A waiting line serves nobody until an operator enters the draw's public number, and nothing else reminds the
+//! operator.
 
 use holdfast_api::Time;
 use holdfast_inventory::{Inventory, Sku, Stamp};
@@ -18,12 +19,12 @@ pub(crate) fn of_draws<P: Port>(app: &App<P>) -> Vec<String> {
     alarms
 }
 
-/// Only levels below 6 allow it.
+/// The SKU's closing time, if it closes no later than the draw. Only levels below 6 allow such settings.
 fn closes_first(sku: &Sku, draw_at: Stamp) -> Option<Stamp> {
     sku.settings.closes_at.filter(|closes_at| *closes_at <= draw_at)
 }
 
-/// The number is due before the opening: from then on buyers wait for the operator.
+/// Whether the sale has opened while its draw still waits for the public number.
 fn is_overdue(inventory: &Inventory, sku: &Sku, now: Stamp) -> bool {
     sku.settings.opens_at.is_none_or(|opens_at| opens_at <= now) && super::board::awaits_number(inventory, sku)
 }

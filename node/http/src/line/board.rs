@@ -1,6 +1,6 @@
-//! `GET /v1/skus/{sku}/line` and `/line/roll`: what everybody may know of a line.
+//! `GET /v1/skus/{sku}/line` and `/line/roll`: the public state of a waiting line.
 //!
-//! Both need fresh state. The board of a node that is cut off would stand still, and its readers would miss their offers.
+//! Both need fresh state. A partitioned node would show a frozen board, and buyers would miss their offers.
 
 use std::sync::Arc;
 
@@ -19,12 +19,12 @@ use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
 use crate::skus::{halt, is_large_sale, is_unlimited, known_sku, sale_state};
 
-/// `public`: also for a request with a token.
+/// `public` lets shared caches store the response even if the request has a token.
 const CACHED_FOR: &str = "public, max-age=1";
 
 const NO_BEACON: &str = "This draw uses no public number: anyone who can read a node's disk or a backup could steer it.";
 
-/// Reads the board. It is not shed: its readers would miss their offers.
+/// Reads the board of a waiting line. It is served even under overload, or buyers would miss their offers.
 pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
     let board = async {
         caller.require_fresh().await?;
@@ -52,7 +52,8 @@ pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: Que
     caller.respond(roll.await.map(SharedResponse::into_response))
 }
 
-/// The SKU called `name`, if it has or had a line. Every call but the one that sets a line begins here, so no other raises the level.
+/// Finds the SKU called `name`, and fails if it never had a waiting line. All calls except creating a line start here, so they cannot raise
+/// the cluster to the level of lines.
 pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
     let sku = known_sku(app, name, "path").await?;
     let find = || {
@@ -71,13 +72,13 @@ pub(crate) fn waiting(inventory: &Inventory, sku: &Sku) -> Option<u32> {
     sku.waiting.filter(|waiting| *waiting > 0 || inventory.has_open_line(sku.id))
 }
 
-/// Whether a line stands still until an operator enters its number.
+/// Whether a draw waits for an operator to enter its public number.
 pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
     inventory.board(sku.id).is_some_and(|board| board.frozen.is_some() && board.drawn.is_none() && !board.ended)
 }
 
 pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply> {
-    // The read index is read before the state: a later one would not cover it.
+    // Get the read index before reading the state: a later one would not cover what was read.
     let (now, complete_until) = (app.port.time().now, app.port.fresh_as_of());
     let inventory = app.port.inventory();
     let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;

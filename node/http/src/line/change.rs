@@ -1,6 +1,7 @@
 //! `DELETE` and `PATCH /v1/places/{place}`, `DELETE /v1/skus/{sku}/line/places`: leaves, lowers and removes a place.
 //!
-//! Each goes through the Desk and the log like an order, with its author for the public record. Each may be repeated, so it has no key.
+//! Each request goes through the Desk and the log like an order, and the line's public record shows its author. All are idempotent, so they
+//! need no idempotency key.
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
@@ -52,7 +53,7 @@ pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, query: Q
         let (query, deadline) = (query.get()?, caller.deadline(body::apply_before(&headers))?);
         let buyer = named_buyer(query.buyer.as_deref())?;
         let sku = with_line(&caller, name.text()?).await?;
-        // The buyer may just have joined at another node.
+        // Catch up first: the buyer may just have joined at another node.
         caller.port.linearize().await.map_err(of_unavailable)?;
         let place = {
             let inventory = caller.port.inventory();

@@ -1,4 +1,4 @@
-//! The choices in the line of a sale: those that a join names, and those on the board.
+//! The goods that a buyer chooses when joining the waiting line of a sale, and how the board shows them.
 
 use holdfast_api::ChoiceBoard;
 use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS};
@@ -19,9 +19,9 @@ pub(super) fn check_count(names: &[String]) -> Result<(), Reply> {
     Err(Reply::malformed_at("/choices", detail).with(|problem| problem.limit = Some(MAX_CHOICES as u64)))
 }
 
-/// The numbers of the choices of a join for `line`. The log judges whether they are under it.
+/// Resolves the names of a buyer's choices to SKU ids. Apply checks that they belong to the sale `line`.
 ///
-/// The kind of a SKU never changes, so choices in the line of goods are refused here. No buyer raises the cluster's level with them.
+/// Choices are refused here if `line` is not a sale, which never changes. So such a request cannot raise the cluster's level.
 pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -> Result<Choices, Reply> {
     let mut choices = Choices::new();
     for (place, name) in names.iter().enumerate() {
@@ -41,7 +41,7 @@ pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -
     Err(refusal.at(inventory.last_index(), inventory.clock()))
 }
 
-/// The contract's struct.
+/// Converts it to the API's type.
 pub(super) fn to_api(choice: &core::ChoiceBoard, inventory: &Inventory) -> Option<ChoiceBoard> {
     let (sku, mut shown) = (inventory.sku(choice.sku)?, ChoiceBoard::default());
     (shown.sku, shown.title) = (sku.name.as_str().to_owned(), sku.settings.title.as_deref().map(str::to_owned));

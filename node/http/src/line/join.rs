@@ -1,6 +1,6 @@
 //! `POST /v1/skus/{sku}/line`: joins a line.
 //!
-//! A join goes through the Desk and the log like an order, and is as durable. It may be repeated, so it has no key.
+//! A join goes through the Desk and the log like an order, and is as durable. It is idempotent, so it needs no idempotency key.
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
@@ -56,14 +56,14 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let placed = match answer {
         Answer::Placed { place, changed, .. } => Some((place, changed)),
-        // Late joins, and all joins while the disks are full, are refused without a look at the line.
+        // These refusals are made without checking the line. The request may be a retry, so look for the buyer's existing place.
         Answer::Refused { refusal: Refusal::Capacity { .. } | Refusal::TooLate, .. } => {
             Box::pin(earlier(caller, sku, &choices, &asked)).await?.zip(Some(false))
         }
         _ => None,
     };
     let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, buyer)))?;
-    // From here on no problem may say that the request had no effect.
+    // The join has been applied, so report any later error as an unknown outcome.
     let unknown = |_| refused(caller, &Answer::OutcomeUnknown, buyer);
     let mut response = PlaceView::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;
     if let Some(allowance) = allowance {
@@ -79,7 +79,8 @@ fn checked(body: &[u8]) -> Result<NewPlace, Reply> {
     if (1..=MAX_PLACE_QUANTITY).contains(&asked.quantity) { Ok(asked) } else { Err(problems::too_many_units(MAX_PLACE_QUANTITY)) }
 }
 
-/// The place that the same request got before. No limit hides it from a buyer who lost the answer, and finding it writes nothing.
+/// Finds the place that an earlier attempt of this request got. This only reads, so a retry gets its place even if a limit refuses the
+/// join.
 async fn earlier<P: Port>(app: &App<P>, sku: SkuId, choices: &[SkuId], asked: &NewPlace) -> Result<Option<PlaceRef>, Reply> {
     let find = || {
         let inventory = app.port.inventory();
@@ -91,7 +92,7 @@ async fn earlier<P: Port>(app: &App<P>, sku: SkuId, choices: &[SkuId], asked: &N
     if find().is_none() {
         return Ok(None);
     }
-    // The buyer may just have left at another node.
+    // Check again after a read index: the buyer may just have left at another node.
     app.wait_for_read_index().await?;
     Ok(find())
 }

@@ -20,10 +20,10 @@ use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::{PathParam, QueryOf};
 
-/// A page as the state has it, without orders.
+/// A page of places from the state, before their orders are added.
 struct Listed {
     page: PlacePage,
-    /// The orders that the page must show, each with the position of its place.
+    /// The orders whose seats must be added, each with the index of its place in the page.
     seated: Vec<(usize, OrderRef)>,
     stamp: Stamp,
 }
@@ -54,13 +54,13 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
     Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
 }
 
-/// A page of the list, and the time of its state.
+/// A page of the list, and the cluster time at which it was read.
 pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQuery) -> Result<(PlacePage, Stamp), Reply> {
     let limit = page_limit(query.limit)?;
     caller.admit_list()?;
     caller.require_fresh().await?;
     let sku = with_line(caller, name).await?;
-    // The ranks of a page take up to ninety thousand hashes.
+    // Use a blocking thread: computing the ranks for one page takes up to 90,000 hashes.
     let app: Arc<App<P>> = Arc::clone(caller);
     let Listed { mut page, seated, stamp } =
         holdfast_raft::blocking(move || read(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())??;
@@ -68,7 +68,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQ
         match order_of(caller, at).await {
             Ok(order) if order.lines.iter().all(|line| line.seats.is_empty()) => {}
             Ok(order) => page.places[position].set_order(order),
-            // An accepted gap would otherwise refuse this page for ever.
+            // Skip an order that is lost in an accepted gap. Otherwise this page could never be listed.
             Err(_) if orders::is_lost(caller, at) => {}
             Err(reply) => return Err(reply),
         }
@@ -84,7 +84,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     let (tickets, next) = choose(&inventory, sku, query, limit);
     let seen = tickets.into_iter().map(|ticket| PlaceView::in_state(&inventory, PlaceRef { sku, ticket }));
     let seen = seen.collect::<Result<Vec<_>, _>>()?;
-    // A winner may have changed her order, so any goods of the sale may be in it.
+    // Check all goods of the sale for seats, because a buyer may have exchanged the offered goods for others.
     let has_seats = inventory.skus_under(sku).into_iter().chain([sku]).any(|sku| inventory.seating(sku).is_some());
     let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, live_order(&seen.place).filter(|_| has_seats)?)));
     let seated: Vec<_> = seated.collect();
@@ -107,7 +107,7 @@ fn live_order(place: &Place) -> Option<OrderRef> {
     place.order.filter(|_| is_live)
 }
 
-/// The tickets of a page, and the first that it has not looked at.
+/// Selects the tickets of a page. Also returns the ticket at which the next page starts.
 fn choose(inventory: &Inventory, sku: SkuId, query: &PlacesQuery, limit: usize) -> (Vec<Ticket>, Option<Ticket>) {
     let from = Ticket(query.from.unwrap_or(0));
     let is_wanted = |status| query.status.is_none_or(|wanted| wanted == record::status(status));

@@ -1,4 +1,4 @@
-//! The calls for lines.
+//! The endpoints for waiting lines.
 //!
 //! A node holds a few thousand connections, and a line may have millions of places. So waiting buyers read the board, which is the same for
 //! all and which caches may serve. Only joining and fetching an offer need a node.
@@ -61,7 +61,7 @@ endpoints! {
         ],
         newer_problems: &[K::NotGoods, K::NotAChoice], counter: Some(|metrics| &metrics.joins),
     }
-    /// Reads a place, at once or when it waits no more or becomes final.
+    /// Reads a place in a line. With `wait_ms`, waits until it stops waiting or becomes final.
     READ_PLACE = "readPlace" GET PLACE => place::read {
         listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<LinePlace>(), sends: &[STAMP],
         problems: &[P::UnknownPlace, P::NoLeader, P::Overloaded, P::Draining],

@@ -70,7 +70,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, headers: &HeaderMap,
     Ok(board::answer(&board::read(caller, done.sku)?))
 }
 
-/// The log judges time and bounds again. A refusal here names the field and does not raise the level.
+/// Validates a new draw. Apply checks time and bounds again, but a refusal here can name the field, and does not raise the level.
 fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: bool) -> Result<(), Reply> {
     if caller.port.inventory().board(sku).is_some_and(|board| board.commitment.is_some()) {
         return Ok(());
@@ -90,7 +90,7 @@ fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId) -> Result<Line
     if asked.beacon_format.is_some() && asked.beacon.is_none() {
         return Err(Reply::malformed_at("/beacon_format", "Only a draw with a beacon has a beacon_format."));
     }
-    // A program that does not know of formats sends the settings back without one.
+    // Keep the beacon's current format if the request has none: older clients omit it when they write the settings back.
     let kept = inventory.board(sku).map(|board| board.terms.order).filter(|order| order.beacon() == asked.beacon.as_deref());
     let format = asked.beacon_format.map(format).transpose()?.or(kept.and_then(|order| order.format()));
     let params = inventory.params();
@@ -132,7 +132,7 @@ fn within<T: Copy + Into<u64>>(field: &str, value: Option<T>, most: T) -> Result
     Err(Reply::malformed_at(format!("/{field}"), format!("{field} must be from 1 to {most}.")).with(|problem| problem.limit = Some(most)))
 }
 
-/// The text is hashed as it is, so it is refused rather than tidied.
+/// Validates the beacon's text. It is hashed byte for byte, so stray whitespace is refused instead of trimmed.
 fn beacon(text: &str) -> Result<Box<str>, Reply> {
     if (1..=MAX_BEACON_BYTES).contains(&text.len()) && text == text.trim() && !text.contains(char::is_control) {
         return Ok(text.into());
@@ -141,7 +141,8 @@ fn beacon(text: &str) -> Result<Box<str>, Reply> {
     Err(Reply::malformed_at("/beacon", detail))
 }
 
-/// Invisible characters would give an operator many seeds for what looks like one number.
+/// Validates the public number of a draw. With invisible characters, an operator could choose among many seeds that all look like that
+/// number.
 fn number(text: &str) -> Result<Box<str>, Reply> {
     if text.is_ascii() && !text.contains("  ") {
         return beacon(text);

@@ -1,4 +1,5 @@
-//! `GET /v1/places/{place}`: reads a place, or waits for its turn. Also the answer of every call that has a place.
+//! `GET /v1/places/{place}`: reads or long-polls a place in a waiting line. Also builds the response of every other call that returns a
+//! place.
 
 use std::time::Duration;
 
@@ -29,7 +30,7 @@ pub(crate) struct PlaceView {
     sku: String,
     choices: Vec<String>,
     goods: Option<String>,
-    /// Shuffling takes long, so it is done without the lock.
+    /// Computes the place's rank. That is slow, so it happens after the state's lock is released.
     turns: Option<Shuffle>,
     is_late: bool,
     index: LogIndex,
@@ -53,8 +54,8 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
     caller.respond(outcome.await)
 }
 
-/// Returns when the place waits no more or becomes final, or after `wait`. A place that is final already does not end the wait: a client
-/// that only looks at the status would ask again without a pause.
+/// Returns when the place stops waiting or becomes final, or after `wait`. It does not return early if the place was already final, because
+/// a client that checks only the status would then poll in a tight loop.
 async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
     let full =
         |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");
@@ -68,7 +69,7 @@ async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration,
     };
     let served = async {
         while is_waiting() && applied.changed().await.is_ok() {
-            // The more polls there are, the less often each looks: together they take the lock at a bounded rate.
+            // Sleep longer when more polls are open, so that together they lock the state at a bounded rate.
             let open = u32::try_from(MAX_PLACE_POLLS - caller.polls.available_permits()).unwrap_or(u32::MAX);
             sleep(EVENT_PACE.max(POLL_PAUSE_EACH * open)).await;
         }
@@ -76,7 +77,7 @@ async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration,
     tokio::select! {
         biased;
         () = stopping.cancelled() => Err(of_unavailable(Unavailable::Draining)),
-        // The repeated request learns why.
+        // The credential is no longer valid. `stale` makes the client retry, and the gate then gives the real reason.
         () = caller.clone().until_refused(&READ_PLACE, authorization) => Err(of_unavailable(Unavailable::Stale)),
         () = served => Ok(()),
         () = sleep(wait) => Ok(()),
@@ -84,7 +85,7 @@ async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration,
 }
 
 impl PlaceView {
-    /// The place with this id. One that the caller may not see does not exist.
+    /// Finds the place with this id. Another buyer's place is reported as unknown.
     pub(super) async fn named<P: Port>(caller: &Caller<P>, id: &str) -> Result<Self, Reply> {
         let id_codec = caller.id_codec()?;
         let at = id_codec
@@ -144,7 +145,7 @@ impl PlaceView {
         if let Some(at) = self.place.order {
             match order_of(caller, at).await {
                 Ok(order) => body.set_order(order),
-                // A line may outlive the history of its orders.
+                // Show the place without its order if that history was dropped.
                 Err(_) if caller.is_dropped(at.index) => {}
                 Err(reply) => return Err(reply),
             }
@@ -164,7 +165,8 @@ impl PlaceView {
     }
 }
 
-/// The order of a place, with its seats. Only an order that is no longer held can have links, and that one is read from the order log.
+/// The order of a place, with its seats. An order that is no longer held is read from the order log, and so includes its links to
+/// replacements.
 pub(super) async fn order_of<P: Port>(caller: &Caller<P>, at: OrderRef) -> Result<OrderInfo, Reply> {
     let found = Box::pin(orders::find_order(caller, at)).await?;
     let mut options: core::OrderOptions = found.notes().collect();

@@ -1,9 +1,9 @@
-//! What the public record says of a place, in the words of the contract.
+//! Converts a place to its entry in the waiting line's public record.
 
 use holdfast_api::{Party, PlaceStatus, TicketFate, TicketRecord};
 use holdfast_inventory::{self as core, Fate};
 
-/// None while the place waits for its turn unchanged.
+/// The public record of a place; `None` if it is still waiting and was never changed.
 pub(super) fn of(place: &core::Place) -> Option<TicketRecord> {
     let mut record = TicketRecord::new(place.at.ticket.0, fate(place));
     (record.by, record.changed_by) = (place.mark.by.map(party), place.mark.changed_by.map(party));
@@ -11,7 +11,7 @@ pub(super) fn of(place: &core::Place) -> Option<TicketRecord> {
     (record.fate != TicketFate::Waiting || record.changed_by.is_some()).then_some(record)
 }
 
-/// The client of release 0.2.0 knows only these four.
+/// Maps a status to one of the four that the client of release 0.2.0 can parse.
 pub(super) fn status(status: core::PlaceStatus) -> PlaceStatus {
     match status {
         core::PlaceStatus::Waiting | core::PlaceStatus::Aside => PlaceStatus::Waiting,

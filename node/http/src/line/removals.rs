@@ -29,7 +29,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let (_, bytes) = body::receive(request, MAX_NAMES_BODY_BYTES).await?;
     let RemoveBuyers { buyers, undo, dry_run, .. } = checked(&bytes)?;
     let sku = with_line(caller, name.text()?).await?;
-    // A buyer may just have joined at another node.
+    // Catch up first: a buyer may just have joined at another node.
     caller.port.linearize().await.map_err(of_unavailable)?;
     let mut planned = plan(&caller.port.inventory(), sku, &buyers, undo)?;
     let changes = |(_, barring): &(PlaceRef, Barring)| !matches!(barring, Barring::Unchanged | Barring::Served);
@@ -60,7 +60,7 @@ fn plan(inventory: &Inventory, sku: SkuId, buyers: &[String], undo: bool) -> Res
     Ok(buyers.iter().map(|buyer| inventory.place_of(sku, buyer).map(|place| (place, inventory.barring(place, undo)))).collect())
 }
 
-/// The place may have been served, or its draw closed, between the plan and the command.
+/// Corrects the predicted outcome after the command was applied: the place may have been served, or its draw closed, in between.
 fn as_applied(inventory: &Inventory, place: PlaceRef, planned: Barring) -> Barring {
     let is_removed = || inventory.place(place).is_some_and(|place| place.mark.fate == Some(holdfast_inventory::Fate::Removed));
     match planned {

@@ -1,4 +1,4 @@
-//! The counters that the console draws.
+//! The counters for the console's charts.
 //!
 //! The recorder's handles cannot be read, so the numbers come from its rendered page. That keeps a second set of atomics off the path of
 //! an order, and the console cannot disagree with Prometheus.
@@ -14,7 +14,7 @@ use super::{Metrics, catalogue};
 pub struct Counted {
     /// Order requests by outcome.
     pub orders: Vec<(String, u64)>,
-    /// Batches that were committed within so many microseconds. The last bucket has no bound.
+    /// Histogram of commit times: each bucket's upper bound in microseconds, and its number of batches. The last bucket has no bound.
     pub commits: Vec<(Option<u64>, u64)>,
 }
 
@@ -42,7 +42,7 @@ fn series<'a>(page: &'a str, name: &'a str) -> impl Iterator<Item = (&'a str, u6
     })
 }
 
-/// `None` for `+Inf`.
+/// Parses a bucket's bound in seconds as microseconds. `None` for `+Inf`.
 fn micros(seconds: &str) -> Option<u64> {
     Duration::try_from_secs_f64(seconds.parse().ok()?).ok()?.as_micros().try_into().ok()
 }

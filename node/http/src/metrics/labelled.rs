@@ -18,7 +18,7 @@ pub struct Labelled {
 }
 
 impl Labelled {
-    /// Exports `values` as 0 from the start. Prometheus misses the count with which a series first appears.
+    /// Exports each of `values` as 0 from the start, because Prometheus does not count the first sample of a series as an increase.
     pub fn new(recorder: Arc<PrometheusRecorder>, metric: &'static Metric, values: &[&'static str]) -> Self {
         let labelled = Self { recorder, metric, known: RwLock::new(HashMap::new()) };
         for value in values {

@@ -32,7 +32,7 @@ impl ListenerMetrics {
         }
     }
 
-    /// Shows the memory and the certificate of `config` from now on. Only the first call has an effect.
+    /// Starts exporting the request memory and the TLS status of `config`. Only the first call has an effect.
     pub fn follow(&self, config: &ListenConfig) {
         self.sources.get_or_init(|| (config.memory.clone(), config.tls.clone()));
     }

@@ -34,7 +34,7 @@ use catalogue as c;
 /// How often histograms fold their observations into buckets; until then they keep each one.
 const UPKEEP_EVERY: Duration = Duration::from_secs(5);
 
-/// The values of [`c::PROBLEMS`] beside the problem types.
+/// Label values of [`c::PROBLEMS`] that are not problem types.
 const FURTHER_PROBLEMS: [&str; 2] = ["apply-before-passed", "buyer-share"];
 const ACCESS_REFUSALS: [&str; 7] = ["no-key", "invalid-key", "signature", "role", "other-buyer", "standing", "stale"];
 const LIMIT_REFUSALS: [&str; 7] = ["buyer", "address", "key", "one-at-a-time", "standing", "delay", "buyer-share"];
@@ -158,7 +158,7 @@ impl Metrics {
 
 fn recorder() -> PrometheusRecorder {
     let buckets = |builder: PrometheusBuilder, metric: &c::Metric, values: &[f64]| {
-        // Fails only for an empty list of buckets; the exporter then shows a summary.
+        // Setting buckets fails only if the list is empty. The exporter then falls back to a summary.
         let fallback = PrometheusBuilder::new();
         builder.set_buckets_for_metric(Matcher::Full(metric.name.to_owned()), values).unwrap_or(fallback)
     };

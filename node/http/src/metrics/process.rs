@@ -11,7 +11,7 @@ pub struct ProcessUse {
     pub resident_bytes: Option<u64>,
     /// Open file descriptors.
     pub open_fds: Option<usize>,
-    /// Their limit.
+    /// The limit on open file descriptors.
     pub max_fds: Option<u64>,
 }
 

@@ -6,7 +6,8 @@ use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME, HASH_TIME};
 use holdfast_storage::{CpuTime, LOG_TIME, ORDER_LOG_TIME};
 use rustix::time::{ClockId, clock_gettime};
 
-/// Single admissions under the Desk's lock. Counted apart, because a sample of these many short calls would miss the few long ones.
+/// Time under the Desk's lock for admitting single requests. Measured separately, because sampling these many short calls would miss the
+/// rare long ones.
 pub static ADMIT_TIME: CpuTime = CpuTime::zero();
 /// Admissions of batch calls.
 pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();

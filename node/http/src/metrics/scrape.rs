@@ -113,7 +113,7 @@ pub struct Scrape {
 pub struct MemberVote {
     /// The member.
     pub node: NodeId,
-    /// Where it stands.
+    /// The member's state, such as `joining` or `drained`.
     pub state: &'static str,
     /// Whether it votes.
     pub votes: bool,

@@ -1,4 +1,4 @@
-//! The histogram of the times of requests. It counts in its buckets at once.
+//! A histogram of request durations that increments its buckets directly.
 //!
 //! The recorder's histograms store each observation and sort them into buckets later, which is too slow for every order.
 
@@ -12,7 +12,7 @@ use super::scrape::{head, line};
 /// A histogram with the bounds `SECONDS_BUCKETS`.
 #[derive(Default)]
 pub struct Times {
-    /// Not cumulative. The last one has no bound.
+    /// The count of each bucket, not cumulative. The last bucket has no upper bound.
     counts: [AtomicU64; SECONDS_BUCKETS.len() + 1],
     micros: AtomicU64,
 }

@@ -1,13 +1,15 @@
 //! A cancel with `"any_age":true`: it also returns the units of an order that the state has forgotten.
 //!
-//! Apply cannot check what this node has read of such an order, so no unit may return between the read and the apply unnoticed:
+//! Apply cannot verify what this node has read about a forgotten order. These steps detect a cancel that happens between the read and the
+//! apply:
 //!
 //! 1. Note the applied index, `read_at`, and wait until the order log has reached it.
 //! 2. Read status and lines. They include every cancel up to `read_at`, because [`find`](super::find) refuses if a gap in history may hide
 //!    one, also an accepted gap.
 //! 3. Propose both with `read_at`. Apply refuses with `OrderChanged` if the order's slot has seen a later cancel, and the step begins again.
 //!
-//! An index that is noted after the read would vouch for a cancel that the read has missed, and the units would return twice.
+//! The index must be noted before the read. A later index could cover a cancel that the read has missed, and the units would be returned
+//! twice.
 
 use holdfast_inventory::{Millis, OrderOption, OrderRef};
 
@@ -17,7 +19,7 @@ use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// The order, and the option by which apply believes it.
+/// Reads the order. Also returns the option that tells apply its status and the log index of the read.
 pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<(Found, OrderOption), Reply> {
     if !caller.port.await_applied(order.index).await {
         return Err(find::behind());
@@ -32,7 +34,7 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result
     Ok((found, option))
 }
 
-/// The refusal of a cancel without the field, if the order is confirmed and too old for that.
+/// Adds advice to the refusal of a cancel that needs `any_age`, because the order's cancel window has ended.
 pub(super) fn needed(refusal: Reply, window: Millis) -> Reply {
     let detail = format!(
         "This order is confirmed, but its cancel window has ended. The window is now {window}. Send \"any_age\":true to cancel or replace it."

@@ -1,7 +1,7 @@
 //! The seats that a new order got.
 //!
-//! `apply` picks them, also for an order that says nothing about seats, so they never come from the request. They come with the answer, from
-//! the events of the entry that accepted the order. Only a node that has skipped that entry by a snapshot reads the order log.
+//! Apply assigns the seats, so the response never copies them from the request. They come from the events of the entry that accepted the
+//! order. A node that has skipped that entry by installing a snapshot reads them from the order log.
 
 use holdfast_inventory::{Answer, Journey, OrderOptions, OrderRef, Seated, Seats};
 
@@ -22,7 +22,7 @@ pub(super) async fn seats<P: Port>(
         AssignedSeats::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(preferred(asked))),
         AssignedSeats::NoSeats => Ok(None),
         AssignedSeats::Seats(seats) => Ok(Some(seats)),
-        // Boxed, because every waiting order would have the memory for it.
+        // Boxed to keep the future of every waiting order small.
         AssignedSeats::Unread => Box::pin(read(caller, order)).await,
     }
 }
@@ -31,7 +31,7 @@ async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Sea
     if caller.port.inventory().plans().next().is_none() {
         return Ok(None);
     }
-    // The order exists, and `stale` would say that the request had no effect.
+    // Report a failed read as an unknown outcome. The order exists, and `stale` would say that the request had no effect.
     let unknown = |_| problem::of_answer(&Answer::OutcomeUnknown).unwrap_or_else(Reply::internal);
     Ok(Some(find_whole(caller, order).await.map_err(unknown)?.accepted_seats().into()))
 }

@@ -75,7 +75,7 @@ fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: 
     admitted
 }
 
-/// The answers to the admitted orders, and what the limits leave after each that was charged.
+/// Submits the admitted orders. Returns their answers, and the remaining rate limit after each order that was charged.
 async fn submit<P: Port>(app: &App<P>, mut requests: Vec<BuyerRequest>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
     let mut ways = admitted.iter();
     requests.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));
@@ -106,7 +106,7 @@ fn split(drafts: Drafts) -> (Vec<BuyerRequest>, Vec<Result<Content, Reply>>) {
     (requests, kept)
 }
 
-/// What became of each order that was submitted.
+/// Converts each of the Desk's answers to an order or a problem.
 async fn settle<P: Port>(caller: &Caller<P>, drafts: &[Result<Content, Reply>], answers: Vec<Answered>) -> Vec<Result<Settled, Reply>> {
     let mut settled = Vec::with_capacity(answers.len());
     for (content, answered) in drafts.iter().flatten().zip(answers) {

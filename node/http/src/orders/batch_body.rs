@@ -16,7 +16,7 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::deadline::Deadline;
 
-/// Each order that is not postponed, in the order of the body: a request for the Desk, or a refusal.
+/// A request for the Desk or a refusal for each order of a batch, in sequence. It omits the refusals that are in [`Postponed`].
 pub(super) type Drafts = Vec<Result<Prepared, Reply>>;
 
 /// Parses and checks the body. As for a single order, `unknown-sku` requires a read index; one is enough for the whole batch.
@@ -34,7 +34,7 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: De
     Ok((drafts.into_iter().map(|draft| draft.map_err(|reply| postponed.with_read_index(reply))).collect(), postponed))
 }
 
-/// Parses a large body on a blocking thread, so that other requests do not wait for it. Large is more than any other call accepts.
+/// Parses the body. One that exceeds the size limit of other calls is parsed on a blocking thread, so that it delays no other request.
 async fn parse<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: Deadline) -> Result<(Drafts, Postponed), Reply> {
     if bytes.len() <= PARSE_INLINE_BYTES.max(caller.limits.max_body_bytes) {
         return drafts(caller, &bytes, deadline);

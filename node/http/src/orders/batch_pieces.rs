@@ -1,4 +1,4 @@
-//! Cuts the body of a batch into its orders, and checks one of them. Pure.
+//! Splits the body of a batch into its orders, and validates each. Has no side effects.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -20,30 +20,30 @@ use crate::request::json;
 use crate::request::order_body::{self, OrderBounds, Unchecked};
 
 const ORDERS_POINTER: &str = "/orders/";
-/// With the digits of any number.
+/// Longest JSON pointer to an order: the prefix and up to 20 digits.
 const POINTER_BYTES: usize = ORDERS_POINTER.len() + 20;
 
-/// How a batch wants its results.
+/// How the problems in a batch's response point at invalid fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
-    /// As those of one call: pointers go into the batch.
+    /// An explicit batch: JSON pointers start at the batch's body.
     Listed,
-    /// As the answers of single calls, which a client has joined.
+    /// Joined calls: JSON pointers start at each order, as if it had been sent alone.
     Joined,
 }
 
 impl Form {
-    /// The result at `index` for the problem of a single order.
+    /// Adapts the JSON pointer in the problem of the order at `index` to this form.
     pub(super) fn placed(self, index: usize, reply: Reply) -> Reply {
         if self == Self::Joined { reply } else { reply.within(&format!("{ORDERS_POINTER}{index}")) }
     }
 }
 
-/// An order that has passed the checks of its form.
+/// An order that has passed validation.
 pub(super) struct Checked<'a> {
     pub(super) key: Cow<'a, str>,
     pub(super) buyer: Cow<'a, str>,
-    /// The lines as they were written, and their sums.
+    /// The order lines as they were sent. `lines` has them merged by SKU.
     pub(super) asked: Vec<NewLine<'a>>,
     pub(super) lines: Lines,
     pub(super) terms: Terms,
@@ -118,7 +118,7 @@ pub(super) fn check(
     Ok(Checked { key, buyer: order.buyer, asked: order.lines, lines, terms })
 }
 
-/// The pointer of an order. Only a problem shows it, so it gets no allocation.
+/// Writes the JSON pointer of the order at `index` into `room`. It avoids an allocation, because only errors need the pointer.
 fn pointer(index: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
     let mut free = &mut room[..];
     free.put_slice(ORDERS_POINTER.as_bytes());
@@ -127,7 +127,7 @@ fn pointer(index: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
     std::str::from_utf8(&room[..used]).unwrap_or_default()
 }
 
-/// The items of a list. Those beyond the largest batch are only counted.
+/// The raw items of a JSON array. Items beyond the batch limit are counted, but not kept.
 struct Pieces<'a> {
     kept: Vec<&'a [u8]>,
     count: usize,

@@ -9,10 +9,10 @@ use crate::app::App;
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// Caller id of unsigned requests. Keys are scoped by caller.
+/// The caller id in every request to the Desk. The state scopes idempotency keys by this id.
 pub(super) const ANONYMOUS: &str = "";
 
-/// The request, with the hashes under which the Desk and the state find it.
+/// Builds the request, with the hashes of its idempotency key, buyer and content.
 pub(super) fn order<P: Port>(
     app: &App<P>,
     key: &str,

@@ -11,10 +11,10 @@ use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// The orders on one side of an order, nearest first.
+/// The predecessors or the successors of an order in its chain, nearest first.
 pub(super) struct Side {
     pub(super) orders: Vec<Found>,
-    /// False if history is lost or dropped there, or if the chain grew past the bound below level 12.
+    /// False if some of the orders are in lost or dropped history, or if a chain from before level 12 exceeds the length limit.
     pub(super) is_whole: bool,
 }
 
@@ -69,7 +69,7 @@ impl Chain {
             let mut later = Side::walk(caller, own.options().replaced_by(), |found| found.options().replaced_by()).await?;
             let last = later.orders.last().unwrap_or(&own).order.at;
             let lacks_link = later.is_whole && caller.port.inventory().is_replaced(last);
-            // Unless the link is in a gap of history, the order was replaced just after it was read.
+            // A missing link is either lost in a gap, or the order was replaced just after the read. In the second case, read again.
             if !lacks_link || find::is_lost(caller, last) {
                 later.is_whole &= !lacks_link;
                 return Ok(Self { earlier: Side::before(caller, &own).await?, own, later });
@@ -83,7 +83,7 @@ impl Chain {
         self.later.is_whole.then(|| self.later.orders.last().unwrap_or(&self.own))
     }
 
-    /// Whether another order than its own has this payment.
+    /// Whether any order of the chain other than `own` has this payment.
     pub(super) fn others_have<P: Port>(&self, app: &App<P>, payment: &str) -> HasPayment {
         let others = self.earlier.orders.iter().chain(&self.later.orders).filter(|_| !planted::is(Planted::NoticeIgnoresChain));
         let unread = if self.earlier.is_whole && self.later.is_whole { HasPayment::No } else { HasPayment::Perhaps };
@@ -91,7 +91,8 @@ impl Chain {
     }
 }
 
-/// The state has the fingerprint of a payment also if the order is erased, or a page of it lost.
+/// Whether the order has this payment. Asks the state first, which keeps the payment's fingerprint even if the order is erased or its
+/// history lost.
 fn has<P: Port>(app: &App<P>, found: &Found, payment: &str) -> HasPayment {
     let inventory = app.port.inventory();
     let (at, was_paid) = (found.order.at, matches!(found.status, Status::Confirmed | Status::Cancelled));

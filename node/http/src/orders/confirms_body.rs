@@ -1,4 +1,4 @@
-//! Parses the body of `POST /v1/orders/confirms`. Pure.
+//! Parses the body of `POST /v1/orders/confirms`. Has no side effects.
 
 use holdfast_api::limits::MAX_BATCH_CONFIRMS;
 use holdfast_api::{Confirms, KeyedConfirm};
@@ -8,7 +8,7 @@ use crate::limits::MAX_BODY_TEXT_BYTES;
 use crate::reply::Reply;
 use crate::request::json;
 
-/// The confirms of a body. Their texts are not checked yet.
+/// Parses the confirms of a body, without validating their order ids and payments.
 pub(super) fn read(body: &[u8]) -> Result<Vec<KeyedConfirm<'_>>, Reply> {
     let confirms = plain(body).map_or_else(|| json::parse::<Confirms<'_>>(body).map(|body| body.confirms), Ok)?;
     if (1..=MAX_BATCH_CONFIRMS).contains(&confirms.len()) {
@@ -18,7 +18,7 @@ pub(super) fn read(body: &[u8]) -> Result<Vec<KeyedConfirm<'_>>, Reply> {
     Err(Reply::malformed_at("/confirms", detail))
 }
 
-/// Reads a valid body without escapes in one pass. Returns what the general parser returns, or nothing.
+/// The fast parser: reads a valid body without escapes in one pass. `None` means that serde must parse it.
 fn plain(body: &[u8]) -> Option<Vec<KeyedConfirm<'_>>> {
     let (mut rest, mut all) = (Rest(str::from_utf8(body).ok()?), None);
     rest.object(|name, rest| {
@@ -43,7 +43,7 @@ fn plain_confirm<'a>(rest: &mut Rest<'a>) -> Option<KeyedConfirm<'a>> {
     Some(KeyedConfirm::new(id?, payment))
 }
 
-/// Whatever the quick reader reads, the general parser reads alike. Returns whether it was read.
+/// Asserts that serde gives the same result as the fast parser. Returns whether the fast parser accepted the body.
 #[cfg(any(test, feature = "fuzzing"))]
 pub(super) fn assert_agrees(body: &[u8]) -> bool {
     let Some(plain) = plain(body) else { return false };

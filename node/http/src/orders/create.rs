@@ -115,7 +115,7 @@ impl Placed {
 pub(crate) struct Accepted {
     content: Content,
     created: Created,
-    /// What the limits leave the caller.
+    /// The caller's remaining rate limit.
     pub(crate) allowance: Option<Allowance>,
 }
 
@@ -125,7 +125,7 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
     caller.ensure_level(prepared.submitted.request.level()).await?;
     let terms = prepared.content.terms();
     let (answered, pass) = match prepared.content.admit(caller, limited, &prepared.submitted)? {
-        // Boxed, because every waiting order would have the memory for it.
+        // Boxed to keep the future of every waiting order small.
         Admitted::ToDesk(pass) if terms.options.is_change() => (Box::pin(replace::submit(caller, prepared.submitted, terms)).await?, pass),
         Admitted::ToDesk(pass) => (caller.port.submit(prepared.submitted).await, pass),
         Admitted::Answered(answer) => ((*answer).into(), None),
@@ -161,7 +161,7 @@ impl Accepted {
     }
 }
 
-/// The problem for an answer without an order.
+/// Converts a refusal or an error from the Desk to a problem.
 pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
     if let Answer::Refused { refusal, index, stamp } = *answer {
         if let Refusal::UnknownSku { sku } = refusal

@@ -1,4 +1,4 @@
-//! The field `entered` of an order: staff enter it, and it may pass rules of the sale.
+//! The field `entered`, which marks a box office sale or an import. Such an order may bypass rules of its sale.
 
 use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_api::{self as api, Channel, Rule};
@@ -48,7 +48,7 @@ fn passes(asked: &api::Entered) -> Passes {
     rules.into_iter().filter(|(rule, _)| asked.pass.contains(rule)).fold(Passes::default(), |all, (_, one)| all | one)
 }
 
-/// The name of a source or an id in it, as it is hashed. `pointer` is its place in the request.
+/// Validates the source or id of an imported order, and normalizes it for hashing. `pointer` locates it in the request.
 pub(super) fn checked(text: &str, pointer: &str) -> Result<String, Reply> {
     let text = normalized(text);
     if (1..=MAX_TEXT_CHARS).contains(&text.chars().count()) && !text.chars().any(char::is_control) {
@@ -61,12 +61,12 @@ pub(super) fn import_hash<P: Port>(app: &App<P>, source: &str, id: &str) -> Resu
     Ok(app.id_codec()?.hashes.import(source, id))
 }
 
-/// Whether the ids of imported orders are the only capacity that can have refused an order.
+/// Whether a `capacity` refusal must be due to the full table of imported ids, because there is room for orders.
 pub(super) fn is_out_of_room(inventory: &Inventory) -> bool {
     inventory.fill_of_imports().is_full() && inventory.has_room(None).is_ok()
 }
 
-/// The contract's word for how an order was entered.
+/// Whether an entered order came from an import or from the box office.
 pub(crate) fn channel(entered: &Entered) -> Channel {
     if entered.import.is_some() { Channel::Import } else { Channel::BoxOffice }
 }

@@ -2,8 +2,8 @@
 //!
 //! The commands list orders and places, so the name reaches neither the Raft log nor the audit log. Do not log it here either.
 //!
-//! A buyer's orders are found along a chain from the newest one, and erasing an order cuts the chain there. So the oldest go first, and a
-//! call that was broken off can be repeated.
+//! A buyer's orders form a linked list from the newest one, and erasing an order cuts the list there. So the oldest are erased first, which
+//! lets an interrupted call be repeated.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use crate::request::{body, json};
 const NEEDS_GAP: &str = "An erasure needs history that this node lacks. Repeat the request, or ask another node. If no node has \
                          that history, an operator must accept the gap.";
 
-/// What a search found of a buyer.
+/// The orders and places that were found for a buyer.
 struct Traces {
     erasure: Erasure,
     /// What erasing them would do.
@@ -46,7 +46,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
     check_visible(&buyer).map_err(|error| Reply::malformed_at("/buyer", format!("The buyer {error}.")))?;
     caller.port.linearize().await.map_err(of_unavailable)?;
     caller.require_bootstrapped()?;
-    // A copy, because searching the lines would delay every apply.
+    // Search a copy of the state, because holding the lock while scanning the waiting lines would delay every apply.
     let state = Arc::new(caller.port.inventory().clone());
     let index = state.last_index();
     if !caller.port.await_applied(index).await {
@@ -64,16 +64,16 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
         return Ok(answer);
     }
     carry_out(caller, commands(caller, state, buyer.clone(), erasure).await?, &mut answer).await?;
-    // A line may have served a place just before it was erased.
+    // A waiting line may have created an order for the buyer just before the erasure.
     let is_outdated = caller.port.inventory().buyer_latest(&buyer).is_some_and(|latest| latest.index > index);
     if is_outdated { Err(unfinished("The buyer has got a new order meanwhile.")) } else { Ok(answer) }
 }
 
-/// Finds the buyer's orders and places, and judges them as a whole: an active buyer loses nothing.
+/// Finds the buyer's orders and places, and validates their erasure together. If the buyer is still active, nothing is erased.
 fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::io::Result<Result<Traces, Reply>> {
     let lacks = MissingHistory::of(caller);
     let chain = BuyerChain { hash: state.buyer_hash(buyer), name: buyer.to_owned(), head: state.buyer_latest(buyer) };
-    // Also if the chain passes the gap: an erasure needs the last lines of each order.
+    // Refuse while any history is still to be fetched. It may hold a partial return, and an erasure needs each order's current lines.
     let found = if lacks.awaited().is_empty() { caller.port.orders().orders_of(&chain, &lacks.lost())? } else { None };
     let Some(found) = found else {
         return Ok(Err(Reply::new(ProblemType::Stale, NEEDS_GAP)));
@@ -86,14 +86,15 @@ fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::i
     Ok(judged.map(|judged| Traces { erasure, judged, gaps, later }))
 }
 
-/// The orders to which a transfer may have copied the buyer's notes, also with changes. One that cannot be read may have them too.
+/// Finds other buyers' orders that have replaced this buyer's, and may have a copy of their reference or metadata. Unreadable orders are
+/// included.
 fn later_orders<P: Port>(caller: &Caller<P>, buyer: &str, own: &[OrderRef]) -> std::io::Result<Vec<OrderRef>> {
     let (log, mut later) = (caller.port.orders(), Vec::new());
     for order in own {
         let mut next = log.order(*order)?.and_then(|stored| stored.options.replaced_by());
         while let Some(at) = next {
             let stored = log.order(at)?;
-            // The chain has come back to the buyer, and the outer loop follows it from there.
+            // The order was transferred back to this buyer. The outer loop follows the chain from there.
             if stored.as_ref().is_some_and(|stored| *stored.order.buyer == *buyer) {
                 break;
             }
@@ -115,7 +116,7 @@ async fn commands<P: Port>(
 ) -> Result<Vec<OperatorCommand>, Reply> {
     let mut pieces = erasure.pieces();
     if pieces.is_empty() {
-        // The disks may have the name from a line that is gone. Only a logged erasure makes the nodes clean them.
+        // Log an empty erasure, which makes the nodes clean their disks. Those may still have the name from an ended waiting line.
         pieces.push(Erasure::default());
     }
     let caller = caller.clone();
@@ -123,7 +124,8 @@ async fn commands<P: Port>(
     blocking(move || pieces.into_iter().map(|piece| state.erasing(&buyer, piece, &read)).collect()).await
 }
 
-/// The state names the oldest order that has its key. The time to repeat the request is that of the order which keeps it longest.
+/// Makes a `BuyerActive` refusal name the order whose idempotency key expires last, instead of the oldest. That order decides when a retry
+/// can succeed.
 fn longest(state: &Inventory, erasure: &Erasure, refusal: UpkeepRefusal) -> UpkeepRefusal {
     let UpkeepRefusal::BuyerActive { order } = refusal else { return refusal };
     let has_key = |order: &OrderRef| {
@@ -137,7 +139,7 @@ fn longest(state: &Inventory, erasure: &Erasure, refusal: UpkeepRefusal) -> Upke
 
 async fn carry_out<P: Port>(caller: &Caller<P>, pieces: Vec<OperatorCommand>, answer: &mut api::Erasure) -> Result<(), Reply> {
     for (number, piece) in pieces.into_iter().enumerate() {
-        // The problem of a later piece would say that the request had no effect.
+        // After a partial erasure, replace the problem, which would wrongly say that the request had no effect.
         let done = caller.upkeep(piece).await.map_err(|reply| {
             let is_partial = number > 0 || reply.kind == ProblemType::OutcomeUnknown;
             if is_partial { unfinished(&format!("The erasure was broken off ({}).", reply.kind)) } else { reply }

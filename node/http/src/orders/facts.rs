@@ -1,6 +1,6 @@
-//! `facts` of a list: when each order was paid and ended, what it returned, and its presale.
+//! The field `facts` of an order list: when each order was paid and ended, what it returned, and its presale.
 //!
-//! The stored status of most orders tells all. Only one that was cancelled or has returned a part needs its events.
+//! For most orders the stored status is enough. Events are read only for cancelled or partly returned orders.
 
 use std::io;
 
@@ -14,7 +14,7 @@ use crate::port::Port;
 use crate::reply::status_word;
 use crate::skus::presales;
 
-/// The stored status of an order, if that tells all its facts. `now` is its status in the state.
+/// The stored status, if all the order's facts follow from it. `now` is the order's status in the state.
 pub(super) fn sufficient_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
     let is_plain = stored.status.status == now && now != Status::Cancelled && stored.order.lines == stored.accepted_lines;
     is_plain.then_some(stored.status)
@@ -61,7 +61,7 @@ pub(super) fn of<P: Port>(
 fn note(facts: &mut OrderFacts, status: Status, at: Time) {
     match status {
         Status::Held { .. } => {}
-        // It may have expired before.
+        // Clear the end time: a late confirm follows an expiry.
         Status::Confirmed => (facts.paid_at, facts.ended_at) = (Some(at), None),
         Status::Released | Status::Expired | Status::Cancelled => facts.ended_at = Some(at),
     }

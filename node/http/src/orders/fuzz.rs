@@ -1,4 +1,4 @@
-//! Fuzz targets for the bodies of orders. They compare the node's parsers with the contract's structs.
+//! Fuzz targets for the bodies of orders. They compare the node's parsers with the API's structs.
 #![allow(clippy::missing_panics_doc, reason = "a target panics if its promise is broken")]
 
 use holdfast_api::limits::{MAX_BATCH_ORDERS, MAX_METADATA_BYTES, MAX_METADATA_DEPTH};
@@ -12,18 +12,18 @@ use super::received::{ReceivedKeyed, ReceivedOrder};
 use crate::request::json;
 use crate::request::order_body::OrderBounds;
 
-/// Metadata is kept exactly if its tree is within the bounds, and then as the text of that tree.
+/// Checks that metadata is accepted exactly if it is within the limits, and that its text equals that of the parsed JSON value.
 pub fn metadata(bytes: &[u8]) {
     let Ok(text) = str::from_utf8(bytes) else { return };
     let read = serde_json::from_str::<MetadataText>(text);
     match parse_metadata(text) {
         Ok(tree) => assert_eq!(read.expect("an object").0.ok(), kept(&tree)),
-        // What is skipped is checked less: for example its depth, and the range of its numbers.
+        // The node may accept more than the reference parser: it checks neither the depth nor the numbers of values that it skips.
         Err(_) => assert!(read.ok().and_then(|read| read.0.ok()).is_none_or(|text| parse_metadata(&text).is_ok())),
     }
 }
 
-/// The node reads a body that the contract's struct reads, with the same content.
+/// Checks that the node parses an order to the same content as the API's type.
 pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     let order: ReceivedOrder<'_> = json::parse(body).expect("an order of the contract");
     assert_same(&order, contract);
@@ -32,7 +32,8 @@ pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     assert_eq!(order.entered.as_deref(), contract.entered.as_ref());
 }
 
-/// Both readers of confirms agree. A batch is cut into the orders that the contract's struct has. Checking an order again gives the same result, and a short problem.
+/// Checks that both parsers of confirms agree, and that a batch splits into the same orders as with the API's type. Validating an order
+/// twice must give the same result, and any problem must be short.
 pub fn order_batch(body: &[u8]) {
     super::confirms_body::assert_agrees(body);
     let contract = serde_json::from_slice::<NewOrders<'_>>(body).ok().map(|batch| batch.orders);

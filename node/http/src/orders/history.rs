@@ -1,4 +1,5 @@
-//! `GET /v1/orders/{id}/history`: the events of one order. It is complete as of the request, says that it is not, or is `stale`.
+//! `GET /v1/orders/{id}/history`: the events of one order. Lost history sets `complete` to false, and history that is still to be fetched
+//! gives `stale`.
 
 use std::io;
 use std::sync::Arc;
@@ -29,7 +30,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     caller.port.await_notice().await;
     let found = find::find(caller, order).await?;
     let is_applied = caller.port.await_applied(found.index).await;
-    // Any page from the order's own on may have an event of it.
+    // The order's events can be anywhere in history after its acceptance.
     let (lacks, from, to) = (MissingHistory::of(caller), (order.index, order.position), (LogIndex(u64::MAX), u16::MAX));
     if !is_applied || lacks.awaited().iter().any(|range| range.meets(from, to)) {
         return Err(find::behind());
@@ -39,7 +40,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     if caller.is_dropped(order.index) {
         return Err(find::dropped(caller));
     }
-    // Without its page, which is lost, the state may still know a held order.
+    // If the order's page is lost, the state may still know it as held. Its history is then empty.
     let mut history = stored.unwrap_or_default();
     history.complete &= lacks.lost_in(from, to).is_none();
     if let Some(accepted) = history.events.first_mut() {
@@ -67,7 +68,7 @@ fn read<P: Port>(app: &App<P>, order: OrderRef, id: &str) -> io::Result<Option<O
     Ok(Some(history))
 }
 
-/// An order's audit entry follows its event and the event's annotation, which an erasure may have emptied.
+/// Finds the author of an event in the audit entry that follows it. Skips the event's annotation, which an erasure may have emptied.
 fn author<'a>(mut after: impl Iterator<Item = &'a Event>, id: &str) -> Option<String> {
     match &after.find(|event| !matches!(event.kind, EventKind::Annotated { .. } | EventKind::Noted { .. }))?.kind {
         EventKind::Acted(audit_entry) if *audit_entry.action.on == *id => Some(audit_entry.who.to_string()),
@@ -75,7 +76,8 @@ fn author<'a>(mut after: impl Iterator<Item = &'a Event>, id: &str) -> Option<St
     }
 }
 
-/// A write-off is an adjustment with the order's id as its reference. An operator's adjustment has an entry of its own.
+/// Sums the units written off for the order `id`: the negative adjustments with that reference. Operators' adjustments cannot be among
+/// them, because they have their own log entries.
 fn written_off<'a>(after: impl Iterator<Item = &'a Event>, id: &str) -> Option<u64> {
     let units = after.filter_map(|event| match &event.kind {
         EventKind::Adjusted { delta: delta @ ..0, reference, .. } if reference.as_deref() == Some(id) => Some(delta.unsigned_abs()),
@@ -84,7 +86,7 @@ fn written_off<'a>(after: impl Iterator<Item = &'a Event>, id: &str) -> Option<u
     units.reduce(u64::saturating_add)
 }
 
-/// In an entry with orders, seats are unblocked only for the order that is accepted next.
+/// The house seats of an order: those that were unblocked since the previous order of the same log entry.
 fn house_seats<P: Port>(app: &App<P>, before: &[Event]) -> Vec<String> {
     let own = before.rsplit(|event| matches!(event.kind, EventKind::Accepted { .. })).next().unwrap_or_default();
     let names = own.iter().filter_map(|event| match &event.kind {

@@ -1,6 +1,7 @@
-//! `POST /v1/imports/lookup`: which rows of a file need no import.
+//! `POST /v1/imports/lookup`: finds which order ids of an import file the cluster already has.
 //!
-//! An id that this cluster could have issued is not enough to leave a row out. After a restore, the orders that it has lost have such ids.
+//! A valid order id of this cluster does not prove that the order exists: it may have been lost in a restore. So each such order is looked
+//! up.
 
 use axum::extract::Request;
 use axum::response::Response;

@@ -1,8 +1,8 @@
 //! `GET /v1/orders`: lists orders, newest first.
 //!
-//! A page of the list is complete as of the state at the request, or the answer is `stale`. So the order log must have caught up with that
-//! state, and no page of history that could change the answer may be missing on this node. The exception is an accepted gap:
-//! the page names it, and lists the orders whose status it may have changed apart from the others.
+//! A page is complete as of the request, or the response is `stale`. So the order log must have caught up with the state, and no relevant
+//! history may be missing. Accepted gaps are the exception: the response names them, and lists separately the orders whose status may have
+//! changed in them.
 
 mod answer;
 pub(crate) mod refunds;
@@ -137,7 +137,7 @@ pub(crate) async fn live_orders<P: Port>(
     Ok((orders.collect::<Result<_, _>>()?, page.next.is_some() || !page.gaps.is_empty()))
 }
 
-/// The SKU and all under it, retired or not, ascending. Orders never name a sale, so an empty one finds none.
+/// The SKU and all SKUs under it, including retired ones, sorted by id. Orders name only goods, so a sale without goods matches no order.
 fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
     let inventory = app.port.inventory();
     let mut skus = [inventory.skus_under(sku), inventory.retired_under(sku), vec![sku]].concat();
@@ -145,7 +145,8 @@ fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
     skus
 }
 
-/// A page of the order log with the statuses of the state, and the time of that state. `wanted` filters by these statuses.
+/// Reads a page of orders from the order log, with their current statuses from the state. Also returns the state's time. `wanted` filters
+/// by current status.
 async fn current_page<P: Port>(
     caller: &Caller<P>,
     turn: Option<&Turn<'_>>,
@@ -153,7 +154,7 @@ async fn current_page<P: Port>(
     buyer: Option<&str>,
     wanted: Option<&'static str>,
 ) -> Result<(CurrentPage, Stamp), Reply> {
-    // The list of a buyer's orders starts at a reference in this state, so the order log must be as new as the state.
+    // The state points at the buyer's newest order, so the order log must catch up with the state first.
     let (query, index, stamp) = with_head(caller, query, buyer);
     if !caller.port.await_applied(index).await {
         return Err(find::behind());
@@ -184,7 +185,7 @@ async fn current_page<P: Port>(
     Err(find::behind())
 }
 
-/// Works on a blocking thread, at the cost of the turn if there is one.
+/// Runs `work` on a blocking thread, and charges its time to the lane of `turn`, if any.
 async fn blocking<T: Send + 'static>(
     turn: Option<&Turn<'_>>,
     work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
@@ -195,19 +196,19 @@ async fn blocking<T: Send + 'static>(
     }
 }
 
-/// Reads those orders again, one by one, that a cancel may have changed during the read of the page. While many old orders are cancelled,
-/// nearly every read of a whole page would have one.
+/// Rereads each order that may have been cancelled while the page was read. Retrying the whole page would rarely succeed during a mass
+/// cancel of old orders.
 async fn read_doubtful<P: Port>(caller: &Caller<P>, page: &mut CurrentPage) -> Result<(), Reply> {
     for &place in &page.doubtful {
         let found = find::in_log(caller, page.orders[place].order.at, None).await;
-        // An order that was dropped meanwhile is no fault of this request. Its repetition lists the others.
+        // If the order was dropped meanwhile, answer `stale`. The retry then lists the remaining orders.
         let found = found.map_err(|reply| if reply.kind == ProblemKind::OrderDropped { find::behind() } else { reply })?;
         page.orders[place] = Row::of(&found.ok_or_else(find::behind)?);
     }
     Ok(())
 }
 
-/// The order that a key owns, as a list of one. A key that owns none was not used, or is forgotten.
+/// Lists the one order with this idempotency key. The list is empty if the key was never used, or has been forgotten.
 async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str, listed: Listed) -> Result<Response, Reply> {
     let Some(buyer) = &asked.buyer else {
         return Err(Reply::malformed_at("query/buyer", "The buyer is missing: each buyer has keys of its own. Add &buyer=… to the URL."));
@@ -269,7 +270,7 @@ impl Row {
 #[derive(Default)]
 struct CurrentPage {
     orders: Vec<Row>,
-    /// Places in `orders` of forgotten ones whose slot has a cancel that the order log did not have before the read.
+    /// Indexes into `orders` of forgotten orders that must be read again, because their cancel slot is newer than the order log was.
     doubtful: Vec<usize>,
     /// Orders that may have changed in one of `gaps`, with the last status that the order log has.
     unknown: Vec<Row>,
@@ -282,9 +283,9 @@ struct CurrentPage {
     searched: Option<Searched>,
 }
 
-/// Replaces the statuses of the order log with those of the state, which is newer and knows of expired holds first. `None` if the status of
-/// an order may be on a page that can still arrive. If the lines of an order differ from the state's even at the last read, a lost page
-/// had a partial return of it. `logged` and `lacks` are those of the order log before the read.
+/// Updates a page from the order log with the newer statuses of the state. `None` if a status may depend on history that is still to be
+/// fetched. If an order's lines still differ from the state's at the last attempt, a partial return was lost in a gap. Capture `logged` and
+/// `lacks` before reading the page.
 fn with_current_status<P: Port>(
     app: &App<P>,
     page: ListPage,
@@ -333,7 +334,7 @@ async fn query<P: Port>(app: &App<P>, asked: &OrderSearch) -> Result<Query, Repl
     };
     let statuses = match asked.status {
         None => Vec::new(),
-        // The order log has an expired hold as `held` until the sweep.
+        // Include `held`: the order log records an expiry only when the periodic sweep has processed it.
         Some(OrderStatus::Expired) => vec![OrderStatus::Expired.word(), OrderStatus::Held.word()],
         Some(status) => vec![status.word()],
     };

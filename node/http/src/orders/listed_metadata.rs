@@ -1,13 +1,13 @@
 //! Decides which metadata a list shows.
 //!
-//! The client of release 0.2.0 reads a page with `serde_json`, which stops at 127 levels and gives one key a meaning. One order that it cannot
-//! read would cost it the whole page, so such metadata is listed only for a caller that asks for it.
+//! The client of release 0.2.0 parses lists with `serde_json`, which allows only 127 levels of nesting and treats one key specially. One
+//! unparsable order would fail the whole page. So such metadata is listed only if the caller asks for it.
 
 use holdfast_api::limits::MAX_METADATA_DEPTH;
 use http::HeaderMap;
 use serde_json::{Map, Value};
 
-/// The request header that asks for all metadata, with the value `all`. Older nodes would refuse a parameter.
+/// A request with the value `all` in this header gets all metadata. It is not a query parameter, because older nodes refuse unknown ones.
 const HEADER: &str = "holdfast-metadata";
 /// `serde_json` reads an object that begins with this key as the JSON in its string.
 const PRIVATE_KEY: &str = "$serde_json::private::RawValue";
@@ -29,12 +29,13 @@ impl Listed {
     }
 }
 
-/// Whether it is readable for certain, without parsing. Stored text has one spelling of each key.
+/// A quick check without parsing: if true, old clients can read the metadata. Stored text is canonical, so escapes cannot hide the special
+/// key.
 fn is_plain(metadata: &str) -> bool {
     metadata.bytes().filter(|byte| matches!(byte, b'[' | b'{')).count() <= MAX_METADATA_DEPTH && !metadata.contains(PRIVATE_KEY)
 }
 
-/// The three lists stand for the levels around metadata: the page, its orders, and the order.
+/// Whether old clients can parse the metadata. The three arrays simulate its nesting in a response: page, list of orders, order.
 fn is_readable(metadata: &str) -> bool {
     serde_json::from_str::<[[[Map<String, Value>; 1]; 1]; 1]>(&format!("[[[{metadata}]]]")).is_ok()
 }

@@ -1,10 +1,10 @@
-//! Turns the metadata of a request into the text that an order keeps, within its bounds.
+//! Converts the metadata of a request to the canonical JSON text that an order stores, and checks its size and depth.
 //!
-//! No tree is built: one takes a hundred times the bytes of its text. What exceeds a bound is skipped, not stored.
+//! It builds no `Value` tree, which can take a hundred times the memory of its text. Values that exceed a limit are skipped.
 //!
-//! The text has no spaces, sorted keys, and one spelling of each number and character. The fingerprint of a request covers it, so it must
-//! stay what `serde_json` writes for a `Value`: otherwise a retry at a node of another release would be another request. Of two equal keys
-//! the last counts, so a value that exceeds a bound matters only when its object ends.
+//! Canonical text has no spaces, sorted keys, and one spelling of each number and character. It must stay exactly what `serde_json` writes
+//! for a `Value`, because it is part of the request's fingerprint. Otherwise a node of another release would not recognize a retry. The
+//! last of duplicate keys wins, so an oversized value is an error only once its object has ended.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -65,7 +65,7 @@ struct Room {
 }
 
 impl Room {
-    /// The room inside an object or a list whose other parts take at least `used` bytes.
+    /// The limits for a value nested in an object or array whose other parts take at least `used` bytes.
     fn inside(self, used: usize) -> Self {
         Self { bytes: self.bytes.saturating_sub(used), levels: self.levels.saturating_sub(1) }
     }
@@ -79,7 +79,7 @@ impl Room {
         self.fit(serde_json::to_string(&value).unwrap_or_default())
     }
 
-    /// Reads a list, and skips its rest at the first excess.
+    /// Reads an array. Once an item exceeds a limit, skips the rest.
     fn items<'de, A: SeqAccess<'de>>(self, mut list: A) -> Result<Text, A::Error> {
         let mut text = String::from("[");
         while let Some(item) = list.next_element_seed(self.inside(text.len()))? {

@@ -1,4 +1,27 @@
-//! The calls for orders.
+//! The endpoints for orders.
+//!
+//! A purchase is a new order and its confirm. Busy SDKs join these calls, so start reading at `batch` and `confirms`. Single calls arrive
+//! at `create` and `transition`, usually through the fast path. Either way, `placing` has the rules of a new order, and `transition` those
+//! of a confirm.
+//!
+//! | modules | job |
+//! |---|---|
+//! | `create`, `batch` | the handlers for one new order, and for many |
+//! | `received`, `plain_order`, `metadata` | parse a new order: with serde; faster for common orders; its metadata |
+//! | `batch_body`, `batch_pieces`, `confirms_body` | parse the body of a batch |
+//! | `placing`, `buyer_request` | validate a new order, build the Desk's request, and interpret its answer |
+//! | `terms`, `presale`, `entered`, `replace` | the optional fields of a new order |
+//! | `seat_preferences`, `assigned_seats` | the seats that an order asks for, and those that it gets |
+//! | `purchase` | recognizes a retry whose body is written differently |
+//! | `transition`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
+//! | `payment`, `part`, `any_age` | payments and refunds; partial returns; cancels of old orders |
+//! | `find`, `chain` | look up an order, and its chain of replacements |
+//! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
+//! | `list`, `search`, `facts`, `listed_metadata` | lists of orders and of refunds |
+//! | `erase` | erases a buyer |
+//! | `reply`, `order_json` | write the response with one order |
+//! | `results`, `postponed` | write the response to a batch |
+//! | `fuzz` | fuzz targets for the parsers |
 
 mod any_age;
 mod assigned_seats;

@@ -1,5 +1,5 @@
 //! Writes an order as JSON by hand, because it is the answer of the hot path: serde would need a copy of every field first. All other JSON
-//! goes through serde. A test compares the output with the contract's struct.
+//! goes through serde. A test compares the output with the API's struct.
 
 use bytes::BufMut;
 use holdfast_api::{LineInfo, OrderInfo, Time, UnknownOrder};
@@ -12,7 +12,7 @@ use crate::digits::put_number;
 use crate::port::Port;
 use crate::reply::status_word;
 
-/// For an answer that repeats no options.
+/// Empty options, for a response that shows none.
 pub(crate) static NO_OPTIONS: OrderOptions = OrderOptions::NONE;
 
 /// The fields of an order in an answer.
@@ -22,7 +22,7 @@ pub(crate) struct OrderView<'a> {
     pub(crate) status: Status,
     pub(crate) buyer: &'a str,
     pub(crate) lines: &'a [Line],
-    /// The seats of its lines. Those among `options` are not shown.
+    /// The seats of the order's lines. Seats in `options` are ignored.
     pub(crate) seats: &'a [Seated],
     pub(crate) created: Stamp,
     pub(crate) node: NodeId,
@@ -30,7 +30,7 @@ pub(crate) struct OrderView<'a> {
     pub(crate) options: &'a OrderOptions,
     /// The retired SKUs of its lines.
     pub(crate) retired: &'a [SkuId],
-    /// Makes the ids of the orders that it is linked to. A node that has an order has a seal.
+    /// Encodes the ids in `replaces` and `replaced_by`. It is `None` only before the cluster is bootstrapped, when no order exists.
     pub(crate) id_codec: Option<&'a IdCodec>,
 }
 
@@ -38,7 +38,7 @@ impl OrderView<'_> {
     /// Most orders fit in this many bytes.
     pub(crate) const USUAL_BYTES: usize = 320;
 
-    /// Locks the cache of names, with those that the order needs.
+    /// Adds the order's SKUs to the cache of names, and returns a read lock on it.
     pub(crate) fn names<'n, P: Port>(&self, app: &'n App<P>) -> Names<'n> {
         app.names.covering(self.lines, self.seats, || app.port.inventory())
     }
@@ -87,14 +87,14 @@ impl OrderView<'_> {
 
     /// Appends the order as an [`UnknownOrder`]: without its status.
     pub(crate) fn write_unknown(&self, out: &mut impl BufMut, names: &Names<'_>) {
-        // Serializing the contract's structs into memory does not fail.
+        // Serializing the API's structs into memory does not fail.
         let object = serde_json::to_vec(&UnknownOrder::from(Self { options: &NO_OPTIONS, ..*self }.to_api(names))).unwrap_or_default();
         out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
         put_options(out, self.options, self.id_codec);
         out.put_u8(b'}');
     }
 
-    /// The contract's struct, without the metadata: that is written as it is stored, and never parsed.
+    /// Converts the order to its API type, without the metadata. Stored metadata is copied into responses, and never parsed.
     pub(crate) fn to_api(self, names: &Names<'_>) -> OrderInfo {
         let (id, buyer, lines) = (self.id.to_owned(), self.buyer.to_owned(), lines_to_api(self.lines, self.seats, names));
         let mut order = OrderInfo::new(id, status_word(self.status), buyer, lines, Time(self.created.0), self.node.0, self.index.0);
@@ -114,7 +114,7 @@ impl OrderView<'_> {
     }
 }
 
-/// The contract's structs of lines with these seats.
+/// Converts order lines and their seats to the API type.
 pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) -> Vec<LineInfo> {
     let to_api = |line: &Line| {
         let mut shown = LineInfo::new(names.name(line.sku), line.units);

@@ -1,7 +1,7 @@
 //! The body of `release` and `cancel`: `{"lines":[…]}` returns a part of the order.
 //!
-//! A named seat must be one that the line was given. Whether the line still has it is for the log to say, because the request may repeat
-//! the very return that took it.
+//! The handler checks only that a named seat was once assigned to the order line. Apply checks whether the line still has it, because the
+//! request may be a retry of the return that removed it.
 
 use axum::body::Body;
 use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
@@ -18,16 +18,16 @@ use crate::request::seats::NamedSeats;
 use crate::request::text::{normal, normalized};
 use crate::request::{asked, body, json, order_body};
 
-/// The units that a request returns, once per key.
+/// A partial return as it was requested: its idempotency key and order lines.
 pub(crate) struct Returned {
     key: String,
     lines: Vec<NewLine<'static>>,
 }
 
-/// What a request returns of one order, by the numbers of the order's own SKUs and seats.
+/// The lines of a partial return, with their names resolved to the order's SKU ids and seat numbers.
 pub(super) struct PartLines {
     pub(super) lines: Lines,
-    /// For each line that names its seats.
+    /// The seats to return, for each order line that names them.
     pub(super) preferences: Vec<SeatPreference>,
     pub(super) named: NamedSeats,
 }
@@ -58,7 +58,7 @@ impl Returned {
         Ok(Self { key, lines })
     }
 
-    /// What it returns of this order.
+    /// Resolves the requested SKU and seat names against this order.
     pub(super) fn of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<PartLines, Reply> {
         let mut back = PartLines { lines: self.lines_of(app, found)?, preferences: Vec::new(), named: NamedSeats::default() };
         for (place, line) in self.lines.iter().enumerate().filter(|(_, line)| !line.seats.is_empty()) {
@@ -73,7 +73,7 @@ impl Returned {
         Ok(back)
     }
 
-    /// The units by the numbers of the order's own SKUs. Their names may belong to other SKUs by now.
+    /// Resolves SKU names among the order's own SKUs, because a name may have been reused for another SKU since.
     fn lines_of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Lines, Reply> {
         let accepted = found.accepted_lines();
         let names = app.names.covering(accepted, &[], || app.port.inventory());
@@ -118,7 +118,7 @@ impl PartLines {
         Ok(())
     }
 
-    /// The seats that an order keeps if the log accepts this return: `before` is then proven, because the step carries it.
+    /// The seats that the order keeps after this return. `before` is reliable once the return is accepted, because apply has verified it.
     pub(super) fn kept_seats(&self, before: &[Seated]) -> Vec<Seated> {
         let kept = |before: &Seated| {
             let mut kept = before.clone();
@@ -133,7 +133,7 @@ impl PartLines {
     }
 }
 
-/// The order without these units. An order that ended keeps the lines that it had.
+/// The order without the `returned` units. Not for an order that the return has ended, which keeps its last lines.
 pub(super) fn rest(order: &Order, returned: &[Line]) -> Order {
     let returned = |line: &Line| returned.iter().find(|returned| returned.sku == line.sku).map_or(0, |returned| returned.units);
     let kept = order.lines.iter().map(|line| Line { units: line.units.saturating_sub(returned(line)), ..*line });

@@ -1,9 +1,10 @@
 //! The payment that a confirm names, and which refusals of a confirm call for a refund.
 //!
-//! A shop refunds on `refund_required` and on nothing else. So every refusal that proves that the payment bought nothing has it. An error of
-//! the request or of its key proves nothing: the order may be confirmed.
+//! A shop refunds only if the problem has `refund_required`. So every refusal that proves that the payment bought nothing must set it. An
+//! invalid request or API key proves nothing, because the order may be confirmed.
 //!
-//! A payment stays with its order when that is replaced. Its notice may be repeated to any order of the chain, and then changes nothing.
+//! A payment stays with its order when that is replaced. A repeated confirm with that payment may name any order of the chain, and changes
+//! nothing.
 
 use axum::body::Body;
 use holdfast_api::limits::MAX_PAYMENT_BYTES;
@@ -49,17 +50,17 @@ pub(super) fn options(payment: Option<&str>) -> Result<OrderOptions, Reply> {
     Ok(OrderOption::Payment(id.into()).into())
 }
 
-/// What the chain of an order says of the payment in a confirm.
+/// How an order's chain of replacements affects the payment in a confirm.
 pub(super) enum Notice {
-    /// The order alone decides.
+    /// The chain does not matter: confirm the order as usual.
     Own,
     /// Another order has the payment, so this one must not keep it.
     Repeated,
-    /// The order is replaced, and may keep the payment if this last order of its chain is still confirmed.
+    /// The order was replaced. It may record the payment if the given last order of its chain is still confirmed.
     Late(OrderRef),
 }
 
-/// Whether a confirm of this order must look at its chain. The orders before a hold were holds, and have no payments.
+/// Whether a confirm must search the order's chain for its payment. Never for a held order, whose predecessors were not paid.
 pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -> bool {
     let at = found.order.at;
     match found.status {
@@ -89,10 +90,10 @@ pub(super) async fn in_chain<P: Port>(caller: &Caller<P>, order: OrderRef, payme
     })
 }
 
-/// Whether a payment must go back, and why.
+/// Whether to refund a payment, and the explanation.
 type Verdict = (bool, &'static str);
 
-/// The refusal of a confirm, which says whether the payment must go back.
+/// Sets `refund_required` in the refusal of a confirm.
 pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: Reply) -> Reply {
     let verdict = match (refusal.kind.released(), refusal.problem.order_status) {
         (Some(ProblemType::UnknownOrder), _) => Ok(Some((true, "This order does not exist. Refund the buyer if you took a payment."))),
@@ -108,7 +109,8 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
     }
 }
 
-/// None if the refusal says it all. The node has applied the entry that refused the confirm, so it knows the chain as it was then.
+/// Decides whether to refund the payment of a refused confirm. `None` leaves the refusal unchanged. The node has applied the refusing
+/// entry, so its view of the chain is recent enough.
 async fn payment_verdict<P: Port>(
     caller: &Caller<P>,
     order: OrderRef,
@@ -133,7 +135,7 @@ async fn payment_verdict<P: Port>(
     Ok(of_chain(caller, &Chain::read(caller, order).await?, payment).or(own))
 }
 
-/// What the rest of its chain says of a payment that the order lacks. None if the order alone decides.
+/// Decides from the other orders of the chain whether to refund a payment that this order lacks. `None` if they do not matter.
 fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdict> {
     let own = &chain.own;
     let has_none = own.options().payment().is_none() && !own.order.is_erased() || takes_late_payment(app, own.order.at);
@@ -157,7 +159,7 @@ fn has_ended(newest: &Found) -> bool {
 /// What is known of the payment of a cancelled order.
 #[derive(Clone, Copy)]
 struct Paid {
-    /// Whether the notice names the order's payment. None if the order has none.
+    /// Whether the confirm names the payment that the order has. `None` if the order has no payment.
     has_same_id: Option<bool>,
     /// Whether its payment was erased, if it had one.
     is_erased: bool,
@@ -169,11 +171,11 @@ fn of_cancelled(paid: Paid, names_payment: bool) -> Verdict {
         Paid { is_replaced: true, has_same_id: Some(false), .. } if names_payment => {
             (true, "Another payment confirmed the order, which was replaced since. Refund this one.")
         }
-        // The buyer has the goods of the new order.
+        // No refund: the payment counts for the replacement.
         Paid { is_replaced: true, is_erased: false, .. } => {
             (false, "The order was confirmed, and replaced since. Its payment counts for the new order.")
         }
-        // A late notice of the payment must not refund it a second time.
+        // The cancel has its own refund, so a repeated confirm must not cause a second one.
         Paid { has_same_id: Some(true), .. } => {
             (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel.")
         }
@@ -185,7 +187,7 @@ fn of_cancelled(paid: Paid, names_payment: bool) -> Verdict {
 }
 
 async fn paid<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>) -> Result<Paid, Reply> {
-    // The state has it also if its page is lost.
+    // Ask the state first: it knows the payment even if the order's history is lost.
     let remembered = {
         let inventory = caller.port.inventory();
         let has_same_id = inventory.is_paid_by(order, payment.unwrap_or_default());

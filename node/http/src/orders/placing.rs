@@ -1,7 +1,7 @@
 //! The rules of a new order. Single and batched orders take the same steps, so that they get the same answers.
 //!
-//! The steps are [`Prepared::new`], [`Prepared::authorize`], the level that the request needs, [`Content::admit`], the Desk, and
-//! [`Content::settle`]. `create.rs` and `batch.rs` only parse, carry and write. A new rule belongs here.
+//! The steps are [`Prepared::new`], [`Prepared::authorize`], raising the cluster's level, [`Content::admit`], the Desk, and
+//! [`Content::settle`]. `create.rs` and `batch.rs` only parse, call these steps, and write the response. A new rule belongs here.
 
 use bytes::Bytes;
 use holdfast_api::{NewLine, ProblemKind, ProblemType};
@@ -18,7 +18,7 @@ use crate::port::{Answered, Port};
 use crate::reply::Reply;
 use crate::request::deadline::Deadline;
 
-/// A checked request, and the content that its answer repeats.
+/// A validated order: the request for the Desk, and the data for the response.
 pub(crate) struct Prepared {
     pub(crate) submitted: BuyerRequest,
     pub(crate) content: Content,
@@ -26,7 +26,7 @@ pub(crate) struct Prepared {
 
 /// The content of an order, and what else its answer may need.
 pub(crate) struct Content {
-    /// Text. In a batch it is a slice of the body, unless it has escapes.
+    /// The buyer's name in UTF-8. In a batch it borrows from the body, unless it has JSON escapes.
     buyer: Bytes,
     lines: Lines,
     purchase: Purchase,
@@ -40,7 +40,7 @@ pub(super) enum Settled {
     Replayed(Box<Found>),
 }
 
-/// What the log has made of a new order.
+/// The result of applying an accepted order.
 pub(super) struct Created {
     pub(super) at: OrderRef,
     status: Status,
@@ -49,13 +49,14 @@ pub(super) struct Created {
     seats: Option<Seats>,
 }
 
-/// Whether an order with this problem must be checked again after a read index. Goods may just have entered a sale with a plan.
+/// Whether this problem may be due to stale state, so that the order must be checked again after a read index. A SKU may just have been
+/// created, or moved into a sale with a seating plan.
 pub(super) fn needs_read_index(reply: &Reply) -> bool {
     reply.kind == ProblemType::UnknownSku || reply.kind == ProblemKind::NoPlan
 }
 
 impl Prepared {
-    /// Builds the Desk's request. `lines` are the sums of the `asked` ones. Has no side effects.
+    /// Builds the Desk's request, without side effects. `lines` are the `asked` order lines, merged by SKU.
     pub(super) fn new<P: Port>(
         caller: &Caller<P>,
         (key, buyer): (&str, Bytes),
@@ -68,7 +69,7 @@ impl Prepared {
         Ok(Self { submitted, content: Content { buyer, lines, purchase, deadline } })
     }
 
-    /// Checks that the caller may place the order. A sale of the box office gets its author for the audit log, and its channel.
+    /// Checks that the caller may place the order. Marks a box office sale as such, and adds its author for the audit log.
     pub(super) fn authorize<P: Port>(&mut self, caller: &Caller<P>) -> Result<(), Reply> {
         let terms = self.content.terms();
         caller.may_place(text(&self.content.buyer), terms.confirm, terms.hold_ttl().is_some())?;
@@ -80,7 +81,8 @@ impl Prepared {
         }
         let is_entered = terms.options.entered().is_some();
         if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? || is_entered {
-            // Without raising the level: the box office must work while a member is down.
+            // Mark the order only if the level allows it. Raising the level fails while a member is down, and the box office must still
+            // work then.
             if !is_entered && terms.options.replaces().is_none() && caller.port.inventory().level() >= Level::L13_JOURNALS {
                 self.content.purchase.terms.options.set(Entered::default().into());
             }
@@ -108,7 +110,7 @@ impl Content {
         self.purchase.admit(caller, limited, self.deadline, submitted, &self.lines)
     }
 
-    /// The order or the problem that an answer of the Desk means.
+    /// Converts the Desk's answer to an order or a problem.
     pub(super) async fn settle<P: Port>(&self, caller: &Caller<P>, Answered { answer, assigned }: Answered) -> Result<Settled, Reply> {
         caller.refusals.count(&self.lines, &answer);
         let found = match answer {
@@ -116,7 +118,7 @@ impl Content {
                 let seats = assigned_seats::seats(caller, at, assigned, &self.terms().options).await?;
                 return Ok(Settled::New(Created { at, status, index, stamp, seats }));
             }
-            // Boxed, because every waiting order would have the memory for them.
+            // Boxed to keep the future of every waiting order small.
             Answer::Replayed { order } => Some(Box::pin(find_whole(caller, order)).await?),
             Answer::Refused { refusal: Refusal::KeyReused, .. } => {
                 Box::pin(self.purchase.find(caller, text(&self.buyer), &self.lines)).await?

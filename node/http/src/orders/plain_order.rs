@@ -1,7 +1,7 @@
-//! Reads an order that has only a key, a buyer, lines, `confirm`, a reference and metadata, as nearly all have, faster than serde.
+//! A parser that is faster than serde for common orders: those with only an idempotency key, buyer, lines, `confirm`, reference and
+//! metadata.
 //!
-//! It returns what the general parser returns, or nothing. The general parser then reads what this one does not know, such as escapes and
-//! other options, and reports what is wrong.
+//! It returns either the same result as serde, or `None`. Serde then handles escapes, other fields and errors.
 
 use std::borrow::Cow;
 
@@ -32,7 +32,7 @@ pub(super) fn read_payment(body: &[u8]) -> Option<&str> {
 
 #[inline]
 fn read_with_any_key(piece: &[u8]) -> Option<(Option<&str>, ReceivedOrder<'_>)> {
-    // No bound of a body is within reach of a shorter one.
+    // A body up to this length cannot exceed the limits on strings and entries, so this parser need not check them.
     if piece.len() > MAX_BODY_TEXT_BYTES {
         return None;
     }
@@ -60,7 +60,7 @@ pub(super) fn once<T>(field: &mut Option<T>, value: T) -> Option<()> {
 pub(super) struct Rest<'a>(pub(super) &'a str);
 
 impl<'a> Rest<'a> {
-    /// Calls `field` with the name of each field, to read its value. There must be one.
+    /// Parses a non-empty object. Calls `field` with each field's name, to read the value.
     pub(super) fn object(&mut self, mut field: impl FnMut(&'a str, &mut Self) -> Option<()>) -> Option<()> {
         self.list(('{', '}'), |rest| {
             let name = rest.text()?;
@@ -106,7 +106,7 @@ impl<'a> Rest<'a> {
         Some(metadata)
     }
 
-    /// An object of a few values that have only one spelling, as the text that [`MetadataText`] makes of it.
+    /// Parses metadata that has only a few simple values. Returns the same canonical text as [`MetadataText`].
     fn flat_metadata(&mut self) -> Option<String> {
         let (mut fields, mut count, before) = ([("", ""); FLAT_METADATA_FIELDS], 0, self.0.len());
         self.object(|name, rest| {
@@ -124,7 +124,7 @@ impl<'a> Rest<'a> {
         (text.len() <= MAX_METADATA_BYTES && fields.is_sorted_by(|one, next| one.0 < next.0)).then_some(text)
     }
 
-    /// A text, a small whole number or a flag, as it is written.
+    /// Returns the raw JSON of a string, a small integer or a boolean.
     fn scalar(&mut self) -> Option<&'a str> {
         self.skip_spaces();
         let whole = self.0;
@@ -144,7 +144,7 @@ impl<'a> Rest<'a> {
         Some(text)
     }
 
-    /// A number from 1 on. A fraction or an exponent is left, and fits no sign that may follow.
+    /// Parses a positive integer. A fraction or exponent stays unread, so parsing fails at the next token.
     fn number(&mut self) -> Option<u32> {
         self.skip_spaces();
         let (digits, rest) = self.0.split_at_checked(self.0.bytes().position(|byte| !byte.is_ascii_digit())?)?;
@@ -174,7 +174,7 @@ impl<'a> Rest<'a> {
     }
 }
 
-/// Whatever is read here, the general parser reads alike. Returns whether it was read.
+/// Asserts that serde gives the same result as this parser. Returns whether this parser accepted the input.
 #[cfg(any(test, feature = "fuzzing"))]
 pub(super) fn assert_agrees(piece: &[u8]) -> bool {
     if let Some(single) = read_single(piece) {

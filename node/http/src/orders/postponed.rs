@@ -1,7 +1,7 @@
-//! Refused orders of a batch whose problems are written only when the client reads them.
+//! Generates the problems of a batch lazily, while the response is sent.
 //!
-//! A problem takes a hundred times the bytes of an order such as `0`. So beyond the first few, a batch keeps only where each refused order
-//! is in its body. The answer is then a stream, which checks these orders again and finds the same problems.
+//! A problem can be a hundred times larger than an invalid order such as `0`. So after the first few refusals, a batch stores only where
+//! each refused order is in the body. The response is then streamed, and validates these orders again to produce their problems.
 
 use std::convert::Infallible;
 use std::ops::Range;
@@ -32,10 +32,10 @@ pub(super) struct Postponed {
 
 struct Refusal {
     index: usize,
-    /// The order in the body.
+    /// The order's byte range in the body.
     piece: Range<usize>,
     kind: ProblemKind,
-    /// What the first check found for the order's names. The state may have changed by the second.
+    /// The SKU ids from the first validation. The second one reuses them, because the state may have changed.
     skus: Box<[SkuId]>,
 }
 
@@ -56,12 +56,12 @@ impl Postponed {
         self.refusals.iter().any(|refusal| refusal.kind == ProblemType::UnknownSku)
     }
 
-    /// The place of each refusal, and a problem with its type and its stamp.
+    /// The index of each refused order, with a placeholder problem that has only its type and stamp.
     pub(super) fn outlines(&self) -> impl Iterator<Item = (usize, Reply)> {
         self.refusals.iter().map(|refusal| (refusal.index, self.with_read_index(Reply::new(refusal.kind, ""))))
     }
 
-    /// A problem as the read index leaves it.
+    /// Adds the read index to an `unknown-sku` problem, or replaces the problem with `stale` if no read index came.
     pub(super) fn with_read_index(&self, reply: Reply) -> Reply {
         match &self.read_index {
             Some(Ok(read_index)) => read_index.confirm(reply),
@@ -70,7 +70,7 @@ impl Postponed {
         }
     }
 
-    /// The answer: `page`, with the problem of each refusal at its offset in `holes`.
+    /// Streams the response: `page`, with each postponed problem inserted at its offset in `holes`.
     pub(super) fn fill<P: Port>(self, app: Arc<App<P>>, mut page: Bytes, holes: Vec<usize>) -> Body {
         let (whole, mut next) = (page.len(), 0);
         let chunks = std::iter::from_fn(move || {

@@ -1,6 +1,6 @@
 //! The presale of an order: from the body of a shop's request, or from a buyer's token.
 //!
-//! A presale never raises the cluster's level. Below the level of sales no presale exists, so its name has no effect and is left out.
+//! Naming a presale never raises the cluster's level. Below level 7 no presales exist, so the name is dropped.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, sale_problems};
 
-/// `reply`, which also says if the limit per buyer that refused the order is only that of a presale.
+/// If a presale's limit per buyer refused the order, adds that fact and the public opening time to `reply`.
 pub(super) fn named_as_limit<P: Port>(app: &App<P>, refusal: Refusal, stamp: Stamp, reply: Reply) -> Reply {
     let Refusal::BuyerLimit { sku, limit, .. } = refusal else { return reply };
     let inventory = app.port.inventory();
@@ -25,7 +25,7 @@ pub(super) fn named_as_limit<P: Port>(app: &App<P>, refusal: Refusal, stamp: Sta
     })
 }
 
-/// How an order got its option of a presale.
+/// Where an order's presale came from, and whether it was dropped because of the cluster's level.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Entitlement {
     is_from_body: bool,
@@ -33,7 +33,7 @@ pub(super) struct Entitlement {
 }
 
 impl Entitlement {
-    /// Adds the presale that the order at the pointer `at` names to its options.
+    /// Validates the presale named in the body, and adds it to `options`. `at` is the order's JSON pointer.
     pub(super) fn of_body(at: &str, name: Option<&str>, options: &mut OrderOptions) -> Result<Self, Reply> {
         let Some(name) = name else { return Ok(Self::default()) };
         if !is_presale_name(name) {
@@ -48,7 +48,7 @@ impl Entitlement {
         self.is_from_body
     }
 
-    /// Gives the options the presale of the token if they have none, and takes it out if the cluster knows no presales.
+    /// Uses the token's presale if the body names none. Drops the presale if the cluster's level does not support presales.
     pub(super) fn settle<P: Port>(&mut self, app: &App<P>, of_token: Option<&Arc<str>>, options: &mut OrderOptions) {
         if !self.is_from_body {
             let Some(name) = of_token else { return };
@@ -60,7 +60,7 @@ impl Entitlement {
         }
     }
 
-    /// The refusal of the order. If this node learned of the level only after it left the presale out, "not open" may be wrong.
+    /// Replaces `not-open` with `stale` if the presale was dropped and the level has risen since. A retry may then succeed.
     pub(super) fn explain<P: Port>(self, app: &App<P>, refusal: Reply) -> Reply {
         if self.is_left_out && refusal.kind == ProblemType::NotOpen && app.port.inventory().level() >= Level::L7_SALES {
             return Reply::new(ProblemType::Stale, "A presale may have been set a moment ago. Repeat the request with the same key.");

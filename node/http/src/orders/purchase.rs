@@ -1,12 +1,12 @@
-//! One purchase is one purchase, however a retry writes it.
+//! Recognizes the retry of an order even if its body is written differently.
 //!
-//! The state knows a request by a fingerprint in which the lines have their order. A cart that lists them in another order at the second
-//! attempt is answered "key reused", and so is one that spells out the SKU's hold time. So before a node passes that on, it compares the
-//! request with the order that the key owns. The fingerprint itself cannot change: it is part of the replicated state.
+//! The state compares requests by fingerprint. It refuses a retry as "key reused" if the lines are reordered, or if the default hold time
+//! is stated explicitly. So before a node returns that refusal, it compares the request with the key's existing order. The fingerprint
+//! itself cannot change, because it is replicated state.
 //!
-//! Seats are compared by the fingerprint alone. The order has the seats that it got, and a request that names them is another purchase than
-//! one for the best available. The fingerprint has their numbers, so their names are read again by the plan of the order's own SKU: that may
-//! be retired by now, and its name belong to a SKU with another plan.
+//! Seats are compared only by fingerprint, because naming the assigned seats is not the same request as asking for the best available. The
+//! fingerprint contains seat numbers, so names are resolved with the seating plan of the existing order's SKU. That SKU may have been
+//! retired, and its name reused with another plan.
 
 use std::borrow::Cow;
 
@@ -29,12 +29,12 @@ pub(super) struct Purchase {
     pub(super) terms: Terms,
     /// Its lines as they were written. Empty if none has a seat preference.
     asked: Box<[NewLine<'static>]>,
-    /// An error: the seat preferences do not fit today's SKUs, but the key has an order, which the request may repeat.
+    /// The seats that the request names. An error is kept here if they do not fit the current SKUs, but the request may be a retry.
     pub(super) named: Result<NamedSeats, Box<Reply>>,
 }
 
 impl Purchase {
-    /// Reads the seat preferences, and builds the Desk's request. `lines` are the sums of the `asked` ones.
+    /// Reads the seat preferences, and builds the Desk's request. `lines` are the `asked` order lines, merged by SKU.
     pub(super) fn read<P: Port>(
         app: &App<P>,
         (key, buyer): (&str, &str),
@@ -68,7 +68,7 @@ impl Purchase {
         Ok(Admitted::Answered(Box::new(Answer::Refused { refusal: Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })))
     }
 
-    /// The order of a key that was refused as reused, if it is the purchase that the request asks for.
+    /// After a "key reused" refusal, returns the key's order if this request is equivalent to the original one.
     pub(super) async fn find<P: Port>(&self, caller: &Caller<P>, buyer: &str, lines: &[Line]) -> Result<Option<Found>, Reply> {
         let Some(owned) = self.key.and_then(|key| caller.port.inventory().find_key(key)) else { return Ok(None) };
         let found = find_whole(caller, owned.order).await?;
@@ -78,7 +78,7 @@ impl Purchase {
         {
             return Ok(None);
         }
-        // Nothing keeps the terms of the first request. But with the lines in their first order, its fingerprint shows them.
+        // The original terms are not stored. So compare fingerprints, with the lines in their original sequence.
         let hashes = &caller.id_codec()?.hashes;
         let is_first = |terms: &Terms| terms.fingerprint(hashes, buyer, accepted) == owned.fingerprint;
         let terms = self.terms.preferring(preferred.seat_preferences().to_vec());
@@ -94,14 +94,15 @@ fn owned(line: &NewLine<'_>) -> NewLine<'static> {
     owned
 }
 
-/// The same terms with and without their hold time, if that is what the order got and what it would get without saying so.
+/// The two equivalent forms of these terms: with the default hold time omitted, and stated. Empty unless both the request and the order use
+/// the default.
 fn spelled_otherwise<P: Port>(app: &App<P>, terms: &Terms, found: &Found) -> Vec<Terms> {
     let usual = app.port.inventory().usual_hold(found.accepted_lines());
     let is_usual = !terms.confirm && terms.hold_ttl().is_none_or(|asked| asked == usual) && found.accepted_hold() == Some(usual);
     if is_usual { [None, Some(usual)].map(|hold| terms.held_for(hold)).into() } else { Vec::new() }
 }
 
-/// Sorted, and by name: the order's SKU may be retired by now, and a new one have its name.
+/// The order lines by SKU name, sorted. Ids would differ if the SKU was retired and its name reused.
 fn by_name<P: Port>(app: &App<P>, lines: &[Line]) -> Vec<(String, u32)> {
     let names = app.names.covering(lines, &[], || app.port.inventory());
     let mut lines: Vec<_> = lines.iter().map(|line| (names.name(line.sku).to_owned(), line.units)).collect();

@@ -1,6 +1,6 @@
-//! New orders as the node parses them: the contract's `NewOrder` and `NewKeyedOrder`, but with metadata as bounded text instead of a tree.
+//! New orders as the node parses them: the API's `NewOrder` and `NewKeyedOrder`, but with metadata as bounded text instead of a tree.
 //!
-//! The fuzz targets `order_body` and `order_batch` compare them with the contract's structs.
+//! The fuzz targets `order_body` and `order_batch` compare them with the API's structs.
 
 use std::borrow::Cow;
 
@@ -9,7 +9,8 @@ use serde::{Deserialize, Deserializer};
 
 use super::metadata::MetadataText;
 
-/// Declares the two forms of an order with the fields that both have. Serde's `flatten` would do that too, but it builds a tree.
+/// Declares the structs of a single and a batched order with their common fields. Serde's `flatten` would do too, but it buffers the whole
+/// value.
 macro_rules! received_orders {
     ($($(#[$($attribute:tt)*])* $field:ident: $type:ty,)*) => {
         /// The body of `POST /v1/orders`.
@@ -31,7 +32,7 @@ macro_rules! received_orders {
             #[serde(borrow)]
             idempotency_key: Cow<'a, str>,
             $($(#[$($attribute)*])* $field: $type,)*
-            // The problem about an unknown field lists the known ones in this order, which differs from that of a single order.
+            // Declared in each struct, to keep the sequence in which the "unknown field" error lists them. That differs for single orders.
             #[serde(default)]
             house: bool,
             #[serde(default)]
@@ -69,7 +70,7 @@ received_orders! {
     entered: Option<Box<Entered>>,
 }
 
-/// An id that is `null` by mistake must not make a second order.
+/// Refuses `"replaces":null`. Treating an accidental `null` as absent would create an additional order.
 fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     String::deserialize(deserializer).map(Some)
 }

@@ -1,10 +1,10 @@
-//! An order with `replaces` or `house`.
+//! Orders that replace another order (`replaces`) or sell house seats (`house`).
 //!
-//! Apply reads no disk, so the request carries the old order as this node has read it. The node never judges its status: a retry finds it
-//! replaced, and must get the new order all the same.
+//! Apply reads no disk, so the request carries the old order as this node has read it. The node does not check its status: a retry finds it
+//! already replaced, and must still get the new order.
 //!
-//! The node does judge what only it can read: the sender's `if_units`, the names of retired SKUs and the length of the chain. Apply refuses
-//! a request whose old order has changed since that read, so the verdict still holds when the order is replaced.
+//! The node checks what apply cannot: `if_units`, the names of retired SKUs, and the length of the chain. Apply refuses the request if the
+//! old order has changed since the read, so these checks are still valid then.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
@@ -24,7 +24,7 @@ use crate::planted::{self, Planted};
 use crate::port::{Answered, Port};
 use crate::reply::{Reply, problem};
 
-/// Checks the fields of a change, and adds them to the order's options.
+/// Validates `replaces`, `house` and their related fields, and adds them to the order's options.
 pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &mut OrderOptions) -> Result<(), Reply> {
     if let Some(id) = &order.replaces {
         options.set(OrderOption::Replaces(app.id_codec()?.parse_order_id(id).map_err(pointed)?));
@@ -53,7 +53,7 @@ pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &m
     Ok(())
 }
 
-/// Submits a change, again if the old order was changed after this node had read it.
+/// Submits a replacement or a sale of house seats. Retries if the old order changes after this node has read it.
 pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest, terms: &Terms) -> Result<Answered, Reply> {
     let (mut asked, at_any_age) = (submitted.request.options().clone(), terms.any_age);
     asked.extend(caller.audit_option(&asked));
@@ -63,7 +63,7 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
     let lines = if let Request::Order(order) = signed.bare() { &order.lines[..] } else { &[] };
     for _ in 0..if at_any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
         let mut options = signed.options().clone();
-        // A retry needs no old order, whose page may be lost by now.
+        // Do not read the old order for a retry. It is not needed, and its history may be lost by now.
         if submitted.key.is_none_or(|key| caller.port.inventory().find_key(key).is_none()) {
             options.extend(about_old(caller, old, lines, terms).await?);
         }
@@ -83,20 +83,20 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
     Err(find::behind())
 }
 
-/// Reads and judges the order that `lines` are to replace. Returns what apply needs of it.
+/// Reads and checks the order that `lines` are to replace. Returns what apply needs of it.
 async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
     let mut old = read_old(caller, order, terms.any_age).await?;
-    // An order only loses units, so a node that sees more than the sender did is behind.
+    // An order never gains units. If this node sees more than the caller did, it must catch up.
     if terms.if_units.is_some_and(|seen| units(&old.0) > seen.into()) {
         caller.port.linearize().await.map_err(problem::of_unavailable)?;
         old = read_old(caller, order, terms.any_age).await?;
     }
     let (found, forgotten) = old;
-    // The buyer may have been erased since the read, and no log must get the name again.
+    // Mask the order if its buyer was erased since the read, so that the name is not written to a log again.
     let mut content = (*found.order).clone();
     mask_order(&mut content, caller.port.inventory().erased());
     let mut options = vec![Former::option(&content, &found.seats, forgotten.forgotten())];
-    // Apply gives the better answer for an order that has ended.
+    // Skip the checks for an order that has ended: apply refuses it with a more useful problem.
     if matches!(found.status, Status::Released | Status::Cancelled) {
         return Ok(options);
     }
@@ -108,14 +108,15 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line],
             let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. End this order, and place a new one.");
             return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
         }
-        // If the first order is lost, the hold gets no more time than the old one has left.
+        // If the chain's first order is lost, assume that the maximum hold time is used up. The new hold then gets only what the old one
+        // has left.
         let began = if is_whole { earlier.last().unwrap_or(&found).order.created } else { Stamp(0) };
         options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(began)));
     }
     Ok(options)
 }
 
-/// The order, and at any age the option by which apply believes it.
+/// Reads the order to replace. With `at_any_age`, also returns the option that lets apply act on a forgotten order.
 async fn read_old<P: Port>(caller: &Caller<P>, order: OrderRef, at_any_age: bool) -> Result<(Found, OrderOptions), Reply> {
     let read = if at_any_age {
         any_age::read(caller, order).await.map(|(found, option)| (found, option.into()))
@@ -136,7 +137,7 @@ fn check_units(old: &Found, if_units: Option<u64>) -> Result<(), Reply> {
     Err(Reply::new(ProblemKind::OrderStale, detail).with(|problem| problem.pointer = Some("/if_units".into())))
 }
 
-/// A line that repeats the name of a retired SKU would buy the SKU that has the name now.
+/// Refuses an order line that repeats the name of a retired SKU of the old order. It would buy the different SKU that has this name now.
 fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[Line]) -> Result<(), Reply> {
     let name_of = |sku| app.names.of(sku, || app.port.inventory());
     let is_repeated = |name: &String| lines.iter().any(|line| name_of(line.sku) == *name);
@@ -146,7 +147,8 @@ fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[Line]) -> Result<(),
     Err(Reply::unknown_sku(&name).with(|problem| problem.detail = detail.into()))
 }
 
-/// The problem for a refusal by the status of the old order. The state may have forgotten that order, and never knows its successor.
+/// Explains a refusal caused by the old order's status. It reads the order log, because the state may have forgotten the order, and never
+/// knows its replacement.
 async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, answer: Answer) -> Reply {
     let refusal = create::refused(caller, &answer);
     let (Ok(found), Answer::Refused { refusal: why, index, stamp }) = (find::find_whole(caller, old).await, answer) else {
@@ -175,14 +177,14 @@ async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, a
     }
 }
 
-/// The problem for a cancel or a replacement of this order, if it was replaced. It must have been found whole.
+/// The problem `order-replaced`, if this order was replaced. `found` must come from `find_whole`, which reads the link.
 pub(super) fn of_replaced<P: Port>(app: &App<P>, found: &Found) -> Option<Reply> {
     let id = app.id_codec().ok()?.order_id(found.options().replaced_by()?);
     let detail = format!("The order {id} has replaced this one. Go on with that order, and do not refund this one.");
     Some(Reply::new(ProblemKind::OrderReplaced, detail).at(found.index, found.stamp))
 }
 
-/// Lets a problem with the old order's id point at its field.
+/// Points a problem about the old order's id at the field `replaces`.
 fn pointed(reply: Reply) -> Reply {
     if reply.kind != ProblemType::Malformed && reply.kind != ProblemType::UnknownOrder {
         return reply;

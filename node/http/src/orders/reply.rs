@@ -1,4 +1,4 @@
-//! Answers with one order.
+//! Builds the responses that contain one order.
 
 use axum::response::Response;
 use bytes::BytesMut;
@@ -41,7 +41,7 @@ pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response,
     Ok(marked_replayed(created(&id, body, found.stamp)))
 }
 
-/// The answer with the header that an earlier request with the same key did what this one asks for.
+/// Adds the header `Idempotency-Replayed`.
 fn marked_replayed(mut response: Response) -> Response {
     response.headers_mut().insert(REPLAYED, TRUE);
     response
@@ -106,7 +106,7 @@ pub(crate) fn retired_skus(inventory: &Inventory, lines: &[Line]) -> Vec<SkuId> 
     lines.iter().map(|line| line.sku).filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.removed)).collect()
 }
 
-/// The contract's struct of an order, with the seats among its options.
+/// Converts an order to its API type. Its seats are taken from `options`.
 pub(crate) fn to_api<P: Port>(
     app: &App<P>,
     (order, retired): (&Order, &[SkuId]),

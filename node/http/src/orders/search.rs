@@ -1,5 +1,5 @@
-//! `q` of a list: finds orders by a part of their texts, by the end of their id, or by a seat. No index helps, because each would cost
-//! every order a write. So a page reads a bounded number of orders, and says how many.
+//! The search parameter `q` of an order list. It matches a substring of an order's texts, the end of its id, or a seat. There is no index,
+//! because that would cost every order a write. So each request scans a limited number of orders, and reports how many.
 
 use std::collections::HashMap;
 use std::io;
@@ -22,11 +22,11 @@ const CHINESE_SEAT_WORDS: [&str; 5] = ["座位", "号车厢", "区", "排", "座
 #[derive(Clone)]
 pub(super) struct Needle {
     folded: String,
-    /// The same without Chinese words for seats, and with only the first of several seats.
+    /// The search text for matching seats: without the Chinese words for seats, and with only the first of several seats.
     seat: String,
 }
 
-/// How far a page has looked.
+/// How many orders a search has scanned, and back to which time.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Searched {
     pub(super) orders: u64,
@@ -86,8 +86,8 @@ impl Needle {
         may_be && app.id_codec().is_ok_and(|id_codec| id_codec.order_id(stored.order.at).ends_with(&self.folded))
     }
 
-    /// A payment stays with its order, but it has also paid for those that replaced it. One buyer's list must not tell her the payment of
-    /// another.
+    /// Whether the search matches the payment of an order that this one has replaced. With `of_one_buyer` it stops at another buyer's
+    /// order, so as not to reveal that payment.
     fn is_earlier_payment<P: Port>(&self, app: &App<P>, stored: &StoredOrder, of_one_buyer: bool, reads: &mut usize) -> io::Result<bool> {
         let mut next = stored.options.replaces().filter(|_| stored.accepted_status == Status::Confirmed);
         for _ in 0..MAX_CHAIN_ORDERS {
@@ -111,14 +111,15 @@ impl Needle {
         })
     }
 
-    /// Whether a name ends with its words: `a 12`, `a12` and `row a, seat 12` end `stalls-a-12`, but not `aa-12` or `a-120`.
+    /// Whether a seat's name ends with the searched words. `a 12`, `a12` and `row a, seat 12` match `stalls-a-12`, but not `aa-12` or
+    /// `a-120`.
     fn ends(&self, name: &str) -> bool {
         let ends = |name: &[&str], wanted: &[&str]| !wanted.is_empty() && name.ends_with(wanted);
         let (mut name, mut wanted) = (words(name), words(&self.seat));
         if ends(&name, &words(&self.folded)) {
             return true;
         }
-        // The name may have such a word too, as in `Front Row-7`.
+        // Remove words such as "row" from both sides, because a seat's name can have them too, as in `Front Row-7`.
         for words in [&mut name, &mut wanted] {
             words.retain(|word| !SEAT_WORDS.contains(word));
         }
@@ -126,7 +127,7 @@ impl Needle {
     }
 }
 
-/// The runs of letters, and those of digits.
+/// Splits text into runs of letters and runs of digits.
 fn words(mut text: &str) -> Vec<&str> {
     let mut words = Vec::new();
     while let Some(start) = text.find(char::is_alphanumeric) {

@@ -1,7 +1,7 @@
-//! What the lines of a new order say about seats and journeys, as the state takes it: by numbers, sorted, and without defaults.
+//! Converts the seats and journeys in a new order to the state's canonical form: numbered, sorted, and without defaults.
 //!
-//! So a retry has the same fingerprint however it spells its seat preferences. The log judges them again; only here can a problem point at
-//! a field. An order without a seat preference needs none of this: `apply` gives it the best seats for the whole route.
+//! So a retry has the same fingerprint however it writes its seat preferences. Apply validates them again, but only this code can name the
+//! invalid field. An order without preferences skips all this, and gets the best seats for the whole route.
 
 use holdfast_api::limits::MAX_PARTY_SEATS;
 use holdfast_api::{NewLine, ProblemType};
@@ -13,7 +13,7 @@ use crate::reply::{Reply, seat_problems};
 use crate::request::seats::{Ends, NamedSeats};
 use crate::request::text::normalized;
 
-/// One line's share of a party: the lines of an order that have the same map.
+/// One order line of a party. A party is all lines of an order that use the same seat map.
 struct Share {
     map: SkuId,
     /// What the party must agree on: the journey, `apart`, and whether it names seats.
@@ -21,7 +21,7 @@ struct Share {
     seats: usize,
 }
 
-/// Adds the seat preferences of an order to its options. `lines` are the sums of the `asked` ones, whose form was checked.
+/// Adds an order's seat preferences to its options. `lines` are the validated `asked` order lines, merged by SKU.
 pub(super) fn read<P: Port>(app: &App<P>, asked: &[NewLine<'_>], lines: &[Line], options: &mut OrderOptions) -> Result<NamedSeats, Reply> {
     let mut reader = Reader::default();
     if !asked.iter().any(NewLine::has_wish) {
@@ -37,12 +37,12 @@ pub(super) fn read<P: Port>(app: &App<P>, asked: &[NewLine<'_>], lines: &[Line],
     Ok(reader.named)
 }
 
-/// The cache of names may have found an earlier SKU of this name, with another plan.
+/// Returns `stale` instead of `reply` if the name cache gave a removed SKU, whose seating plan may differ.
 fn unless_replaced<P: Port>(app: &App<P>, sku: SkuId, reply: Reply) -> Reply {
     if app.names.is_replaced(sku, || app.port.inventory()) { replaced() } else { reply }
 }
 
-/// The problem for an order whose SKU was found by a name that another one has by now.
+/// The problem for an order that hit a stale entry in the cache of SKU names.
 pub(super) fn replaced() -> Reply {
     Reply::new(ProblemType::Stale, "A SKU of the order was replaced by a new one a moment ago. Repeat the request.")
 }
@@ -79,7 +79,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Adds a line to the party of its map.
+    /// Adds an order line to the party on its seat map, and checks that the party is consistent and not too large.
     fn join(&mut self, at: &str, line: &NewLine<'_>, new: Share) -> Result<(), Reply> {
         let mut together = new.seats;
         for earlier in self.shares.iter().filter(|earlier| earlier.map == new.map) {
@@ -96,7 +96,7 @@ impl Reader {
     }
 }
 
-/// Lets the problem for `answer` point at the seat that it is about.
+/// If the refusal is about a seat, points the problem at that seat in the request.
 pub(super) fn explain(named: &NamedSeats, answer: &Answer, reply: Reply) -> Reply {
     let Answer::Refused {
         refusal: Refusal::Seats { sku, why: SeatRefusal::Taken(seat) | SeatRefusal::NotOwn(seat) | SeatRefusal::NotBlocked(seat) },

@@ -1,5 +1,4 @@
-//! What an order asks for besides its buyer and lines: to be confirmed at once, a hold time of its own, a presale, seats, and what the shop
-//! notes on it.
+//! The terms of an order are everything besides its buyer and lines: immediate confirm, hold time, presale, seats, reference and metadata.
 
 use std::borrow::Cow;
 
@@ -20,7 +19,7 @@ pub(super) struct Terms {
     pub(super) entitlement: Entitlement,
     /// Whether it may replace an order of any age.
     pub(super) any_age: bool,
-    /// The units that its sender saw in the order that it replaces.
+    /// The number of units that the caller expects the replaced order to have.
     pub(super) if_units: Option<u16>,
 }
 
@@ -38,7 +37,7 @@ impl Terms {
         if let Some(reference) = &order.reference {
             options.set(OrderOption::Reference(read_reference((at, "/reference"), reference)?.into()));
         }
-        // `{}` is no metadata, spelled out.
+        // Treat `{}` like absent metadata.
         if let Some(metadata) = order.metadata.as_ref().map(|text| text.0.as_deref()).filter(|text| *text != Ok("{}")) {
             let text = metadata.map_err(|excess| Reply::malformed_at(format!("{at}/metadata"), excess.to_string()))?;
             options.set(OrderOption::Metadata(text.into()));
@@ -80,7 +79,7 @@ impl Terms {
     }
 }
 
-/// Checks a shop's number of an order, and returns it as orders have it. A problem points at the `field` of `at`.
+/// Validates and normalizes a reference, the shop's own order number. A problem points at `field` under the JSON pointer `at`.
 pub(super) fn read_reference<'a>((at, field): (&str, &str), reference: &'a str) -> Result<Cow<'a, str>, Reply> {
     let reference = normalized(reference);
     let is_valid = (1..=MAX_TEXT_CHARS).contains(&reference.chars().count()) && !reference.chars().any(char::is_control);

@@ -73,7 +73,7 @@ impl Step {
         }
     }
 
-    /// The row of the call that takes the step.
+    /// The definition of this step's endpoint.
     pub(crate) fn call(self) -> &'static Call {
         match self {
             Self::Confirm => &CONFIRM_ORDER,
@@ -93,8 +93,8 @@ impl Step {
         }
     }
 
-    /// What the step does to an order that the state has forgotten, by its last status in the order log: nothing, or the refusal that the
-    /// state would have given before. Only a cancel at any age can change such an order.
+    /// The outcome of this step on a forgotten order with this last status: a no-op, or the refusal that the state would have given. Only a
+    /// cancel with `any_age` can change such an order.
     fn on_forgotten(self, status: Status) -> Result<(), Refusal> {
         match (self, status) {
             (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),
@@ -107,21 +107,21 @@ impl Step {
     }
 }
 
-/// What the body of a step says.
+/// The parsed body of a confirm, release or cancel.
 #[derive(Default)]
 pub(crate) struct StepBody {
     pub(super) part: Option<Returned>,
     pub(super) any_age: bool,
     pub(super) options: OrderOptions,
-    /// Whether the answer leaves the order's payment out. Clients refuse a success that shows another payment than they named.
+    /// Whether to omit the order's payment from the response. Clients reject a response with a payment that they did not send.
     pub(super) hides_payment: bool,
 }
 
-/// What is left of a confirm whose payment another order of the chain has.
+/// Replaces the body of a confirm whose payment belongs to another order of the chain.
 static REPEATED: StepBody = StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
 
 impl StepBody {
-    /// What a confirm says with this JSON. Any step without a body says nothing.
+    /// Parses the body of a confirm. An empty body gives the default, which suits any step.
     pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
         Ok(Self { options: payment::parse(body)?, ..Self::default() })
     }
@@ -137,7 +137,7 @@ pub(crate) struct Stepped {
     pub(crate) changed: bool,
     /// Whether an earlier request with the same key returned these units.
     pub(super) replayed: bool,
-    /// The notes of the order, and the payment of the request.
+    /// The order's options that the response repeats, such as its reference, and the request's payment.
     pub(super) options: OrderOptions,
     pub(crate) index: LogIndex,
     pub(crate) stamp: Stamp,
@@ -194,7 +194,7 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
         let (submitted, found, returned, body) = prepare(caller, order, deadline, step, body).await?;
         caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
-            // Units were returned, or the buyer was erased, after this node had read the order. The deadline ends the attempts too.
+            // A partial return or an erasure changed the order after the read. Retry, within the deadline.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
             // The order was replaced after this node had read it.
             Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, .. }
@@ -233,7 +233,7 @@ pub(super) async fn prepare<'s, P: Port>(
     Ok((BuyerRequest::new(request, &caller.id_codec()?.hashes), found, returned, body))
 }
 
-/// Reads the order of a step. Returns it with what the step says once its chain is known, and with the options of its request.
+/// Reads the order of a step. Also returns the body to use, which may be [`REPEATED`], and the options for the Desk's request.
 async fn read<'s, P: Port>(caller: &Caller<P>, order: OrderRef, body: &'s StepBody) -> Result<(Found, &'s StepBody, OrderOptions), Reply> {
     let mut options = body.options.clone();
     options.extend(caller.audit_option(&body.options));
@@ -256,7 +256,7 @@ async fn read<'s, P: Port>(caller: &Caller<P>, order: OrderRef, body: &'s StepBo
     Ok((found, body, options))
 }
 
-/// The options of a step on an erased order. A peer's masked page can arrive before this node has applied the erasure.
+/// Masks the options of a step on an erased order. Fails if a peer's masked history arrived before this node applied the erasure.
 fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Result<OrderOptions, Reply> {
     let inventory = app.port.inventory();
     inventory.erased().contains(order).then(|| inventory.masked_options(order, options)).ok_or_else(find::behind)
@@ -271,12 +271,12 @@ pub(super) async fn settled<P: Port>(
     returned: Option<PartLines>,
     body: &StepBody,
 ) -> Result<Stepped, Reply> {
-    // The buyer may have been erased since the read, which the cancel of a forgotten order does not notice.
+    // Mask the order if its buyer was erased since the read. Apply does not detect that for a forgotten order.
     if body.any_age {
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
     let (at, mut options) = (found.order.at, shown_options(&found, body));
-    // A release of a replaced order shows the link. Any other return is refused.
+    // A full release of a replaced order succeeds, and shows `replaced_by`. A cancel or a partial return is refused.
     let link = |whole: &Found| match replace::of_replaced(caller, whole) {
         Some(replaced) if step == Step::Cancel || returned.is_some() => Err(replaced),
         _ => Ok(whole.options().replaced_by().map(OrderOption::ReplacedBy)),
@@ -307,7 +307,7 @@ pub(super) async fn settled<P: Port>(
             });
         }
         Answer::Replayed { order } => {
-            // A partial return has read the order whole before, so this needs no more of the order log.
+            // The partial return has already read the whole order, so the history for this read is present.
             let whole = Box::pin(find::find_whole(caller, order)).await?;
             options = shown_options(&whole, body);
             let Found { order, seats, retired, status, index, stamp, .. } = whole;
@@ -327,7 +327,7 @@ pub(super) async fn settled<P: Port>(
                 Ok(()) if returned.is_some() => Refusal::OrderState { status },
                 Ok(()) if options.payment().zip(kept).is_some_and(|(named, kept)| named != kept) => Refusal::OtherPayment,
                 Ok(()) => {
-                    // The state takes no payment any more, so the answer repeats only one that the order has.
+                    // A forgotten order cannot record a new payment, so show one only if the order already has it.
                     let options = options.only(|option| kept.is_some() || !matches!(option, OrderOption::Payment(_)));
                     let Found { order, seats, retired, .. } = found;
                     return Ok(Stepped { order, seats, retired, status, changed: false, replayed: false, options, index, stamp });
@@ -344,7 +344,7 @@ pub(super) async fn settled<P: Port>(
         other => other,
     };
     let answer = match answer {
-        // An erasure hides the keys of partial cancels, so an earlier attempt of this one may have returned the last unit.
+        // An erasure hides the idempotency keys of partial cancels, so this may be a retry of the cancel that ended the order.
         Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, index, stamp }
             if step == Step::Cancel && returned.is_some() && caller.port.inventory().erased().contains(at) =>
         {
@@ -356,13 +356,13 @@ pub(super) async fn settled<P: Port>(
     Err(deadline.explain(seat_preferences::explain(&named, &answer, create::refused(caller, &answer))))
 }
 
-/// The options that the answer to a step has. An erased order keeps only its links.
+/// The options to show in the response to a step. An erased order shows only its links to replacements.
 fn shown_options(found: &Found, body: &StepBody) -> OrderOptions {
     let notes = found.notes().filter(|note| !(body.hides_payment && matches!(note, OrderOption::Payment(_))));
     notes.chain(body.options.iter().cloned()).filter(|option| !found.order.is_erased() || option.is_link()).collect()
 }
 
-/// The payment that an order has got since it was found. A shop refunds what the answer to its cancel shows.
+/// A payment that was recorded after the order was read. The response to a cancel must show it, so that the shop refunds it.
 async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, body: &StepBody) -> Result<Option<OrderOption>, Reply> {
     let at = found.order.at;
     let is_shown = body.options.payment().or(found.options().payment()).is_some();
@@ -376,7 +376,7 @@ async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, body: &StepBod
     }
 }
 
-/// Whether a return has found its order ended, perhaps by a replacement. Only the order log knows that of a forgotten order.
+/// Whether a release or cancel found the order ended, possibly by a replacement. For a forgotten order only the order log can tell.
 fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> bool {
     let has_ended = match answer {
         Answer::Transitioned { step, .. } => !step.changed,
@@ -389,7 +389,7 @@ fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> boo
     }
 }
 
-/// Sent even if the state still has it: the state may drop it before the request is applied.
+/// The order's content for a request. It is always sent, because the state may drop its own copy before the request is applied.
 fn content(order: &Order) -> Content<'static> {
     Content { buyer: Cow::Owned(order.buyer.to_string()), lines: order.lines.clone(), created: order.created, node: order.node }
 }

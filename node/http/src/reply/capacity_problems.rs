@@ -1,4 +1,4 @@
-//! The texts of the refusals for want of room. Each names what is full in `rule`, and a way out.
+//! The problems for a full capacity. Each names the capacity in `rule`, and a remedy in its text.
 
 use holdfast_api::ProblemType;
 use holdfast_inventory::MAX_PARTS_OF_BUYER;
@@ -7,7 +7,7 @@ use holdfast_node_access::PolicyRefusal;
 use super::Reply;
 use crate::capacities::{self, Capacity};
 
-/// A capacity of the cluster has no room. Releases have answered that with different types, so the caller names the type.
+/// The problem for a full capacity. The caller chooses its type, because released endpoints use different ones.
 pub(crate) fn full(kind: ProblemType, capacity: &Capacity) -> Reply {
     let Capacity { name, counts, way_out, .. } = capacity;
     named(
@@ -29,7 +29,7 @@ pub(crate) fn orders_of_buyer() -> Reply {
     named(ProblemType::Capacity, "buyer-orders", detail.to_owned())
 }
 
-/// A partial return finds no room: in the share of its buyer, or in the cluster.
+/// The problem for too many remembered partial returns, of one buyer or in the whole cluster.
 pub(crate) fn of_return(of_buyer: bool, by_token: bool) -> Reply {
     if !of_buyer {
         return full(ProblemType::Capacity, if by_token { &capacities::TOKEN_RETURNS } else { &capacities::RETURNS });
@@ -63,7 +63,8 @@ fn named(kind: ProblemType, rule: &str, detail: String) -> Reply {
 }
 
 impl Reply {
-    /// The same refusal with the words of `cause`. The state has one refusal for several causes, which only the caller can tell apart.
+    /// Replaces the detail and rule with those of `cause`. The state uses one refusal for several causes, which only the handler can tell
+    /// apart.
     #[must_use]
     pub(crate) fn because(self, cause: Self) -> Self {
         self.with(|problem| (problem.detail, problem.rule) = (cause.problem.detail, cause.problem.rule))

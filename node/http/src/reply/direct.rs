@@ -1,4 +1,4 @@
-//! Marks each response that can say "no effect", so that a client sees whether it came through a proxy.
+//! Marks responses that can report "no effect", so that a client can detect whether they came through a proxy.
 //!
 //! A proxy may have sent the same request to another node before. It passes `Holdfast-Delivery` on, but drops `Keep-Alive` or `Connection`
 //! (RFC 9110, section 7.6.1). The listener adds `Connection`, because it knows whether the connection stays open.
@@ -6,7 +6,7 @@
 use holdfast_api::headers::{HOLDFAST_DELIVERY, KEEP_ALIVE};
 use http::{HeaderMap, HeaderValue};
 
-/// The headers that a page must read to notice a proxy, besides those that the API describes.
+/// The standard headers from which a web page can detect a proxy.
 pub(crate) const EVIDENCE: [&str; 3] = ["Connection", "Server", "Via"];
 
 /// Marks the response of a handler.

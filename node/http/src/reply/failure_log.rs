@@ -1,7 +1,7 @@
 //! Logs failed requests with their ids, so that a shop can follow a purchase into the node.
 //!
-//! A defect is always logged. Of the other 5xx only a few are logged each second: they come in crowds, just when the node has no time
-//! to spare.
+//! Internal errors are always logged. Of other 5xx responses only a few are logged each second, because they come in bursts when the node
+//! is busiest.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -12,7 +12,7 @@ use holdfast_node_listen::traceparent;
 use super::Reply;
 use crate::limits::FAILURES_LOGGED_A_SECOND;
 
-/// The second of the last line, times one more than the lines of a second, plus the lines of that second.
+/// Limits the rate of log lines. The value is `second * (FAILURES_LOGGED_A_SECOND + 1) + lines logged in that second`.
 #[derive(Debug, Default)]
 pub(crate) struct FailureLog(AtomicU64);
 

@@ -1,4 +1,4 @@
-//! The texts of the problems that only lines have.
+//! The problems of waiting lines.
 
 use holdfast_api::{self as api, ProblemType, Time};
 use holdfast_inventory::{BeaconFormat, Inventory, SkuId, Stamp};
@@ -13,7 +13,7 @@ pub(crate) fn no_line(name: &str) -> Reply {
     about(ProblemType::NoLine, name, format!("{name} has no line, or its line has ended."))
 }
 
-/// `no-line`, as of this state.
+/// The problem `no-line`, with the log position of `inventory`.
 pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId) -> Reply {
     let name = |sku| inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
     let reply = match inventory.path(sku).last().filter(|top| **top != sku) {
@@ -106,7 +106,7 @@ pub(crate) fn buyers_wait(name: &str, waiting: u32) -> Reply {
     about(ProblemType::SkuInUse, name, detail).with(|problem| problem.waiting = Some(waiting))
 }
 
-/// Joining and leaving share the problems of orders, but have no key to repeat.
+/// Removes mentions of the idempotency key from a problem. Calls on waiting lines reuse the problems of orders, but have no such key.
 pub(crate) fn without_key(reply: Reply) -> Reply {
     let mentions = [" with the same key", " with the same Idempotency-Key", " with this Idempotency-Key"];
     reply.with(|problem| problem.detail = mentions.iter().fold(problem.detail.to_string(), |text, key| text.replace(key, "")).into())

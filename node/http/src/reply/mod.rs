@@ -30,11 +30,11 @@ const JSON: HeaderValue = HeaderValue::from_static(holdfast_api::headers::JSON);
 
 /// An answer with a JSON body.
 pub(crate) fn json_answer(status: StatusCode, body: &impl Serialize) -> Response {
-    // Serializing the contract's structs into memory does not fail.
+    // Serializing the API's structs into memory does not fail.
     json_bytes(status, serde_json::to_vec(body).unwrap_or_default())
 }
 
-/// What all answers say to caches, except those of `router.rs`, `availability.rs` and `seats`: they change with every order.
+/// The default `Cache-Control`, because most responses change with every order. Only a few public reads can be cached.
 pub(crate) const NO_STORE: &str = "no-store";
 
 /// An answer with a body that is already JSON. No cache may store it.
@@ -46,7 +46,7 @@ pub(crate) fn json_bytes(status: StatusCode, body: impl Into<Bytes>) -> Response
     response
 }
 
-/// The contract's status of an order.
+/// The API's status of an order.
 pub(crate) fn status_word(status: Status) -> OrderStatus {
     match status {
         Status::Held { .. } => OrderStatus::Held,

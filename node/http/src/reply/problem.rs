@@ -1,5 +1,5 @@
-//! Maps the refusals of the state machine and the errors of the port to problems of the contract, so that the mapping can be read and tested
-//! as a table. The gate, the members and the listeners map their own.
+//! Maps the state machine's refusals and the node's errors to API problems, in one testable table. The gate, the membership endpoints and
+//! the listeners have their own mappings.
 
 use holdfast_api::{OrderStatus, ProblemKind, ProblemType, Time};
 use holdfast_inventory::desk::Answer;

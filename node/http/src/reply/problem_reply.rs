@@ -16,13 +16,13 @@ const REQUEST_ID: HeaderName = HeaderName::from_static(headers::REQUEST_ID);
 const STAMP: HeaderName = HeaderName::from_static(headers::HOLDFAST_STAMP);
 const PROBLEM_JSON: HeaderValue = HeaderValue::from_static(headers::PROBLEM_JSON);
 
-/// The header `Apply-Before` as a problem's pointer.
+/// The `pointer` of a problem about the header `Apply-Before`.
 pub(crate) const APPLY_BEFORE_POINTER: &str = "header/apply-before";
 
-/// The rule of a refusal because a buyer has used up a share of the node.
+/// The `rule` of a problem that refuses a buyer who has too many requests, streams or long polls open.
 pub(crate) const BUYER_SHARE: &str = "buyer-share";
 
-/// How to send a key (RFC 6750).
+/// The authentication scheme in `WWW-Authenticate` (RFC 6750).
 const BEARER: &str = "Bearer";
 
 /// Most problems fit in this many bytes.
@@ -35,16 +35,16 @@ pub(crate) struct Reply {
     pub(crate) kind: ProblemKind,
     /// The body.
     pub(crate) problem: Box<Problem>,
-    /// Cluster time at which a definite answer was true.
+    /// For a definite refusal: the cluster time of the state that it is based on.
     pub(crate) stamp: Option<Stamp>,
-    /// The empty bucket of `rate-limited`.
+    /// For `rate-limited`: the exhausted limit, from which the `RateLimit` headers are made.
     pub(crate) allowance: Option<Allowance>,
     /// Whether the only cause is that this node is drained, stops or starts.
     pub(crate) is_not_selling: bool,
 }
 
 impl Reply {
-    /// A problem without extensions. `detail` says what happened and what the caller can do.
+    /// A problem without optional fields. `detail` says what happened and what the caller can do.
     pub(crate) fn new(kind: impl Into<ProblemKind>, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
         let kind = kind.into();
         let is_not_selling = kind.released() == Some(ProblemType::Draining);
@@ -80,8 +80,8 @@ impl Reply {
         )
     }
 
-    /// The name under which the metrics count the problem: its type, or `apply-before-passed` or `buyer-share` if one caller's clock or
-    /// greed looks like overload.
+    /// The problem's label in metrics, usually its type. An expired deadline and a buyer's concurrency limit get their own labels, so that
+    /// they do not look like overload.
     pub(crate) fn counted_as(&self) -> &'static str {
         match self.kind.released() {
             Some(ProblemType::Overloaded) if self.problem.pointer.as_deref() == Some(APPLY_BEFORE_POINTER) => "apply-before-passed",
@@ -90,14 +90,14 @@ impl Reply {
         }
     }
 
-    /// Sets extensions.
+    /// Sets optional fields of the problem.
     #[must_use]
     pub(crate) fn with(mut self, set: impl FnOnce(&mut Problem)) -> Self {
         set(&mut self.problem);
         self
     }
 
-    /// Moves a pointer into the body to the part of it that is at `at`.
+    /// Prefixes the problem's JSON pointer with `at`, if it points into the body.
     #[must_use]
     pub(crate) fn within(self, at: &str) -> Self {
         self.with(|problem| {
@@ -107,7 +107,7 @@ impl Reply {
         })
     }
 
-    /// Sets the log position at which the problem was true.
+    /// Sets the log index and cluster time of the state that the problem is based on.
     #[must_use]
     pub(crate) fn at(mut self, index: LogIndex, stamp: Stamp) -> Self {
         self.problem.index = Some(index.0);
@@ -115,7 +115,7 @@ impl Reply {
         self
     }
 
-    /// Sets the retry time if a retry may help, unless a bucket has set the exact one. `jitter` is a random number below 2^16.
+    /// Sets the retry time if a retry may help, unless a rate limit has set the exact one. `jitter` is a random number.
     #[must_use]
     pub(crate) fn with_retry_after(mut self, jitter: u16) -> Self {
         if let Some(least) = least_wait_ms(self.kind).filter(|_| self.allowance.is_none()) {
@@ -200,7 +200,7 @@ impl Reply {
 
 /// The detail of `unknown-sku`.
 pub(crate) fn no_such_sku(name: &str) -> String {
-    // What stays encoded after the URL was decoded once was encoded twice.
+    // A name that still has percent escapes after decoding was probably encoded twice.
     let is_encoded = name.as_bytes().windows(3).any(|part| part[0] == b'%' && part[1..].iter().all(u8::is_ascii_hexdigit));
     let hint = if is_encoded { "In a URL, percent-encode it only once" } else { "Check the name" };
     format!("There is no SKU \"{name}\". {hint}.")

@@ -1,14 +1,14 @@
 //! Makes nginx send a write to another node, if this one is drained, stops, starts, or has been unready for a while.
 //!
-//! nginx repeats a request by the status of its response, and 503 may also mean `outcome-unknown`. So a request with `Holdfast-Reroute` gets
-//! 403 instead. That status never has an effect, whoever sends it, and nginx does not count it as a failure of the node. The response has no
-//! body, because nginx would close the connection instead of reading it.
+//! nginx decides by status code whether to retry, and 503 can also mean `outcome-unknown`. So a request with `Holdfast-Reroute` gets 403
+//! instead. A 403 always means "no effect", and nginx does not count it as a failure of the node. The response has no body, because nginx
+//! would close the connection instead of reading it.
 
 use axum::response::{IntoResponse as _, Response};
 use holdfast_api::headers::HOLDFAST_REROUTE;
 use http::{Request, StatusCode};
 
-/// Sends the request to the location of that name in `deploy/nginx`.
+/// The header that redirects the request to the location `@reroute` in `deploy/nginx`.
 const REDIRECT: (&str, &str) = ("x-accel-redirect", "@reroute");
 
 /// An extension of a response: the request had no effect, and only because this node does not sell.
@@ -20,12 +20,12 @@ pub(crate) fn is_wanted<B>(request: &Request<B>) -> bool {
     !request.method().is_safe() && request.headers().contains_key(HOLDFAST_REROUTE)
 }
 
-/// The response to such a request.
+/// Replaces a response that is marked [`NotSelling`] with the redirect.
 pub(crate) fn replace(response: Response) -> Response {
     if response.extensions().get::<NotSelling>().is_some() { redirect() } else { response }
 }
 
-/// What replaces a response that says [`NotSelling`].
+/// The response that makes nginx try another node.
 pub(crate) fn redirect() -> Response {
     (StatusCode::FORBIDDEN, [REDIRECT]).into_response()
 }

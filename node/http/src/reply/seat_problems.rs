@@ -43,7 +43,7 @@ pub(crate) fn unknown_seat(sku: &str, seat: &str, pointer: &str) -> Reply {
     pointed(ProblemKind::UnknownSeat, sku, pointer, format!("{sku} has no seat \"{seat}\". Use the full names of its plan."))
 }
 
-/// It does not say whose the seat is.
+/// The problem for a seat that the order does not have. It does not reveal who has the seat.
 pub(crate) fn not_own(sku: &str, seat: &str, pointer: &str) -> Reply {
     pointed(ProblemKind::UnknownSeat, sku, pointer, format!("This line of the order does not have the seat {seat}. Read the order."))
 }
@@ -73,7 +73,7 @@ pub(crate) fn party_differs(sku: &str, pointer: &str) -> Reply {
 
 /// The problem for an order or a return that was refused for its seats. `name` returns a seat's name.
 ///
-/// The node has checked the request, so most of these need a SKU that has entered or left a sale since.
+/// The handler has validated the request, so most of these occur only if the SKU has entered or left a sale since.
 pub(crate) fn of_order(refusal: SeatRefusal, sku: &str, name: impl Fn(Seat) -> String) -> Reply {
     match refusal {
         SeatRefusal::Taken(seat) => {

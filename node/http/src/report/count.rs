@@ -1,4 +1,4 @@
-//! Reads history in order, and tells a tally what each event means for its sale.
+//! Reads history in sequence, and adds each event of a sale to the sums of its report.
 
 use std::io;
 
@@ -16,14 +16,14 @@ use crate::skus::presales;
 /// Counts the next events. Afterwards `job.next` is the first one that is not counted, also after an error.
 pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
     let log = app.port.orders();
-    // Before the events: a range that a snapshot has just skipped must not look like the end of history.
+    // Capture the gaps before reading, so that a range that a snapshot has just skipped is not mistaken for the end of history.
     let missing = log.missing();
     let events = log.events(job.next, REPORT_READ_BYTES)?;
     let end = (LogIndex(job.goal.0.0 + 1), 0);
     let (count, mut events) = (events.len(), events.into_iter().peekable());
     while let Some((index, stamp, event)) = events.next() {
         job.next = (index, event.position).min(end);
-        // The annotation of the last event may be on the next page.
+        // Leave the last event for the next read, because its annotation may be on the next page.
         if job.next == end || events.peek().is_none() && count > 1 {
             return Ok(());
         }
@@ -32,7 +32,7 @@ pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
     }
     job.next = match missing.iter().find(|range| range.through >= job.next.0) {
         Some(range) if job.subject.lost.contains(range) => range.end(),
-        // The next request finds it, and answers `stale`.
+        // Stop at the new gap. The next request sees it, and answers `stale`.
         Some(range) => range.from.max(job.next),
         None => end,
     }
@@ -53,7 +53,7 @@ impl Job {
         let is_ours = |sku: SkuId| self.subject.skus.binary_search(&sku).is_ok();
         match event {
             EventKind::Accepted { order, status } => self.accept(at, &order, status, annotation),
-            // A dropped order was never counted, so its later events would be taken from the other orders' figures.
+            // Skip the events of dropped orders. Those were never added, so subtracting their units would corrupt the sums.
             EventKind::Changed { order, .. } | EventKind::Reduced { order, .. } if order.index < self.subject.begin => {}
             EventKind::Changed { status: Status::Held { .. }, .. } => {}
             EventKind::Changed { content: Some(order), status, .. } if !self.has_just_expired(order.at) => {
@@ -169,7 +169,7 @@ impl Job {
         self.subject.paths.iter().any(|path| path.contains(&sku))
     }
 
-    /// The lines that are of this sale.
+    /// The order lines that belong to this sale, each as the index of its goods and its units.
     fn units(&self, lines: &[Line]) -> Vec<(usize, u32)> {
         let item = |line: &Line| self.subject.paths.binary_search_by_key(&line.sku, |path| path[0]).ok().map(|item| (item, line.units));
         lines.iter().filter_map(item).collect()

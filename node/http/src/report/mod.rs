@@ -1,7 +1,7 @@
-//! `GET /v1/skus/{sku}/report`: counts the history of a sale.
+//! `GET /v1/skus/{sku}/report`: computes the report of a sale from history.
 //!
-//! No task works in the background. Each request reads on for a moment and answers how far it got, so the work ends when nobody waits for it.
-//! One request reads at a time, on a blocking thread and without a lock of the state, and it pauses while orders come in.
+//! There is no background task. Each request reads more history for a moment and returns the progress, so the work stops when nobody asks.
+//! One request reads at a time, on a blocking thread and without locking the state. It pauses while orders come in.
 //!
 //! History has no index of a SKU's adjustments or of its orders' later events. So the first report of a sale reads all of it.
 
@@ -32,7 +32,7 @@ use crate::skus::{known_sku, presales, upwards};
 use crate::spec::{Permission, json};
 
 endpoints! {
-    /// Counts the history of a sale, or of single goods. Repeat the call at the same node until its answer has the report.
+    /// Computes the report of a sale, or of single goods. Repeat the call at the same node until its answer has the report.
     READ_REPORT = "readReport" GET REPORT => read {
         may: Permission::ReadSales, answer: json::<ReportProgress>(), problems: &[P::UnknownSku, P::Stale, P::Overloaded, P::Draining],
     }
@@ -43,7 +43,7 @@ async fn read<T: Port>(caller: Caller<T>, name: PathParam) -> Response {
     caller.respond(progress.map(|progress| json_answer(StatusCode::OK, &progress)))
 }
 
-/// Works on the report of the SKU called `name` for a moment. `pointer` is the name's place in the request.
+/// Works on the report of the SKU called `name` for a moment. `pointer` locates the name in the request.
 pub(crate) async fn advance<T: Port>(caller: &Caller<T>, name: &str, pointer: &str) -> Result<ReportProgress, Reply> {
     caller.admit_list()?;
     caller.wait_for_read_index().await?;
@@ -81,7 +81,7 @@ fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>, begin: LogInde
     Subject { sku, skus, paths, is_unstocked, presales: presales::hours_to_guess_by(inventory, sku).cloned(), lost, begin }
 }
 
-/// Makes the job of this subject the last one.
+/// Finds or creates the job for `subject`, and moves it to the end of `jobs`.
 fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
     let earlier = jobs.iter().position(|job| job.subject.sku == subject.sku).map(|at| jobs.remove(at));
     let mut job = earlier.filter(|job| job.subject == subject).unwrap_or_else(|| {
@@ -98,7 +98,7 @@ fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
     jobs.push(job);
 }
 
-/// Goes on with the last job. The lock travels with each read, so a request that is dropped leaves its job whole.
+/// Continues the last job. The lock guard moves into each blocking read, so that a cancelled request leaves the job consistent.
 async fn work<T: Port>(caller: &Caller<T>, mut jobs: OwnedMutexGuard<Vec<Job>>) -> Result<OwnedMutexGuard<Vec<Job>>, Reply> {
     let (began, mut seen) = (Instant::now(), jobs.last().map_or(LogIndex(0), |job| job.goal.0));
     loop {

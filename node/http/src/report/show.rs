@@ -1,4 +1,4 @@
-//! Completes a tally with what history lacks: names, the buyers who wait, and this node's refusals.
+//! Completes a report with data that is not in history: names, waiting buyers, and this node's refusal counts.
 
 use holdfast_api::alarms::in_words;
 use holdfast_api::{RefusalCount, ReportItem, SaleReport, Time};

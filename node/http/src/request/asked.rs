@@ -20,12 +20,12 @@ use crate::spec::Call;
 /// The name of a parameter that makes a URL unique, so that no cache answers it. Its value is never read.
 pub(crate) const CACHE_BUSTER: &str = "_";
 
-/// Whether a request says anything that its call might ignore.
+/// Whether a request has a query, a body or entity tags, which its endpoint might ignore.
 pub(crate) fn says_more(request: &Request<Body>) -> bool {
     request.uri().query().is_some() || !request.body().is_end_stream() || has_tags(request)
 }
 
-/// Whether `If-Match` names entity tags. `*` is true of whatever exists.
+/// Whether `If-Match` names entity tags. `*` does not count, because it matches anything that exists.
 pub(crate) fn has_tags(request: &Request<Body>) -> bool {
     request.headers().get_all(IF_MATCH).iter().any(|value| value != "*")
 }
@@ -66,12 +66,13 @@ fn check_body(body: &[u8]) -> Result<(), Reply> {
     Err(no_body(&field.unwrap_or_default()))
 }
 
-/// Whether a body is empty, or as good as that: some clients always send one.
+/// Whether a body is empty, `null`, `{}` or `[]`. Some clients always send a body.
 pub(crate) fn says_nothing(body: &[u8]) -> bool {
     is_absent(body) || matches!(body.trim_ascii(), [b'[', inside @ .., b']'] if inside.trim_ascii().is_empty())
 }
 
-/// The same for a call that does the most without a body, such as a cancel. There `[]` may be a list of nothing, which must not mean all.
+/// Whether a body is empty, `null` or `{}`. `[]` does not count: a cancel without a body returns all units, and an empty list must not do
+/// that.
 pub(crate) fn is_absent(body: &[u8]) -> bool {
     match body.trim_ascii() {
         [] | b"null" => true,
@@ -104,7 +105,7 @@ impl<'de> Visitor<'de> for FirstField {
     }
 }
 
-/// The problem for a body with this field, or with anything else.
+/// The problem for an unexpected body. It names `field`, unless that is empty.
 fn no_body(field: &str) -> Reply {
     if field.is_empty() {
         return Reply::malformed_at("", "This call takes no body and would ignore it. Send the request without one.");

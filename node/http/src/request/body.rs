@@ -62,7 +62,7 @@ pub(crate) async fn read_as_sent(body: Body, limit: usize) -> Result<Bytes, Repl
     }
 }
 
-/// Reads up to `limit` bytes and keeps none. Many clients read no answer before they have sent their whole body.
+/// Reads and discards up to `limit` bytes. Many clients read the response only after they have sent their whole body.
 pub(crate) async fn discard(body: Body, limit: usize) {
     let mut body = Limited::new(body, limit);
     while let Some(Ok(_)) = body.frame().await {}
@@ -79,7 +79,7 @@ async fn gather(mut body: Limited<Body>) -> Result<Bytes, axum::BoxError> {
         }
         bytes.extend_from_slice(&piece);
     }
-    // The listener counts the length, and the capacity may be twice that.
+    // Free the spare capacity, which the listener's memory limit does not count.
     bytes.shrink_to_fit();
     Ok(bytes.into())
 }
@@ -94,7 +94,7 @@ fn too_large(limit: usize) -> Reply {
         .with(|problem| problem.limit = Some(limit as u64))
 }
 
-/// The idempotency key as a problem's pointer.
+/// The `pointer` of a problem about the header `Idempotency-Key`.
 const KEY: &str = "header/idempotency-key";
 
 /// Reads the idempotency key, which the call requires.

@@ -1,7 +1,7 @@
 //! `Apply-Before`: the cluster time from which on a request has no effect.
 //!
-//! A request that is late because the node is busy is a sign of overload. One whose time had passed when it arrived is not: the caller sent
-//! seconds, or its clock is wrong. Both get the same problem type, but the second is told so, and the metrics count it apart.
+//! A request that expires while it waits indicates overload. One that has expired on arrival does not: the caller sent seconds instead of
+//! milliseconds, or its clock is wrong. Both get `overloaded`, but the second has its own message and metric label.
 
 use holdfast_api::{ProblemType, Time, whole_digits};
 use holdfast_inventory::{Millis, Stamp};
@@ -30,7 +30,7 @@ impl Deadline {
         self.apply_before <= self.arrived
     }
 
-    /// `reply`, unless it blames the node for a request that was late on arrival.
+    /// Rewords an `overloaded` problem if the request had already expired when it arrived.
     pub(crate) fn explain(self, reply: Reply) -> Reply {
         if reply.kind != ProblemType::Overloaded || !self.was_missed() {
             return reply;
@@ -56,7 +56,7 @@ fn parse(value: &[u8], latest: Stamp) -> Result<Stamp, Reply> {
             "Apply-Before must be a whole number: milliseconds of cluster time, as /v1/time returns it.",
         )
     })?;
-    // A number that does not fit is later than `latest`.
+    // A number that overflows is later than `latest`.
     Ok(digits.parse().map_or(latest, |ms| latest.min(Stamp(ms))))
 }
 

@@ -25,7 +25,8 @@ pub(crate) fn parse_long<'a, T: Deserialize<'a>>(body: &'a [u8], most_entries: u
 }
 
 fn parse_within<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8], most_entries: usize) -> Result<T, Reply> {
-    // A long body is checked first: a list in place of an object is short, and the parsed struct takes fifteen times its text.
+    // Check a long body's shape before parsing it. Serde accepts a short array for a struct, which can then take fifteen times its text in
+    // memory.
     let is_long = part.len() > MAX_BODY_TEXT_BYTES;
     if is_long {
         require_objects(at, part).map_err(|list| fault_in::<T>(at, &part[..MAX_BODY_TEXT_BYTES]).unwrap_or(list))?;
@@ -45,19 +46,19 @@ fn require_objects(at: &str, part: &[u8]) -> Result<(), Reply> {
     if shape::holds_objects(part) { Ok(()) } else { Err(Reply::malformed_at(at, detail())) }
 }
 
-/// What is wrong with the beginning of a body, except that it ends.
+/// Parses the beginning of a body, and returns any error other than the early end.
 #[cold]
 fn fault_in<'a, T: Deserialize<'a>>(at: &str, beginning: &'a [u8]) -> Option<Reply> {
     let error = serde_json::from_slice::<T>(beginning).err().filter(|error| !error.is_eof())?;
     Some(malformed::<T>(at, beginning, &error))
 }
 
-/// A pointer for use in a sentence.
+/// Names the faulty part in a message: the JSON pointer, or "The body" if that is empty.
 fn subject(pointer: &str) -> &str {
     if pointer.is_empty() { "The body" } else { pointer }
 }
 
-/// Parses the body as far as it is within the bounds. That finds the field with the excess, or an earlier fault.
+/// The problem for a body that exceeds a limit. Parses up to that point, to find the field or an earlier error.
 #[cold]
 fn too_much<'a, T: Deserialize<'a>>(at: &str, body: &'a [u8], excess: Excess, most_entries: usize) -> Reply {
     let (Excess::Text(end) | Excess::Entries(end)) = excess;
@@ -106,7 +107,7 @@ fn reason(error: &serde_json::Error) -> String {
     wrong_type(&reason).unwrap_or_else(|| reason.into_owned())
 }
 
-/// The parser repeats a wrong text whole, between what is wrong and what it expects.
+/// Cuts the middle out of a long error message. That is where serde quotes the whole invalid value.
 fn without_middle(reason: &str) -> Cow<'_, str> {
     if reason.len() <= 2 * REASON_END_BYTES {
         return reason.into();
@@ -115,7 +116,7 @@ fn without_middle(reason: &str) -> Cow<'_, str> {
     format!("{}…{}", &reason[..start], &reason[end..]).into()
 }
 
-/// Says in the words of JSON that a value has the wrong type; the parser uses those of Rust.
+/// Rewords serde's type errors with JSON terms instead of Rust terms.
 fn wrong_type(reason: &str) -> Option<String> {
     if reason.starts_with("invalid length") && reason.contains(", expected struct ") {
         return Some("it is a list, and must be an object".to_owned());
@@ -141,7 +142,7 @@ fn wrong_type(reason: &str) -> Option<String> {
     Some(format!("it is {found}, and must be {expected}"))
 }
 
-/// A field's name as a part of a JSON pointer. A name that is longer than any of the contract is cut.
+/// A field's name as a part of a JSON pointer. A name that is longer than any of the API is cut.
 pub(crate) fn escaped(field: &str) -> String {
     field[..field.floor_char_boundary(MAX_POINTED_BYTES)].replace('~', "~0").replace('/', "~1")
 }

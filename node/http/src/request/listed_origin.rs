@@ -14,7 +14,7 @@ use super::origin::split_port;
 #[serde(try_from = "String", into = "String")]
 pub struct Origin(String);
 
-/// Marks a request whose `Origin` is listed. The guard against foreign pages lets it pass.
+/// Marks a request whose `Origin` is listed, which exempts it from the cross-site check.
 #[derive(Clone, Copy)]
 pub(crate) struct FromListedPage;
 
@@ -41,7 +41,7 @@ impl From<Origin> for String {
     }
 }
 
-/// Any scheme is taken, because the web views of apps have their own.
+/// Normalizes an origin to the form that browsers send. Accepts any scheme, because the web views of apps have their own.
 fn as_browsers_write(text: &str) -> Option<String> {
     let is_word = |word: &str, more: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c));
     let (scheme, rest) = text.split_once("://").filter(|(scheme, _)| is_word(scheme, "+-."))?;

@@ -6,7 +6,7 @@
 //! | `params`, `paging` | path and query |
 //! | `body`, `shape`, `json`, `text`, `order_body` | the body |
 //! | `seats` | the names of seats and stops |
-//! | `asked` | what a call would ignore |
+//! | `asked` | parts of a request that its endpoint does not take |
 
 pub(crate) mod asked;
 pub(crate) mod body;

@@ -7,7 +7,7 @@ use holdfast_inventory::{Line, Lines, Params, SkuId, check_visible};
 use super::text::normal;
 use crate::reply::Reply;
 
-/// Bounds of one order: those of the contract, or narrower ones of the cluster.
+/// Bounds of one order: those of the API, or narrower ones of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OrderBounds {
     lines: usize,
@@ -27,7 +27,7 @@ impl From<&Params> for OrderBounds {
     }
 }
 
-/// An unchecked order, and its pointer in the body.
+/// An order before validation. `at` is its JSON pointer in the body.
 pub(crate) struct Unchecked<'a> {
     pub(crate) at: &'a str,
     pub(crate) buyer: &'a str,
@@ -36,7 +36,7 @@ pub(crate) struct Unchecked<'a> {
 
 /// Checks an order's buyer and lines.
 ///
-/// `find` returns a SKU's number.
+/// `find` returns a SKU's id.
 pub(crate) fn check(order: &Unchecked<'_>, bounds: OrderBounds, find: impl FnMut(&str) -> Option<SkuId>) -> Result<Lines, Reply> {
     let Unchecked { at, buyer, lines } = *order;
     check_visible(buyer).map_err(|error| Reply::malformed_at(format!("{at}/buyer"), format!("The buyer {error}.")))?;

@@ -1,13 +1,12 @@
-//! Refuses changing requests that a page of another site may have sent.
+//! Protection against cross-site request forgery (CSRF).
 //!
-//! A browser lets every page send simple requests to every host that it reaches. A form is enough to stop a sale, because that call needs
-//! neither a body nor a content type. Browsers say where a changing request comes from: in `Origin`, and newer ones in `Sec-Fetch-Site`
-//! too. Other clients send neither and are not affected.
+//! Any web page can make a browser send simple requests to any host. A form would be enough to close a sale, because that call needs no
+//! body or content type. Browsers name the source of a write in `Origin`, and newer ones also in `Sec-Fetch-Site`. Other clients send
+//! neither, and are not affected.
 //!
-//! * The admin listener refuses a request whose `Origin` is not the `Host` that it was sent to. That is not enough: the owner of a name can
-//!   let it lead to a node (DNS rebinding), and then both are the same. So the host must also be one by which this node
-//!   [is called](AdminNames::require). With `https` a certificate has proved the name already.
-//! * The console and its overview always need such a name, because a page's reads of its own host carry no `Origin`.
+//! * The admin listener refuses a request whose `Origin` differs from its `Host`. DNS rebinding can make both equal, so the host must also
+//!   be [a known name of this node](AdminNames::require). With `https`, the certificate has already proved the name.
+//! * The console and its overview always need a known host name, because same-origin reads have no `Origin`.
 //! * The api listener refuses only what the browser itself calls cross-site, because a proxy may change `Host` or drop its port.
 //!   It lets the pages of [listed origins](super::listed_origin) pass.
 
@@ -31,12 +30,12 @@ pub(crate) const CROSS_SITE: &[u8] = b"cross-site";
 pub struct AdminNames(Vec<String>);
 
 impl AdminNames {
-    /// These names, without ports.
+    /// Creates the list from host names without ports.
     pub fn new(names: impl IntoIterator<Item = String>) -> Self {
         Self(names.into_iter().collect())
     }
 
-    /// Refuses a request that was sent to a host of another name.
+    /// Refuses a request whose `Host` is not an IP address, `localhost` or one of these names.
     pub(crate) fn require(&self, headers: &HeaderMap) -> Result<(), Reply> {
         let host = text(headers, &HOST).unwrap_or_default();
         if self.has(split_port(host).0) {
@@ -54,7 +53,7 @@ impl AdminNames {
     }
 }
 
-/// Refuses a changing request that a page of another site may have sent to `listener`.
+/// Refuses a write that a page of another site may have sent to `listener`.
 pub(crate) fn check<B>(listener: Listener, names: &AdminNames, request: &Request<B>) -> Result<(), Reply> {
     let headers = request.headers();
     if [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method()) {

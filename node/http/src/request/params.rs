@@ -1,4 +1,4 @@
-//! Parameters of path and query. Unreadable ones become a problem of the contract.
+//! Parameters of path and query. Unreadable ones become a problem of the API.
 
 use std::borrow::Cow;
 use std::convert::Infallible;
@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use super::asked::CACHE_BUSTER;
 use crate::reply::Reply;
 
-/// Parameters in which a plus sign is a plus sign. In others it is a space, as in forms; these values have no spaces.
+/// Parameters in which `+` is literal, because their values cannot have spaces. In other parameters it means a space, as in forms.
 const WITHOUT_SPACES: [&str; 2] = ["buyer", "key"];
 
 /// The parameter of a path.
@@ -54,7 +54,7 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for QueryOf<T> {
 pub(crate) fn read<T: DeserializeOwned>(query: &str) -> Result<T, Reply> {
     let query = plain(query);
     parse(&query).map_err(|reason| {
-        // All parameters are optional, so a faulty one is also faulty by itself. If there is none, one came twice.
+        // Find the invalid parameter by parsing each alone, which works because all are optional. If none fails, one was sent twice.
         let faulty = query.split('&').find_map(|pair| Some((pair.split('=').next()?, parse::<T>(pair).err()?)));
         match faulty {
             Some((name, reason)) => {
@@ -66,7 +66,7 @@ pub(crate) fn read<T: DeserializeOwned>(query: &str) -> Result<T, Reply> {
     })
 }
 
-/// The query without [`CACHE_BUSTER`], and with the plus signs encoded that are no spaces.
+/// Removes [`CACHE_BUSTER`] from the query, and percent-encodes literal plus signs.
 fn plain(query: &str) -> Cow<'_, str> {
     let is_buster = |pair: &str| pair.split('=').next() == Some(CACHE_BUSTER);
     if !query.contains('+') && !query.split('&').any(is_buster) {

@@ -5,10 +5,10 @@ use holdfast_inventory::{Journey, MAX_SEAT_NAME_BYTES, Seat, SeatPreferenceError
 use super::text::normalized;
 use crate::reply::{Reply, seat_problems};
 
-/// Longest full name of a seat: those of row and seat, and a hyphen.
+/// Longest full name of a seat: the row's name, a hyphen and the seat's name.
 const MAX_FULL_NAME_BYTES: usize = 2 * MAX_SEAT_NAME_BYTES + 1;
 
-/// The stops that a request names. An absent one is that end of the route.
+/// The stops that a request names. They default to the first and last stop of the route.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Ends<'a> {
     pub(crate) from: Option<&'a str>,
@@ -16,12 +16,12 @@ pub(crate) struct Ends<'a> {
 }
 
 impl Ends<'_> {
-    /// The field of the first stop that is named.
+    /// `"from"` if the request has that field, otherwise `"to"` if it has that.
     pub(crate) fn first_field(self) -> Option<&'static str> {
         self.from.map(|_| "from").or(self.to.map(|_| "to"))
     }
 
-    /// The journey on the route of `sku`. `at` is the pointer of what has the fields `from` and `to`.
+    /// Resolves the stops on the route of `sku`. `at` is the pointer to the object with `from` and `to`.
     pub(crate) fn journey(self, at: &str, sku: &str, seating: &Seating) -> Result<Journey, Reply> {
         let (from, to) = (self.from.map(normalized), self.to.map(normalized));
         let (from, to) = (from.as_deref(), to.as_deref());
@@ -38,7 +38,7 @@ impl Ends<'_> {
     }
 }
 
-/// The seats that a request names, with their places in it, so that a refusal can point at one.
+/// The seats that a request names, each with its JSON pointer, so that a refusal can point at one.
 #[derive(Clone, Default)]
 pub(crate) struct NamedSeats(Vec<(SkuId, Seat, String)>);
 
@@ -60,13 +60,13 @@ impl NamedSeats {
         Ok(seats)
     }
 
-    /// Where the request names this seat of the map of the SKU `map`.
+    /// The JSON pointer at which the request names this seat of the SKU `map`.
     pub(crate) fn pointer(&self, map: SkuId, seat: Seat) -> Option<&str> {
         self.0.iter().find(|named| (named.0, named.1) == (map, seat)).map(|named| &*named.2)
     }
 }
 
-/// The problem for a text that no plan and no route can have. It is not repeated, because it may be long or steer a terminal.
+/// A problem if `name` cannot be the name of any seat or stop. It does not quote the text, which may be long or contain terminal escapes.
 fn not_a_name(pointer: &str, name: &str) -> Option<Reply> {
     let is_name = (1..=MAX_FULL_NAME_BYTES).contains(&name.len()) && !name.chars().any(char::is_control);
     let detail = || format!("The name of a seat or a stop must have 1 to {MAX_FULL_NAME_BYTES} bytes, without control characters.");

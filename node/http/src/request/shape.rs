@@ -1,16 +1,16 @@
 //! Checks the text of a body for what serde does not: sizes that would take much memory, and lists in the place of objects.
 //!
-//! Both checks leave invalid JSON to the parser, and pass over what is parsed with bounds of its own: see [`UNCHECKED`].
+//! Both checks leave invalid JSON to the parser. They skip the [`UNCHECKED`] fields, which have their own limits.
 
 use crate::limits::{MAX_BODY_ENTRIES, MAX_BODY_TEXT_BYTES};
 
-/// The fields of a body that may hold any list or object, as they are written.
+/// The quoted names of the fields whose values are not checked here.
 const UNCHECKED: [&[u8]; 2] = [b"\"metadata\"", b"\"orders\""];
 
-/// A bound that a body exceeds, and the length of the start of the body that is within it.
+/// The limit that a body exceeds, with the byte offset up to which the body is within it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Excess {
-    /// A text is too long. An error of the parser would repeat it, with six bytes for one.
+    /// A string is too long. A parser error would quote it, and escaping can make it six times longer.
     Text(usize),
     /// The lists and objects have too many entries. A parsed entry takes ten times its shortest text.
     Entries(usize),
@@ -35,7 +35,7 @@ pub(crate) fn excess(body: &[u8], most_entries: usize) -> Option<Excess> {
 
 /// Returns false if the body is a list, or a list in it has a list: serde accepts a list of the field values for a struct.
 pub(crate) fn holds_objects(body: &[u8]) -> bool {
-    // A plain order has one list, that of its lines.
+    // Shortcut for an object with at most one array, such as a common order.
     if body.starts_with(b"{") && memchr::memchr_iter(b'[', body).nth(1).is_none() {
         return true;
     }
@@ -46,14 +46,14 @@ pub(crate) fn holds_objects(body: &[u8]) -> bool {
             in_list = is_list;
             true
         }
-        // Deeper lists hold no objects.
+        // No request has structs in deeper arrays, so those need no check.
         Token::Open { depth: 2, is_list } => !(is_list && in_list),
         _ => true,
     })
 }
 
 enum Token {
-    /// `bytes` is without the quotation marks.
+    /// A string. Its length `bytes` excludes the quotation marks.
     Text {
         start: usize,
         bytes: usize,
@@ -73,7 +73,7 @@ struct Tokens<'a> {
     body: &'a [u8],
     at: usize,
     depth: usize,
-    /// The last text at depth 1. Before a list or an object it is their key.
+    /// The last string at depth 1. If an array or object follows, this is its field name.
     key: &'a [u8],
 }
 

@@ -1,4 +1,4 @@
-//! Text that people see as equal has equal bytes: a keyboard and a spreadsheet may write the same umlaut as one character or as two.
+//! Unicode normalization, so that texts that look equal have equal bytes. An umlaut, for example, can be one character or two.
 
 use std::borrow::Cow;
 
@@ -10,14 +10,14 @@ pub(crate) fn normalized(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
-/// The text as a search compares it: in lower case, without accents, and with `ss` for `ß`. Each character is folded by itself, so that a
-/// Greek sigma does not depend on where a part ends.
+/// Folds text for searching: lower case, no accents, and `ss` for `ß`. Characters are folded one by one, so that a Greek sigma matches at
+/// any position.
 pub(crate) fn folded(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
     let mut folded = String::with_capacity(text.len());
-    // Other marks, such as those of Japanese and Hindi, make another letter.
+    // Remove only the common accents. Other combining marks, as in Japanese and Hindi, change the letter.
     for c in text.nfkd().flat_map(char::to_lowercase).filter(|c| !('\u{300}'..='\u{36f}').contains(c)).nfc() {
         match c {
             'ß' => folded.push_str("ss"),
@@ -34,9 +34,9 @@ pub(crate) fn folded(text: &str) -> String {
     folded
 }
 
-/// Checks the name of a SKU, and returns it as the state has it: equal texts have equal bytes (NFC).
+/// Validates the name of a SKU, and normalizes it to NFC, as the state stores it.
 pub(crate) fn normal(name: &str) -> Result<Cow<'_, str>, NameError> {
-    // Most names are plain, and an order checks each of its names.
+    // Shortcut for simple ASCII names, because this runs for every order line.
     if check_sku(name).is_ok() {
         return Ok(Cow::Borrowed(name));
     }

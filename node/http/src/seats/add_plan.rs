@@ -22,11 +22,11 @@ pub(crate) async fn add<P: Port>(caller: Caller<P>, request: Request) -> Respons
 
 async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummary, Reply> {
     let (_, bytes) = body::receive(request, caller.limits.max_plan_bytes()).await?;
-    // Milliseconds of parsing would delay the other requests of a worker.
+    // Parse on a blocking thread: it takes milliseconds, which would delay other requests.
     let plan = holdfast_raft::blocking(move || parse(&bytes)).await.map_err(|_| Reply::internal())??;
     let is_known = || caller.port.inventory().plan(plan.id()).is_some();
     if is_known() {
-        // It may just have been removed.
+        // Catch up, because the plan may just have been removed through another node.
         caller.port.linearize().await.map_err(of_unavailable)?;
     }
     if !is_known() {
@@ -40,7 +40,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummar
     Ok(summary)
 }
 
-/// Parses and checks a body. Pure.
+/// Parses and checks a body. Has no side effects.
 pub(crate) fn parse(body: &[u8]) -> Result<Plan, Reply> {
     let NewPlan { rows, labels, .. } = json::parse_long(body, MAX_PLAN_ENTRIES)?;
     let row = |PlanRow { name, seats, at, .. }| {
@@ -78,7 +78,7 @@ fn wrong(error: &PlanError) -> Reply {
     Reply::malformed_at(pointer, format!("The plan is not valid: {error}."))
 }
 
-/// A cluster may have been founded with entries that are shorter than the longest plan.
+/// Checks that the plan fits into one log entry. The cluster's `max_entry_bytes` may be smaller than the largest valid plan.
 fn check_fits_entry<P: Port>(caller: &Caller<P>, add: &OperatorCommand) -> Result<(), Reply> {
     caller.require_bootstrapped()?;
     let most = caller.port.inventory().params().max_entry_bytes;

@@ -33,7 +33,7 @@ endpoints! {
     REMOVE_PLAN = "removePlan" DELETE PLAN => remove_plan::remove {
         query: query::<RemovePlanQuery>(), status: 204, problems: &[P::Stale, P::OlderMember], newer_problems: &[K::UnknownPlan, K::PlanInUse],
     }
-    /// Reads which seats are free for a journey. Caches may keep it for a second while any is.
+    /// Reads which seats are free for a journey. Caches may keep the answer for a second, unless no seat is free.
     READ_MAP = "readMap" GET MAP => map::read {
         listener: Both, may: Permission::Anyone, query: query::<MapQuery>(), answer: json::<SeatMap>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLeader, P::Overloaded], newer_problems: &[K::UnknownStop, K::NoPlan],

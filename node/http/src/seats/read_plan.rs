@@ -39,7 +39,7 @@ fn write(plan: &Plan) -> Bytes {
     let mut shown = holdfast_api::Plan::default();
     (shown.id, shown.rows) = (plan.id().to_string(), plan.rows().iter().map(row).collect());
     shown.labels = plan.labels().iter().map(label).collect();
-    // Serializing the contract's structs into memory does not fail.
+    // Serializing the API's structs into memory does not fail.
     serde_json::to_vec(&shown).unwrap_or_default().into()
 }
 

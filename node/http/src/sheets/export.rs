@@ -45,7 +45,7 @@ pub(crate) async fn report<P: Port>(caller: Caller<P>, query: QueryOf<ReportExpo
 async fn of_report<P: Port>(caller: &Caller<P>, query: ReportExportQuery) -> Result<Response, Reply> {
     let ReportExportQuery { sku, separator, cursor, .. } = query;
     let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The sale is missing. Add ?sku=… to the URL."))?;
-    // The node keeps the progress. The cursor only shows it.
+    // The cursor is only the percentage done. The node itself remembers where to continue.
     cursor.as_deref().map(str::parse::<u16>).transpose().map_err(|_| bad_cursor())?;
     let progress = crate::report::advance(caller, &sku, "query/sku").await?;
     written(move || {
@@ -123,7 +123,7 @@ async fn of_stock<P: Port>(caller: &Caller<P>, query: StockExportQuery) -> Resul
 async fn of_places<P: Port>(caller: &Caller<P>, query: PlaceExportQuery) -> Result<Response, Reply> {
     let PlaceExportQuery { sku, separator, cursor, .. } = query;
     let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The SKU that has the line is missing. Add ?sku=… to the URL."))?;
-    // The list would point at the path.
+    // Look the SKU up here, so that a problem points at the query parameter instead of the path.
     skus::known_sku(caller, &sku, "query/sku").await?;
     let mut query = PlacesQuery::default();
     (query.from, query.limit) = (cursor.as_deref().map(str::parse).transpose().map_err(|_| bad_cursor())?, Some(MAX_PAGE));
@@ -136,7 +136,7 @@ async fn of_places<P: Port>(caller: &Caller<P>, query: PlaceExportQuery) -> Resu
     .await
 }
 
-/// A thousand rows take milliseconds, which would delay the other requests of a worker.
+/// Runs `write` on a blocking thread: a thousand rows take milliseconds, which would delay other requests.
 async fn written(write: impl FnOnce() -> Result<ExportPage, Reply> + Send + 'static) -> Result<Response, Reply> {
     holdfast_raft::blocking(move || Ok(json_answer(StatusCode::OK, &write()?))).await.map_err(|_| Reply::internal())?
 }

@@ -1,7 +1,7 @@
-//! `POST /v1/previews/…`: has a child process read an upload, one at a time.
+//! `POST /v1/previews/…`: parses uploaded files in a child process, one at a time.
 //!
-//! The node parses nothing of the body. It passes it to `holdfast read-upload`, and passes on what that writes. So a file can cost the node
-//! only the memory of its body and its answer, and no time of a worker.
+//! The node pipes the body to `holdfast read-upload`, and returns its output. So a malicious file costs the node only the memory for the
+//! request and the response.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -29,10 +29,10 @@ pub(crate) async fn plan<P: Port>(caller: Caller<P>, request: Request) -> Respon
     caller.respond(run(&caller, request, "plan", "plan import").await)
 }
 
-/// `command` reads such a file without these limits.
+/// Parses an upload. `command` is the command line that the error recommends if the file is too large.
 async fn run<P: Port>(caller: &Caller<P>, request: Request, kind: &str, command: &str) -> Result<Response, Reply> {
     let too_large = |what: &str| format!("This file {what}. Import it on the command line, with `holdfast {command}`.");
-    // Before the body is read, so that waiting uploads take no memory.
+    // Queue before reading the body, so that waiting uploads take no memory.
     let Ok(_turn) = timeout(UPLOAD_WAIT, caller.uploads.lock()).await else {
         body::discard(request.into_body(), caller.limits.max_upload_bytes()).await;
         return Err(Reply::new(ProblemType::Overloaded, BUSY));

@@ -1,4 +1,4 @@
-//! `POST /v1/skus/{sku}/adjustments`: adds, removes or sets stock, or blocks or unblocks seats, once per key.
+//! `POST /v1/skus/{sku}/adjustments`: adds, removes or sets stock, or blocks or unblocks seats, once per idempotency key.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -46,7 +46,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     Ok(response)
 }
 
-/// A stock without a limit is the largest there is, so the log refuses to add to it.
+/// Explains why adding to an unlimited SKU was refused: its stock is stored as the maximum.
 fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
     let inventory = caller.port.inventory();
     let is_out_of_bounds = refusal.kind == ProblemType::Malformed;

@@ -23,7 +23,7 @@ pub(crate) async fn audit<P: Port>(caller: Caller<P>, name: PathParam) -> Respon
 
 async fn run<P: Port>(app: &App<P>, name: &PathParam) -> Result<Response, Reply> {
     let name = name.text()?;
-    // Before the look-up, so that this node knows a SKU that was just created elsewhere.
+    // Catch up before the look-up, so that this node knows a SKU that was just created elsewhere.
     app.port.linearize().await.map_err(problem::of_unavailable)?;
     let sku = command::named(app, name).await?;
     let (body, stamp) = {
@@ -48,7 +48,7 @@ async fn page<P: Port>(app: &App<P>, query: &PageQuery) -> Result<AuditPage, Rep
     app.port.linearize().await.map_err(problem::of_unavailable)?;
     let (end, mut page) = (app.port.inventory().sku_numbers(), AuditPage::default());
     for number in first..end {
-        // One lock for each SKU, so that no apply waits for a page.
+        // Lock the state for each SKU separately, so that no apply waits for the whole page.
         let inventory = app.port.inventory();
         let Some(sku) = inventory.sku(SkuId(number)) else { continue };
         if room == 0 {

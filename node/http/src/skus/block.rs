@@ -10,13 +10,13 @@ use crate::port::Port;
 use crate::reply::{Reply, seat_problems};
 use crate::request::seats::NamedSeats;
 
-/// Blocks or unblocks seats of the SKU called `name`, once per key.
+/// Blocks or unblocks seats of the SKU called `name`, once per idempotency key.
 pub(super) async fn run<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, body: NewAdjustment, key: &str) -> Result<SkuDone, Reply> {
     let blocked = !body.block.is_empty();
     let (at, wanted) = if blocked { ("/block", &body.block) } else { ("/unblock", &body.unblock) };
     let (seating, mut named) = (own_seating(caller, name, sku, at)?, NamedSeats::default());
     let mut seats = named.add(at, wanted, name, &seating)?;
-    // A repetition may list them in another order.
+    // Sort the seats, so that a retry matches even if it lists them in another order.
     seats.sort_unstable();
     let block = Block { sku, seats, blocked, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };
     let (index, stamp, done) = command::send(caller, Command::Operate(Box::new(OperatorCommand::Block(block)))).await?;

@@ -16,7 +16,7 @@ pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Comman
     done.map_err(|refusal| refused(caller, name, refusal, index, stamp))
 }
 
-/// Like [`run`], for a command that adds to `capacity`. The state refuses a full one as it refuses a wrong value.
+/// Like [`run`], for a command that uses up `capacity`. The state reports a full capacity as `OutOfBounds`, so this adds the real cause.
 pub(crate) async fn run_adding<P: Port>(
     caller: &Caller<P>,
     name: &str,
@@ -36,7 +36,7 @@ pub(super) fn refused<P: Port>(app: &App<P>, name: &str, refusal: SkuRefusal, in
     problem::of_sku_refusal(refusal, name, |sku| app.names.of(sku, || app.port.inventory()), index, stamp)
 }
 
-/// Like [`run`], for a caller that words the refusals itself.
+/// Like [`run`], but returns the raw refusal instead of a problem.
 pub(super) async fn send<P: Port>(
     caller: &Caller<P>,
     command: Command<'static>,
@@ -50,16 +50,15 @@ pub(super) async fn send<P: Port>(
     Ok((index, stamp, done))
 }
 
-/// The number of the SKU in the path.
+/// The id of the SKU in the path.
 pub(crate) async fn named<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
     known(app, name, "path").await
 }
 
-/// The number of the SKU called `name`; `pointer` is the name's place in the request. A node that does not know the SKU gets a freshness
-/// read index before it answers `unknown-sku`.
+/// The id of the SKU called `name`. `pointer` locates the name in the request. Waits for a read index before it answers `unknown-sku`.
 pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> Result<SkuId, Reply> {
     let name = normal(name).map_err(|error| Reply::malformed_at(pointer, format!("The SKU's name {error}.")))?;
-    // Not from the cache of names, which may have a removed SKU.
+    // Bypass the cache of names, which may still have a removed SKU.
     let find = || app.port.inventory().sku_id(&name);
     if let Some(id) = find() {
         return Ok(id);
@@ -68,7 +67,7 @@ pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> R
     find().ok_or_else(|| read_index.confirm(Reply::unknown_sku(&name)))
 }
 
-/// The problem for a SKU that was removed after its number was found.
+/// The problem for a SKU that was removed after its id was looked up.
 pub(crate) fn removed(inventory: &Inventory, sku: SkuId) -> Reply {
     let name = inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
     Reply::unknown_sku(name).at(inventory.last_index(), inventory.clock())

@@ -46,7 +46,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     reply::current(caller, done.sku, StatusCode::CREATED)
 }
 
-/// Without a limit, the stock is the largest that the cluster allows. With a plan, the log sets it.
+/// The initial stock. Unlimited stock is stored as the cluster's maximum. With a seating plan, apply sets it from the seats.
 fn stock<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<u64, Reply> {
     match body.stock {
         Some(_) if body.plan.is_some() => Err(Reply::malformed_at("/stock", "The stock of a SKU with a plan is its seats. Leave it out.")),

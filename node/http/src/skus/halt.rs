@@ -1,6 +1,6 @@
 //! `POST /v1/skus/{sku}/pause`, `/resume`, `/call-off` and `/postpone`: what a merchant does when a sale goes wrong.
 //!
-//! Each may be repeated, and is in the audit log in every mode.
+//! Each call is idempotent, and the audit log records it in every access mode.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -33,7 +33,7 @@ pub(crate) async fn call_off<P: Port>(caller: Caller<P>, name: PathParam, header
     change(&caller, &name, &headers, HaltChange::CallOff).await
 }
 
-/// Puts a sale off.
+/// Postpones a sale.
 pub(crate) async fn postpone<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = async {
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
@@ -73,7 +73,7 @@ pub(crate) fn to_api(inventory: &Inventory, sku: SkuId) -> Option<api::Halt> {
     Some(shown)
 }
 
-/// One sentence for each pause that may be forgotten: its holds keep their units for as long as it lasts.
+/// An alarm for each long pause, which staff may have forgotten. Holds keep their units for as long as a pause lasts.
 pub(crate) fn alarms<P: Port>(app: &App<P>) -> Vec<String> {
     let (now, inventory) = (app.port.time().now, app.port.inventory());
     let mut long = inventory.paused_skus().filter(|(_, since)| u128::from((now - *since).0) >= ALARM_PAUSE.as_millis());

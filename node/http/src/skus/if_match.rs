@@ -1,8 +1,8 @@
-//! `If-Match`: the versions of the settings that a change may build on (RFC 9110, section 13.1.1).
+//! `If-Match`: makes a write conditional on the version of a SKU's settings (RFC 9110, section 13.1.1).
 //!
-//! A tag of this contract begins with the version, and the version alone counts: the rest changes with every order, and an operator who
-//! corrects a title during a sale has still seen all settings. So weak tags and those that a proxy has changed are as good.
-//! But every SKU begins with version 1, so a tag that has the number of an earlier SKU of the name never matches.
+//! An `ETag` consists of that version, the SKU's id and a hash of the body. The hash is ignored, because it changes with every order, and
+//! settings must be editable during a sale. So weak tags and tags with a proxy's suffix match too. The id is compared, because a new SKU
+//! with a reused name starts at version 1 again.
 
 use holdfast_api::ProblemType;
 use holdfast_inventory::{SkuId, SkuRefusal, Version};
@@ -16,10 +16,10 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::reply::problem::of_unavailable;
 
-/// Judges the optional header of a write that changes no settings of the SKU called `name`. It sees every change that was acknowledged before
-/// the request. The log does not judge again, so the check works at every level: such a write cannot undo a change of those settings.
+/// Checks the optional `If-Match` of a write that does not change the SKU's settings. The check is linearizable. Apply need not repeat it,
+/// because such a write cannot overwrite a concurrent change of settings. So it works at every cluster level.
 ///
-/// `adjustment_key`: an adjustment that was made is replayed, whatever has changed since. Returns the version that a tag has matched.
+/// The retry of an adjustment, identified by `adjustment_key`, passes even if the version has changed. Returns the version that matched.
 pub(crate) async fn require<P: Port>(
     app: &App<P>,
     name: &str,
@@ -47,12 +47,12 @@ pub(crate) async fn require<P: Port>(
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum IfMatch {
     Any,
-    /// The versions of all tags that have one. Others never match.
+    /// The versions in the tags. Tags without a version are left out, and never match.
     Versions(Vec<Version>),
 }
 
 impl IfMatch {
-    /// Without a `sku` it only checks the form.
+    /// Parses the header. Pass no `sku` to check only its syntax.
     pub(super) fn read(headers: &HeaderMap, sku: Option<SkuId>) -> Result<Self, Reply> {
         let values: Option<Vec<&str>> = headers.get_all(IF_MATCH).iter().map(|value| value.to_str().ok()).collect();
         if values.as_ref().is_some_and(Vec::is_empty) {
@@ -76,7 +76,8 @@ impl IfMatch {
         }
     }
 
-    /// The version to build on if this node knows `current`. A node that is behind may not know the newest one yet.
+    /// The version to send with the command: `current` if it matches, otherwise the highest in the header, which this node may not have
+    /// applied yet.
     pub(super) fn or_newest(&self, current: Version) -> Version {
         match self {
             Self::Versions(versions) if !self.allows(current) => versions.iter().copied().max().unwrap_or(NO_VERSION),
@@ -85,7 +86,7 @@ impl IfMatch {
     }
 }
 
-/// No SKU has this version: the refusal names the current one.
+/// A version that no SKU has. Sending it causes a refusal that names the current version.
 const NO_VERSION: Version = Version(0);
 
 /// The texts of a list of entity tags; `None` if it is not one.

@@ -1,7 +1,7 @@
-//! The settings of a SKU that sales add: its kind, the sale that it is in, and its presales.
+//! Validates the SKU settings that concern sales: kind, parent sale and presales.
 //!
-//! The log judges them. What a cluster below the level of sales would refuse is refused here too, and what changes nothing there is left
-//! out. So only a request that uses sales raises the level.
+//! Apply validates them. Below level 7, which introduced sales, this module refuses invalid settings and drops those without effect. So
+//! only a request that really uses sales raises the level.
 
 use std::sync::Arc;
 
@@ -81,7 +81,7 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
     Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
 }
 
-/// The number of the sale called `name`; `pointer` is the name's place in the request.
+/// The id of the sale called `name`; `pointer` locates the name in the request.
 pub(super) async fn known_sale<P: Port>(app: &App<P>, name: &str, pointer: &str) -> Result<SkuId, Reply> {
     let sale = command::known(app, name, pointer).await?;
     let inventory = app.port.inventory();
@@ -89,14 +89,14 @@ pub(super) async fn known_sale<P: Port>(app: &App<P>, name: &str, pointer: &str)
     if is_sale { Ok(sale) } else { Err(sale_problems::not_a_sale(name).at(inventory.last_index(), inventory.clock())) }
 }
 
-/// The refusal of a command that names `sale`. If that was removed in the meantime, it is the SKU that does not exist.
+/// If `sale` was removed meanwhile, makes an `unknown-sku` refusal name the sale instead of the command's own SKU.
 pub(super) fn explain<P: Port>(app: &App<P>, sale: Option<SkuId>, refusal: Reply) -> Reply {
     let inventory = app.port.inventory();
     let removed = sale.filter(|sale| refusal.kind == ProblemType::UnknownSku && inventory.sku(*sale).is_none());
     removed.map_or(refusal, |sale| command::removed(&inventory, sale))
 }
 
-/// `has`: whether the request has each of the settings that only goods have.
+/// Refuses hold settings on a sale. `has` says which of the three settings the request contains.
 fn check_no_hold(name: &str, has: [bool; 3]) -> Result<(), Reply> {
     let mut settings = ["/hold_ttl_ms", "/max_hold_ttl_ms", "/late_confirm"].into_iter().zip(has);
     settings.find(|(_, has)| *has).map_or(Ok(()), |(pointer, _)| Err(sale_problems::hold_of_sale(pointer, name)))

@@ -31,7 +31,7 @@ use crate::gate::endpoints;
 use crate::spec::response_headers::{ETAG, LINK, LOCATION, REPLAYED, STAMP};
 use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 
-/// Of every call that names a SKU: a node that does not know it asks the cluster first.
+/// The problems of every call that names a SKU. `stale` is possible because an unknown name needs a read index.
 const NAMES_SKU: &[P] = &[P::UnknownSku, P::Stale];
 
 endpoints! {
@@ -67,7 +67,7 @@ endpoints! {
         body: Body::Optional(Schema::of::<RetireSku>()), answer: json::<Retirement>(),
         problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SkuActive],
     }
-    /// Adds, removes or sets stock, or blocks or unblocks seats, once per key.
+    /// Adds, removes or sets stock, or blocks or unblocks seats, once per idempotency key.
     ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {
         may: Permission::Manage,
         headers: &[Header::Key, Header::IfMatchOptional], body: takes::<NewAdjustment>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],

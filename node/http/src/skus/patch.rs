@@ -43,8 +43,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     reply::current(caller, done.sku, StatusCode::OK)
 }
 
-/// Sends a command that depends on the version of the settings. The refusal for another version names the current one: if the caller allows
-/// that too, the command is sent again.
+/// Sends a command that is conditional on the settings' version. If the version has changed and `if_match` allows the new one, it retries.
 pub(super) async fn send<P: Port>(
     caller: &Caller<P>,
     name: &str,

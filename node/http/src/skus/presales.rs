@@ -44,7 +44,7 @@ fn one(presale: &Presale, earlier: &[Presale]) -> Result<core::Presale, Reply> {
     Ok(core::Presale { name: name.as_str().into(), opens_at, closes_at, up_to, per_buyer_limit })
 }
 
-/// Checks that a presale which the SKU does not have yet would keep anybody out.
+/// Refuses a new presale outside mode `keys`, where it would keep nobody out, unless `any_name` accepts that.
 pub(super) fn check_mode<P: Port>(
     caller: &Caller<P>,
     wanted: &[core::Presale],
@@ -59,27 +59,27 @@ pub(super) fn check_mode<P: Port>(
     Err(Reply::malformed_at("/any_name", detail))
 }
 
-/// Whether one of these presales of a SKU that opens at `opening` is still to end.
+/// Whether any of these presales has not ended yet. `opening` is their SKU's opening time.
 pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale], opening: Option<Stamp>) -> bool {
     let clock = caller.port.inventory().clock();
     presales.iter().any(|presale| clock < presale.ends_at(opening))
 }
 
-/// The settings by whose hours the presale of an order for `sku` is guessed. Only below level 12, where history does not name it: the hours
-/// may have changed since the order, and nothing records when the cluster reached that level.
+/// The settings from whose presale times an order's presale is guessed. Only below level 12, where history does not record the presale.
+/// Later it is never guessed: the times may have changed, and nothing records when the level was raised.
 pub(crate) fn hours_to_guess_by(inventory: &core::Inventory, sku: core::SkuId) -> Option<&Arc<core::Settings>> {
     let settings = &super::upwards(inventory, sku).last()?.settings;
     (inventory.level() < core::Level::L12_CHAINS && !settings.options.presales().is_empty()).then_some(settings)
 }
 
-/// The presales of a top SKU in whose hours `stamp` lies.
+/// The names of the presales that run at `stamp`, joined by "or".
 pub(crate) fn running_at(settings: &core::Settings, stamp: Stamp) -> Option<String> {
     let runs = |presale: &&core::Presale| (presale.opens_at..presale.ends_at(settings.opens_at)).contains(&stamp);
     let names: Vec<&str> = settings.options.presales().iter().filter(runs).map(|presale| &*presale.name).collect();
     (!names.is_empty()).then(|| names.join(" or "))
 }
 
-/// The contract's struct.
+/// Converts it to the API's type.
 pub(super) fn to_api(presale: &core::Presale) -> PresaleInfo {
     let mut shown = Presale::new(&*presale.name, Time(presale.opens_at.0));
     shown.closes_at = presale.closes_at.map(|stamp| Time(stamp.0));

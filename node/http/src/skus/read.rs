@@ -40,7 +40,7 @@ async fn answer<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<Response, Rep
     Ok(response)
 }
 
-/// A page of the list, and the time of its state.
+/// A page of the list, and the cluster time at which it was read.
 pub(crate) async fn page<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<(SkuPage, Stamp), Reply> {
     let limit = page_limit(query.limit)?;
     let first = query.cursor.as_deref().map_or(Ok(0), str::parse::<u32>);

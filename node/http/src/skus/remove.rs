@@ -14,7 +14,7 @@ use crate::reply::{NO_STORE, Reply, line_problems};
 use crate::request::params::PathParam;
 use crate::request::text::normalized;
 
-/// Removes a SKU. `If-Match` is optional: what is removed was never sold, or was given back.
+/// Removes a SKU. `If-Match` is optional, because only a SKU without held or sold units can be removed.
 pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
     let outcome = run(&caller, &name, &headers).await;
     caller.respond(outcome)
@@ -40,7 +40,8 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     Ok(response)
 }
 
-/// Below the level the state removes a SKU although buyers wait. This look protects them there, except those who join at this moment.
+/// Refuses to remove a SKU for which buyers wait in line. Needed below level 6, where apply does not check that. It can miss a concurrent
+/// join.
 async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
     if app.port.inventory().level() >= Level::L6_SAFEGUARDS {
         return Ok(());

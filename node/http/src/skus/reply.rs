@@ -1,4 +1,4 @@
-//! Answers with one SKU.
+//! Builds the responses that contain one SKU.
 
 use std::hash::Hasher;
 
@@ -36,7 +36,7 @@ fn answer<P: Port>(app: &App<P>, sku: SkuId, status: StatusCode, done_at: Option
         (to_api(found, &inventory, now), inventory.clock())
     };
     body.index = done_at.map_or(body.index, |index| index.0);
-    // Serializing the contract's structs into memory does not fail.
+    // Serializing the API's structs into memory does not fail.
     let bytes = serde_json::to_vec(&body).unwrap_or_default();
     let tag = tag(body.version, sku, &bytes);
     let mut response = json_bytes(status, bytes);
@@ -53,14 +53,14 @@ fn answer<P: Port>(app: &App<P>, sku: SkuId, status: StatusCode, done_at: Option
     Ok(response)
 }
 
-/// The `ETag` of a SKU: the version of its settings and its number, which `If-Match` compares, and a hash of the whole body.
+/// The `ETag` of a SKU: the version of its settings and its id, which `If-Match` compares, and a hash of the whole body.
 fn tag(version: u64, sku: SkuId, body: &[u8]) -> String {
     let mut hash = SipHasher13::new();
     hash.write(body);
     format!("\"{version}-n{}-{:016x}\"", sku.0, hash.finish())
 }
 
-/// The contract's struct. `now` is the cluster time at which `state` is true.
+/// Converts a SKU to its API type. `now` decides whether it is shown as open.
 pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuInfo {
     let (settings, own) = (&sku.settings, sku.view(None));
     let mut shown = SkuInfo::from(holdfast_api::Sku {
@@ -110,7 +110,8 @@ pub(crate) fn name_of(inventory: &Inventory, sku: SkuId) -> String {
     inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned()
 }
 
-/// Whether reading the offers of all SKUs under this one takes too long for a worker thread. A train does, because its map is scanned.
+/// Whether reading the availability of all SKUs under this one is too slow for an async worker. One train is enough, because its seat map
+/// is scanned.
 pub(crate) fn is_large_sale(inventory: &Inventory, sku: SkuId) -> bool {
     let under = inventory.skus_under(sku);
     under.len() > MAX_INLINE_SKUS || under.iter().any(|sku| is_on_train(inventory, *sku))
@@ -121,7 +122,7 @@ pub(crate) fn is_on_train(inventory: &Inventory, sku: SkuId) -> bool {
     inventory.path(sku).into_iter().filter_map(|id| inventory.sku(id)).any(core::Sku::is_train)
 }
 
-/// Whether the stock stands for "no limit". Outside of sales and trains the largest stock is a number like any other.
+/// Whether the stock means "unlimited". The maximum stock means that only for sales, SKUs in a sale, and trains.
 pub(crate) fn is_unlimited(view: &core::SkuView, inventory: &Inventory) -> bool {
     (view.is_sale || view.sale.is_some() || view.has_plan) && view.stock == inventory.params().max_stock
 }
@@ -131,7 +132,7 @@ pub(crate) fn sale_state(view: &core::SkuView, now: Stamp) -> SaleState {
     state_word(view.sale_state(now))
 }
 
-/// The contract's word for the state of a sale.
+/// Converts the state of a sale to its API type.
 pub(crate) fn state_word(state: core::SaleState) -> SaleState {
     match state {
         core::SaleState::Open => SaleState::Open,

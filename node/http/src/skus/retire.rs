@@ -34,7 +34,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     // A node that is behind would refuse a SKU that was just closed elsewhere, or find an earlier SKU of this name.
     caller.port.linearize().await.map_err(of_unavailable)?;
     let sku = command::named(caller, name.text()?).await?;
-    // Also before the real call, so that a refusal raises no level.
+    // Validate even without `dry_run`, so that a refused request does not raise the cluster's level.
     let planned = plan(&caller.port.inventory(), sku)?;
     if retire.dry_run {
         return Ok(planned);

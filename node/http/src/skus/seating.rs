@@ -21,7 +21,7 @@ pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<S
     }
 }
 
-/// The option that sets or removes a picture. Below its level there is none to remove, and so no reason to raise the level.
+/// The option that sets or removes the venue's picture. Below level 11 no picture exists, so removing one does not raise the level.
 pub(super) async fn of_picture<P: Port>(app: &App<P>, id: Option<&str>) -> Result<Option<SkuOption>, Reply> {
     match id {
         Some(id) => Ok(Some(SkuOption::Picture(Some(known_plan(app, id, "/picture").await?.id())))),
@@ -47,7 +47,7 @@ fn stops(names: &[String]) -> Result<Option<Stops>, Reply> {
     Ok((!stops.is_empty()).then(|| stops.into()))
 }
 
-/// The plan with this id; `pointer` is the id's place in the request. A node that does not know it gets a read index first.
+/// The plan with this id; `pointer` locates the id in the request. A node that does not know it gets a read index first.
 pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -> Result<Arc<Plan>, Reply> {
     let id: PlanId =
         id.parse().map_err(|_| Reply::malformed_at(pointer, "This is not the id of a plan. Copy its 32 hexadecimal digits."))?;
@@ -59,12 +59,12 @@ pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -
     find().ok_or_else(seat_problems::unknown_plan)
 }
 
-/// The contract's struct, if the SKU has a plan itself.
+/// The SKU's seating as its API type; `None` if it has no plan of its own.
 pub(crate) fn own(sku: &Sku, inventory: &Inventory) -> Option<holdfast_api::Seating> {
     inventory.seating(sku.id).filter(|_| sku.has_plan()).map(|seating| to_api(&seating, inventory))
 }
 
-/// The contract's struct.
+/// Converts it to the API's type.
 pub(crate) fn to_api(seating: &Seating, inventory: &Inventory) -> holdfast_api::Seating {
     let mut shown = holdfast_api::Seating::default();
     (shown.sku, shown.plan) = (name_of(inventory, seating.map), seating.plan.id().to_string());

@@ -8,7 +8,7 @@ use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// Sets the stock of the SKU called `name`, once per key.
+/// Sets the stock of the SKU called `name`, once per idempotency key.
 pub(super) async fn run<P: Port>(
     caller: &Caller<P>,
     (name, sku): (&str, SkuId),

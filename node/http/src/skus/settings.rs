@@ -45,7 +45,7 @@ pub(crate) fn of_patch(body: &SkuPatch, max_hold_ttl: Millis) -> Result<(Setting
     )
 }
 
-/// Checks that no order is held for longer than the longest hold only because it asks for nothing.
+/// Checks that the default hold time does not exceed the maximum hold time.
 pub(super) fn check_longest(hold: Millis, longest: Option<Millis>) -> Result<(), Reply> {
     if longest.is_none_or(|longest| longest >= hold) {
         return Ok(());

@@ -1,4 +1,4 @@
-//! The row of an endpoint. Nothing else is known of it: no other file has a list of endpoints.
+//! The definition of an endpoint: one row of `endpoints!`. Routes, permissions and documentation all come from these definitions.
 
 use std::borrow::Cow;
 
@@ -27,23 +27,23 @@ pub(crate) struct Call {
     pub(crate) listener: Listener,
     /// Who may make the call if callers need keys.
     pub(crate) may: Permission,
-    /// What else the gate must know.
+    /// Special treatment by the gate.
     pub(crate) guard: Guard,
-    /// The parameters of the URL, by [`query`]. A call without any refuses all.
+    /// The query parameters, declared with [`query`]. With `None`, any parameter is refused.
     pub(crate) query: Option<fn() -> Vec<Parameter>>,
     /// Request headers.
     pub(crate) headers: &'static [Header],
-    /// The request's body, usually by [`takes`].
+    /// The request body, usually declared with [`takes`].
     pub(crate) body: Body,
     /// Status of success.
     pub(crate) status: u16,
-    /// The body of success, usually by [`json`].
+    /// The body of a successful response, usually declared with [`json`].
     pub(crate) answer: Answer,
     /// Headers of success, besides `Cache-Control`.
     pub(crate) sends: &'static [ResponseHeader],
     /// Problem types of this call, besides those that [`Call::all_problems`] adds.
     pub(crate) problems: &'static [P],
-    /// Those of its problem types that are newer than [`P`].
+    /// Further problem types, which were added after the enum [`P`] was frozen.
     pub(crate) newer_problems: &'static [ProblemKind],
     /// The metric in which the handler counts outcomes. A request that is refused before the handler counts there too.
     pub(crate) counter: Option<fn(&Metrics) -> &Labelled>,
@@ -63,16 +63,16 @@ pub(crate) enum Listener {
 pub(crate) enum Guard {
     /// A node with an access secret refuses the call while it cannot confirm that its access policy is current.
     Usual,
-    /// The call shows what is wrong with a node, which therefore answers without confirming its policy.
+    /// A diagnostic call. The node serves it even if it cannot confirm that its access policy is current.
     AboutTheNode,
-    /// A probe, which `starting` answers while the node starts. That module says what the answer is.
+    /// A health probe. The module `starting` answers it while the node starts.
     Probe,
     /// The call changes the policy, which the audit log records in every mode.
     ChangesPolicy,
-    /// The answer has a key, so the call needs an operator's key in every mode. Otherwise anybody who reaches a node before it asks for keys
-    /// could take one for later.
+    /// The response contains an API key, so the call needs an operator's key in every mode. Otherwise anybody could obtain a key before
+    /// authentication is turned on.
     GivesKey,
-    /// The answer depends on who asks, so the gate reads the credential in every mode, also if the call needs none.
+    /// The answer depends on the caller, so the gate reads the credential in every mode, also if the call needs none.
     NamesCaller,
 }
 
@@ -81,7 +81,7 @@ pub(crate) enum Guard {
 pub(crate) enum Header {
     /// `Idempotency-Key`, required.
     Key,
-    /// `Idempotency-Key`, required for a part of an order.
+    /// `Idempotency-Key`, required for a partial return.
     KeyOfPart,
     /// `Apply-Before`, optional.
     ApplyBefore,
@@ -122,7 +122,7 @@ pub(crate) enum Answer {
 /// The schemas of a document, by name.
 pub(super) type Schemas = Vec<(String, RefOr<schema::Schema>)>;
 
-/// The schema of a type of the contract.
+/// The schema of a type of the API.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Schema {
     pub(crate) name: fn() -> Cow<'static, str>,
@@ -157,7 +157,7 @@ pub(crate) const fn query<T: IntoParams>() -> Option<fn() -> Vec<Parameter>> {
 }
 
 impl Call {
-    /// A call for operators at the admin listener, which takes nothing and answers 200. A row opens it to others.
+    /// The defaults of an endpoint: only for operators, on the admin listener, without input, and with status 200.
     pub(crate) const fn new(id: &'static str, method: &'static str, path: &'static str, summary: &'static str) -> Self {
         Self {
             id,
@@ -189,12 +189,12 @@ impl Call {
         self.may != Permission::Anyone && self.guard != Guard::AboutTheNode
     }
 
-    /// Whether the gate keeps callers to the call's permission in this mode.
+    /// Whether the gate enforces the call's permission in this mode.
     pub(crate) fn is_enforced_in(&self, mode: Mode) -> bool {
         mode == Mode::Keys || self.guard == Guard::GivesKey || self.may == Permission::Buyer
     }
 
-    /// Whether a credential can make a difference.
+    /// Whether the response can depend on the caller's credential.
     pub(crate) fn reads_credential(&self) -> bool {
         self.may != Permission::Anyone || self.guard == Guard::NamesCaller
     }
@@ -212,12 +212,12 @@ impl Call {
         self.request().is_some()
     }
 
-    /// Whether the call judges `If-Match`.
+    /// Whether the call checks `If-Match`.
     pub(crate) fn takes_if_match(&self) -> bool {
         self.headers.iter().any(|header| matches!(header, Header::IfMatch | Header::IfMatchOptional))
     }
 
-    /// Every problem type that the call may answer, in the order of the contract.
+    /// Every problem type that the call may answer, in the order of the API.
     pub(crate) fn all_problems(&self) -> Vec<ProblemKind> {
         let with_body: &[P] = if self.has_body() { &[P::NotJson, P::TooLarge, P::Malformed] } else { &[P::Malformed] };
         let with_log: &[P] =

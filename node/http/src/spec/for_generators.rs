@@ -18,7 +18,8 @@ pub(super) fn rewrite(schemas: &mut Schemas) {
     schemas.values_mut().for_each(open_objects);
 }
 
-/// Makes one object of a union of objects with one field each. Java ignores unknown and missing fields, so every variant would match.
+/// Merges a union of single-field objects into one object. The Java client ignores unknown and missing fields, so every variant would
+/// match.
 fn merge_variants(schema: &mut RefOr<Schema>) {
     let RefOr::T(Schema::OneOf(union)) = schema else { return };
     let mut merged = Object::new();
@@ -31,8 +32,8 @@ fn merge_variants(schema: &mut RefOr<Schema>) {
     *schema = Schema::Object(merged).into();
 }
 
-/// Names the list of a partial return, so that Go can hold it by a pointer. Go omits a plain slice that is nil, which returns the whole order.
-/// The list must not allow `null`: Java would then omit one to which nothing was added.
+/// Gives the lines of a partial return a named schema, so that the Go client uses a pointer. Go omits a nil slice, and a request without
+/// lines returns the whole order. The schema must not be nullable, or the Java client would omit an empty list.
 fn name_returned_lines(schemas: &mut Schemas) {
     const NAME: &str = "ReturnLines";
     for body in ["ReturnUnits", "CancelOrder"] {

@@ -1,8 +1,8 @@
-//! What is known of an endpoint, and the documents that are made from it. The rows stand beside their handlers.
+//! The types that define an endpoint, and the documents generated from them. Each definition is in the module of its handler.
 //!
 //! | module | holds |
 //! |---|---|
-//! | `call`, `permission`, `response_headers` | the row of an endpoint |
+//! | `call`, `permission`, `response_headers` | the definition of an endpoint |
 //! | `openapi`, `table` | the `OpenAPI` document; the table of endpoints in the manual |
 //! | `for_generators` | forms of schemas that generators of clients can use |
 

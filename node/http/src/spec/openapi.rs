@@ -1,4 +1,4 @@
-//! The `OpenAPI` document, generated from the rows of the endpoints and the structs of the `api` crate.
+//! The `OpenAPI` document, generated from the endpoint definitions and the structs of the `api` crate.
 
 use holdfast_api::headers;
 use utoipa::openapi::path::{HttpMethod, Operation, OperationBuilder, Parameter, ParameterBuilder, ParameterIn, PathItem, PathsBuilder};
@@ -19,7 +19,7 @@ const TOKEN: &str = "^[0-7][0-9a-hjkmnp-tv-z]{25}$";
 /// Pattern of the names of keys.
 const KEY_NAME: &str = r"^[a-z0-9][a-z0-9_-]{0,31}(\.[0-9]+)?$";
 
-/// The parameters that paths have: the segment before it, name, pattern and description.
+/// Each path parameter: the preceding path segment, its name, its pattern and its description.
 const IN_PATHS: [(&str, &str, &str, &str); 6] = [
     ("skus", "sku", SKU, "The SKU's name."),
     ("orders", "id", TOKEN, "The order's id."),
@@ -30,7 +30,7 @@ const IN_PATHS: [(&str, &str, &str, &str); 6] = [
 ];
 
 const PROBLEM: Schema = Schema::of::<holdfast_api::Problem>();
-/// Schemas that no body refers to: those of parameters, and released ones that have a successor.
+/// Schemas that no body refers to: those of parameters, and superseded ones that stay for compatibility.
 const FURTHER_SCHEMAS: [Schema; 4] = [
     Schema::of::<holdfast_api::SkuSort>(),
     Schema::of::<holdfast_api::Consistency>(),

@@ -19,7 +19,7 @@ pub(crate) enum Permission {
     Place,
     /// Shops, merchants, and buyers for their own orders.
     Release,
-    /// Shops. That something is paid is the shop's word, never the buyer's.
+    /// Shops. Only a shop may declare an order paid, never the buyer.
     Sell,
     /// Shops and merchants.
     Cancel,
@@ -52,12 +52,12 @@ impl Permission {
             }
     }
 
-    /// Whether a token opens the call.
+    /// Whether a buyer's token may make the call.
     pub(crate) fn allows_buyers(self) -> bool {
         matches!(self, Self::ReadOrders | Self::Order | Self::Place | Self::Release | Self::Buyer)
     }
 
-    /// Who may make the call, for people.
+    /// Describes who may make the call, for messages and the manual.
     pub(crate) fn callers(self) -> &'static str {
         match self {
             Self::Anyone => "everybody",

@@ -7,13 +7,13 @@ use super::Salt;
 use super::debts::TICKS_PER_MS;
 use crate::digits::put_number;
 
-/// Whose orders a bucket counts. The numbers go into hashes that nodes send each other.
+/// What a token bucket limits. Do not change the numbers: they are part of the bucket ids that nodes exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Counted {
     Buyer = 0,
     Address = 1,
     Key = 2,
-    /// The uses of a puzzle, in place of its buyer's orders.
+    /// The uses of one puzzle's solution. This bucket is charged instead of the buyer's.
     Solution = 3,
 }
 
@@ -32,11 +32,11 @@ pub(crate) struct Allowance {
     pub(crate) rate: OrderRate,
     /// Orders that the caller may place now.
     pub(crate) left: u32,
-    /// Time until it is one more.
+    /// Time until the caller may place one more order.
     pub(crate) more_in_ms: u32,
 }
 
-/// The parameters of a header's value, by their letters.
+/// The two parameters of a `RateLimit` or `RateLimit-Policy` header: each a one-letter name and a value.
 type Parameters = [(u8, u32); 2];
 
 impl Counted {
@@ -51,18 +51,18 @@ impl Counted {
 }
 
 impl Bucket {
-    /// The rate is part of the hash: after an operator has corrected a limit, nobody owes anything by the old one.
+    /// The bucket's id includes the rate, so that all callers start with a full bucket when an operator changes the limit.
     pub(crate) fn new(salt: Salt, counted: Counted, rate: OrderRate, whose: &[u8]) -> Self {
         let id = salt.hash(&[&[counted as u8], &rate.orders.to_le_bytes(), &rate.seconds.to_le_bytes(), whose]);
         Self { id, counted, rate }
     }
 
-    /// Ticks that one order adds to the debt.
+    /// The refill time that one order uses up, in ticks of 100 ns.
     pub(super) fn cost(self) -> u64 {
         (u64::from(self.rate.seconds) * 1_000 * TICKS_PER_MS / u64::from(self.rate.orders.max(1))).max(1)
     }
 
-    /// What is left at this debt. With the charges of other nodes the debt may exceed the size of the bucket.
+    /// What is left in the bucket if it needs `debt` ticks to refill. Charges from other nodes can overdraw it.
     pub(super) fn allowance(self, debt: u64) -> Allowance {
         let cost = self.cost();
         let size = cost * u64::from(self.rate.orders);
@@ -74,7 +74,7 @@ impl Bucket {
 }
 
 impl Allowance {
-    /// The one that stops a caller first, and then for longest.
+    /// The allowance with the fewest orders left. Among equals, the one with the longest wait.
     pub(crate) fn tightest(all: impl Iterator<Item = Self>) -> Option<Self> {
         all.min_by_key(|allowance| (allowance.left, u32::MAX - allowance.more_in_ms))
     }

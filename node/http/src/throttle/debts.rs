@@ -1,8 +1,8 @@
-//! What each caller owes, in a table of fixed size.
+//! Stores all token buckets in a table of fixed size. A bucket's *debt* is the time until it is full again.
 //!
-//! A token bucket needs one number: the time at which it is full again (GCRA). A cell has that time and 20 bits of the bucket's hash. Other
-//! bits choose a row of eight cells. A full row forgets the smallest debt, so a crowd cannot push a greedy caller out. In a full table, one
-//! caller in 130,000 shares a cell with another one.
+//! A token bucket needs only one number: the time at which it is full again (GCRA). Each cell stores that time and 20 bits of the bucket's
+//! hash. Other bits of the hash choose a row of eight cells. A full row evicts the smallest debt, so a crowd cannot reset a heavy user's
+//! limit. In a full table, one caller in 130,000 shares a cell with another.
 
 use super::limits::TABLE_BYTES;
 
@@ -19,19 +19,19 @@ const TIME: u64 = (1 << 44) - 1;
 pub(super) struct Debts {
     /// Empty until the first charge.
     cells: Vec<u64>,
-    /// The latest time that was passed in.
+    /// The latest cluster time passed to `advance`.
     now_ms: u64,
-    /// The same time as the cells count it.
+    /// That time in ticks, on the scale that the cells use.
     now: u64,
 }
 
 impl Debts {
-    /// Lets time pass. It never runs backwards here, although a follower's estimate of cluster time may.
+    /// Advances the clock. It never runs backwards here, although a follower's estimate of cluster time may.
     pub(super) fn advance(&mut self, now_ms: u64) {
         self.now = self.now.saturating_add(now_ms.saturating_sub(self.now_ms).saturating_mul(TICKS_PER_MS));
         self.now_ms = self.now_ms.max(now_ms);
         if self.now > TIME / 2 {
-            // Every ten days the cells start to count from zero again.
+            // Rebase all times to zero about every ten days, before they overflow their bits.
             let passed = std::mem::take(&mut self.now);
             self.cells.iter_mut().filter(|cell| **cell != 0).for_each(|cell| *cell -= passed.min(*cell & TIME));
         }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-/// Size of the table of debts: four million callers.
+/// Size of the table of token buckets: enough for four million callers.
 pub(crate) const TABLE_BYTES: usize = 32 << 20;
-/// A node sends its charges to the others at most this often.
+/// A node sends its rate limit counts (charges) to the others at most this often.
 pub const SHARE_EVERY: Duration = Duration::from_millis(100);
 /// Charges that have not reached a member within this time are dropped. Longer than a connection may take to open.
 pub const SHARE_WITHIN: Duration = Duration::from_secs(3);
@@ -12,5 +12,5 @@ pub const SHARE_WITHIN: Duration = Duration::from_secs(3);
 pub(crate) const MAX_UNSHARED: usize = 32_768;
 /// A puzzle changes at this interval, and the one before it stays valid.
 pub(crate) const PUZZLE_PERIOD_SECONDS: u32 = 60;
-/// Most puzzles in that time for one idempotency key, or for one buyer's joins of one line.
+/// Most puzzles per period for one idempotency key, or for one buyer's joins of one waiting line.
 pub(crate) const MAX_PUZZLES_OF_KEY: u8 = 16;

@@ -1,4 +1,4 @@
-//! Admits orders by their buckets, and knows which are in flight.
+//! Checks orders against their token buckets, and tracks the orders in flight.
 //!
 //! An order is charged when it is admitted, so that concurrent ones see it. The other nodes get the charge when the order has its answer,
 //! because until then it may be refunded.
@@ -57,7 +57,7 @@ pub(crate) struct Pass<'a> {
     order: (u128, u128),
     buckets: Buckets,
     is_refunded: bool,
-    /// What the order has left in its tightest bucket.
+    /// What remains of the strictest rate limit after this order.
     pub(super) allowance: Option<Allowance>,
 }
 
@@ -113,8 +113,8 @@ impl Meter {
 }
 
 impl Pass<'_> {
-    /// Ends the flight. A replay costs nothing, and neither does an attempt that the caller must repeat through no fault of their own.
-    /// A repeated join is charged, because it takes room in the log. Returns what a charged order has left.
+    /// Finishes the order, and returns the remaining allowance if it stays charged. Replays are refunded, and so are attempts that the node
+    /// asks the caller to repeat. A repeated join is charged, because it takes space in the log.
     pub(crate) fn settle(mut self, answer: &Answer) -> Option<Allowance> {
         self.is_refunded = match answer {
             Answer::Accepted { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::OutcomeUnknown => false,

@@ -1,4 +1,4 @@
-//! Counts how much callers order. `gate` decides which limits apply to an order.
+//! Rate limiting of orders. `gate` decides which limits apply to an order.
 //!
 //! Promises:
 //!
@@ -10,11 +10,11 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `debts` | the table of what each caller owes |
-//! | `bucket` | a rate, and what it leaves a caller |
+//! | `debts` | the table of all token buckets |
+//! | `bucket` | one token bucket and its remaining allowance |
 //! | `meter` | admits orders, and collects their charges for the other nodes |
 //! | `proxies` | the address of a caller |
-//! | `salt`, `puzzle` | hashes that callers cannot foresee; the work that takes an order past a limit |
+//! | `salt`, `puzzle` | hashes that callers cannot predict; proof of work that lets an order exceed a limit |
 
 mod bucket;
 mod debts;

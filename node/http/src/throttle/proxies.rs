@@ -49,8 +49,8 @@ pub(crate) fn is_trusted(trusted: &[Network], address: IpAddr) -> bool {
     trusted.iter().any(|network| network.contains(address.to_canonical()))
 }
 
-/// The address that limits count for a request from `peer` with these lines of `X-Forwarded-For`. Of an IPv6 address it is the first half,
-/// because one household has all of the second. If a trusted proxy wrote something that is no address, it is that proxy's, and `unreadable` is called.
+/// The client address to rate-limit, from `peer` and the values of `X-Forwarded-For`. An IPv6 address is cut to its /64, which one
+/// household has. If a trusted proxy wrote an invalid address, calls `unreadable` and uses that proxy's own.
 pub fn caller_address<'a>(
     trusted: &[Network],
     peer: IpAddr,
@@ -74,7 +74,7 @@ pub fn caller_address<'a>(
     }
 }
 
-/// Some proxies add the port, and not all of them put an IPv6 address into brackets for it. Some write the brackets without a port.
+/// Parses one address of `X-Forwarded-For`. Proxies write it with or without a port, and IPv6 with or without brackets.
 fn read_hop(hop: &[u8]) -> Option<IpAddr> {
     let hop = std::str::from_utf8(hop.trim_ascii()).ok()?;
     let address = |text: &str| text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text).parse().ok();

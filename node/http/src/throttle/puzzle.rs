@@ -1,8 +1,8 @@
-//! The work that takes one request past a rate limit.
+//! Proof of work that lets one request exceed a rate limit.
 //!
-//! A challenge is a hash of the minute, the request's key and a serial number. The key alone would not do: all joins of a buyer have the same
-//! one, and so have all refused attempts of an order. So a solution is spent like the only token of a bucket, which the nodes share as they
-//! share every charge. The next puzzle of that key has the next number.
+//! A challenge is a hash of the minute, the idempotency key and a serial number. The key alone would let a solution be reused, because a
+//! buyer's joins share one key, and so do an order's attempts. So each solution has a bucket with a single token, whose use the nodes
+//! exchange like any other. The key's next puzzle has the next serial number.
 
 use holdfast_api::{OrderRate, Puzzle};
 use holdfast_inventory::KeyHash;
@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use super::limits::{MAX_PUZZLES_OF_KEY, PUZZLE_PERIOD_SECONDS};
 use super::{Bucket, Counted, Meter, Salt};
 
-/// The puzzles of one key.
+/// The puzzles of one idempotency key.
 #[derive(Clone, Copy)]
 pub(crate) struct Puzzles<'a> {
     pub(crate) meter: &'a Meter,
@@ -43,7 +43,7 @@ impl Puzzles<'_> {
     /// The first challenge of a period that is not spent, and its bucket.
     fn unspent(self, period: u64) -> Option<(String, Bucket)> {
         (0..MAX_PUZZLES_OF_KEY).find_map(|serial| {
-            // The first has no number, so that nodes of release 0.2.0 pose the same.
+            // Serial number 0 is not hashed, so that the first puzzle equals that of release 0.2.0.
             let serial = if serial == 0 { &[][..] } else { &[serial] };
             let hash = self.salt.hash(&[b"puzzle", &period.to_le_bytes(), &self.key.0.to_le_bytes(), serial]);
             let once = OrderRate { orders: 1, seconds: 2 * PUZZLE_PERIOD_SECONDS };

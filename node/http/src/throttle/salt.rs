@@ -1,5 +1,5 @@
-//! Hashes that all nodes compute alike and no caller can. Otherwise a caller could aim at the bucket of another, or solve puzzles before
-//! the sale.
+//! Keyed hashes that are equal on all nodes and unpredictable for callers. Otherwise a caller could force a collision with another's
+//! bucket, or solve puzzles in advance.
 
 use std::hash::Hasher as _;
 
@@ -12,11 +12,11 @@ pub(crate) struct Salt([u8; 16]);
 
 impl Salt {
     pub(crate) fn new(hashes: &Hashes) -> Self {
-        // No buyer has a name with blanks.
+        // This cannot equal the hash of a real buyer, because buyer names have no spaces.
         Self(hashes.buyer("the salt of limits").0.to_le_bytes())
     }
 
-    /// The first part says what is hashed, and only the last may vary in length.
+    /// Hashes the concatenated parts. To keep inputs distinct, the first part must name the purpose, and only the last may vary in length.
     pub(super) fn hash(self, parts: &[&[u8]]) -> u64 {
         let mut hasher = SipHasher13::new_with_key(&self.0);
         for part in parts {

@@ -3,8 +3,8 @@
 //! Answering a client's hello takes about a millisecond on a thread that also serves orders and consensus. Thousands in a row would
 //! delay those for seconds, and cause an election. So only a few are answered between two rounds of the other tasks.
 //!
-//! A turn covers no wait for the client, so slow clients cannot use the turns up. It therefore leaves out the work for later messages: the
-//! key exchange of TLS 1.2, and a second hello from the rare client that first offered no key that the node can use.
+//! A permit is not held while waiting for the client, so slow clients cannot use the permits up. The work for later messages is therefore
+//! not limited: the key exchange of TLS 1.2, and the rare second hello.
 
 use std::io;
 use std::mem::MaybeUninit;
@@ -21,7 +21,8 @@ use tokio_rustls::server::TlsStream;
 
 use crate::limits::HANDSHAKES_AT_ONCE;
 
-/// The turns of one listener, in the order in which the hellos were complete. So a wave of buyers does not keep operators out.
+/// The handshake permits of one listener, granted first come first served. Each listener has its own, so that buyers cannot lock out
+/// operators.
 #[derive(Debug)]
 pub(crate) struct Handshakes(pub(crate) Semaphore);
 
@@ -30,8 +31,8 @@ impl Handshakes {
         Self(Semaphore::const_new(HANDSHAKES_AT_ONCE))
     }
 
-    /// The turn must come before `deadline`, which then moves by the time of that wait. Otherwise an overloaded node would sign only for
-    /// clients that have no time left to answer.
+    /// Performs a handshake. The permit must come before `deadline`, which is then extended by the time spent queuing. Otherwise an
+    /// overloaded node would do the work only for clients that are about to time out.
     pub(crate) async fn accept(
         &self,
         stream: TcpStream,
@@ -41,20 +42,20 @@ impl Handshakes {
         let hello = timeout_at(deadline, LazyConfigAcceptor::new(Acceptor::default(), stream)).await??;
         let queued = Instant::now();
         let turn = timeout_at(deadline, self.0.acquire()).await?.map_err(io::Error::other)?;
-        // Otherwise clients that give up and connect again could keep the node busy with those that have left.
+        // Skip clients that have disconnected. Otherwise timeouts and reconnects could keep the node busy with dead connections.
         if has_left(&hello.io) {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         // This call does the work: it exchanges the keys and signs.
         let rest = hello.into_stream(settings);
-        // Tokio runs other tasks and looks at the sockets before it resumes this one. It does not promise that, so a test checks it.
+        // Tokio runs other tasks and polls the sockets before it resumes this one. It does not promise that, so a test checks it.
         tokio::task::yield_now().await;
         drop(turn);
         timeout_at(deadline + queued.elapsed(), rest).await?
     }
 }
 
-/// Asks the kernel, because the runtime may not have looked at this socket yet.
+/// Whether the client has disconnected. Asks the kernel, because the runtime may not have polled this socket yet.
 fn has_left(client: &TcpStream) -> bool {
     let peeked = SockRef::from(client).peek(&mut [MaybeUninit::uninit()]);
     peeked.map_or_else(|error| error.kind() != io::ErrorKind::WouldBlock, |bytes| bytes == 0)

@@ -48,10 +48,10 @@ struct Current {
     flaw: Option<TlsError>,
 }
 
-/// What operators watch.
+/// The state of TLS, for metrics and health checks.
 #[derive(Clone, Copy, Debug)]
 pub struct TlsStatus {
-    /// End of the certificate in use.
+    /// When the certificate in use expires.
     pub expires: Time,
     /// Whether the files have changed and cannot be used.
     pub has_unusable_files: bool,
@@ -81,7 +81,7 @@ impl Tls {
     pub async fn run(self: Arc<Self>, stop: CancellationToken) {
         while stop.run_until_cancelled(tokio::time::sleep(CERTIFICATE_LOOK)).await.is_some() {
             let tls = Arc::clone(&self);
-            // A panic is in the log already, and the next look may succeed.
+            // Ignore a panic: it is already logged, and the next reload may succeed.
             drop(tokio::task::spawn_blocking(move || tls.reload()).await);
         }
     }

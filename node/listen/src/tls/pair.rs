@@ -25,7 +25,7 @@ pub struct TlsError {
     reason: String,
 }
 
-/// Where the pair is. Both may be the same file.
+/// The paths of the certificate and its key. Both may be the same file.
 #[derive(Debug)]
 pub(super) struct Files {
     pub(super) certificate: PathBuf,
@@ -41,10 +41,10 @@ pub(super) struct Texts {
 /// A certificate with its own key.
 #[derive(Debug)]
 pub(super) struct Pair {
-    /// Has its own cache of sessions, so that none of an earlier certificate is resumed.
+    /// The server configuration. It has its own session cache, so that no session of an earlier certificate is resumed.
     pub(super) settings: Arc<ServerConfig>,
     pub(super) validity: Range<Time>,
-    /// Of the texts from which it was made.
+    /// Hash of both files' contents, to detect changes.
     pub(super) digest: [u8; 32],
 }
 
@@ -77,7 +77,7 @@ impl Files {
         Ok(Pair { settings: Arc::new(settings), validity, digest: texts.digest() })
     }
 
-    /// Judges by the wall clock, as clients do.
+    /// Checks the certificate's validity period against the wall clock, as clients do.
     pub(super) fn require_valid_now(&self, pair: &Pair) -> Result<(), TlsError> {
         let Range { start, end } = pair.validity;
         if (start.0..=end.0).contains(&UnixTime::now().as_secs().saturating_mul(1_000)) {

@@ -1,6 +1,7 @@
 //! `GET /v1/skus/{sku}/refunds`: every cancel of paid units of a sale, with the payments of its chain of orders.
 //!
-//! The list follows from the state and the history alone, and is linearizable. So it is the same at every node, whoever has cancelled.
+//! The list is linearizable, and is computed only from the state and history. So every node returns the same list, however the orders were
+//! cancelled.
 
 use std::cmp::Reverse;
 use std::io;
@@ -32,7 +33,7 @@ pub(crate) async fn list<P: Port>(caller: Caller<P>, name: PathParam, query: Que
     caller.respond(outcome.map(|page| json_answer(StatusCode::OK, &page)))
 }
 
-/// The refunds of one page of orders. `pointer` is the place of the SKU's name in the request.
+/// The refunds of one page of orders. `pointer` locates the SKU's name in the request.
 pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &str), cursor: Option<String>) -> Result<RefundPage, Reply> {
     caller.admit_list()?;
     let sku = command::known(caller, name, pointer).await?;
@@ -40,14 +41,14 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     (asked.cursor, asked.limit) = (cursor, Some(MAX_PAGE));
     let mut query = query(caller, &asked).await?;
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
-    // Before the orders: if no unit is left now, they show every cancel.
+    // Read the progress before the orders. If it shows no units left, the orders then include every cancel.
     let mut page = progress(&caller.port.inventory(), sku);
     query.skus = super::with_goods(caller, sku);
     query.skus.extend(removed_under(&caller.port.inventory(), sku));
     query.skus.sort_unstable();
     let skus = query.skus.clone();
     let (listed, _) = current_page(caller, None, (query, None), None, None).await?;
-    // The statuses are those of the state, and the order log must have their events.
+    // The statuses came from the state, so wait until the order log has the matching events.
     if !caller.port.await_applied(listed.index).await {
         return Err(find::behind());
     }
@@ -77,7 +78,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     Ok(page)
 }
 
-/// The SKUs that were removed from a sale. A call-off empties its goods, and their refunds must outlast such a removal.
+/// The SKUs that were removed from a sale. Goods can be removed after a call-off, and their refunds must still be listed.
 fn removed_under(inventory: &Inventory, sale: SkuId) -> Vec<SkuId> {
     let above = |sku: &SkuId| inventory.sku_or_removed(*sku)?.settings.options.sale();
     let is_removed = |sku: &SkuId| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.removed && !sku.retired);
@@ -97,8 +98,8 @@ fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
     page
 }
 
-/// The units and the time of each cancel of an order that has returned any of `skus`, newest first. An order whose status is not known may
-/// have been cancelled, so it counts as that, without a time.
+/// One refund for each cancel of this order that returned any of `skus`, newest first. An order of unknown status is listed as cancelled,
+/// without a time.
 fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, skus: &[SkuId]) -> io::Result<Vec<Refund>> {
     if row.sufficient.is_some() {
         return Ok(Vec::new());
@@ -119,7 +120,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, skus: &[SkuId]) -> 
             OrderChange::Reduced | OrderChange::Amended => {}
         }
     }
-    // The buyer of a replaced order has the goods of its successor.
+    // A replaced order gets no refund, because its payment counts for the replacement.
     let is_replaced = row.options.replaced_by().is_some() || app.port.inventory().is_replaced(row.order.at);
     if !is_replaced && (row.status == Status::Cancelled || !is_known && row.status != Status::Released) {
         add(&row.order.lines, row.options.seats(), end);
@@ -138,14 +139,14 @@ fn of_cancel<P: Port>(app: &App<P>, lines: &[Line], seats: &[Seated], event: Opt
     refund
 }
 
-/// What all refunds of an order share.
+/// The fields that all refunds of one order have in common.
 fn of_order<P: Port>(app: &App<P>, row: &Row, earlier: &Side) -> Result<Refund, Reply> {
     let (id_codec, mut refund) = (app.id_codec()?, Refund::default());
     refund.order = id_codec.order_id(row.order.at);
     refund.buyer = row.order.buyer.to_string();
     refund.reference = row.options.reference().map(str::to_owned);
     refund.replaces = row.options.replaces().map(|order| id_codec.order_id(order));
-    // A released order was a hold, as were all orders before it.
+    // Stop at the first released order: neither it nor its predecessors were paid.
     let paid = earlier.orders.iter().take_while(|found| found.status != Status::Released).map(|found| (&*found.order, found.options()));
     let chain: Vec<_> = [(&row.order, &row.options)].into_iter().chain(paid).collect();
     for (order, options) in &chain {
