@@ -1,10 +1,10 @@
-//! The command that helps after a refusal. A node explains the rule, but in the words of the HTTP API.
+//! Suggests the command or flag that resolves a refusal. The node's own message refers only to the HTTP API.
 
 use holdfast_client::api::{Problem, ProblemKind, ProblemType};
 
 use crate::output::word;
 
-/// A sentence to follow the problem's own.
+/// The advice to print after the problem's message, if there is any.
 pub(crate) fn of(problem: &Problem) -> Option<String> {
     let sku = problem.sku.as_deref().map_or_else(|| "SALE".into(), word);
     Some(match (problem.any_kind()?, problem.rule.as_deref().or(problem.pointer.as_deref())) {

@@ -7,7 +7,7 @@ use holdfast_client::api::LateConfirm;
 use crate::endpoints;
 use crate::values::read_word;
 
-/// Joins lists of addresses, and keeps `--late-confirm` from taking the name of a SKU or a file for its rule.
+/// Joins address lists that the shell has split. Also stops `--late-confirm`, whose value is optional, from consuming a SKU or file name.
 pub fn prepared(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut args = endpoints::joined(args);
     for at in 1..args.iter().position(|arg| arg == "--").unwrap_or(args.len()) {

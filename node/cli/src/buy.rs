@@ -15,7 +15,7 @@ use crate::{order, output};
 
 const METADATA_EXAMPLE: &str = r#"write a JSON object in single quotes, for example '{"channel":"web"}'"#;
 
-/// Why an argument is no metadata.
+/// Why the value of `--metadata` is invalid.
 #[derive(Debug, Error)]
 enum MetadataError {
     #[error("it is not an object: {METADATA_EXAMPLE}")]
@@ -33,8 +33,8 @@ pub(crate) struct BuyArgs {
     /// Id of the buyer.
     #[arg(long)]
     buyer: String,
-    /// These seats, all or none, separated by commas. Several SKUs get them in turn, so name those with seats first. Default: the best
-    /// seats side by side.
+    /// The seats to buy, all or none, separated by commas. They go to the SKUs in the order given, so name SKUs with seats first. Default:
+    /// the best seats side by side.
     #[arg(long, value_name = "SEATS", value_parser = read_names)]
     seats: Vec<Names>,
     /// Accept seats that are not side by side, if there are no others.
@@ -78,11 +78,11 @@ pub(crate) struct BuyArgs {
     endpoints: Endpoints,
 }
 
-// The order that the new one ends.
+// The options for replacing an existing order.
 #[derive(Debug, Args)]
 struct Replacement {
-    /// End this order in the same step: the buyer has that order or the new one, never both and never neither. Name all that the new
-    /// order has. Add --confirm exactly if the old one is confirmed.
+    /// Replace this order atomically: the buyer has either the old order or the new one. List everything that the new order contains. Add
+    /// --confirm if, and only if, the old one is confirmed.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
     /// With --replaces: the number of units that you saw in that order. It is not replaced if a part was returned since.
@@ -91,7 +91,7 @@ struct Replacement {
     /// With --replaces: also replace an order that is older than the cluster's cancel window.
     #[arg(long, requires = "replaces")]
     any_age: bool,
-    /// With --replaces and --confirm: keep off sale what the old order has and the new one lacks.
+    /// With --replaces and --confirm: the units that the buyer gives up do not go back on sale.
     #[arg(long, requires = "replaces", requires = "confirm")]
     no_restock: bool,
 }
@@ -119,8 +119,8 @@ pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order) }
 }
 
-/// In a basket the journey is for its trains, and `--apart` for its SKUs with seats. If it has none, all lines get the flag, and the cluster
-/// refuses it.
+/// Builds the order lines. The journey applies only to trains, and `--apart` only to SKUs with seats. If an option fits no line, all lines
+/// get it, so that the cluster refuses the order.
 async fn lines(client: &Client, args: &BuyArgs) -> Result<Vec<NewLine<'static>>, Failure> {
     let Journey { from, to } = &args.journey;
     let must_ask = args.lines.len() > 1 && (args.apart || from.is_some() || to.is_some());

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::history;
 use crate::output::{self, counted, word};
 
-/// The level from which an erasure changes nothing about payments, the cancel window and limits.
+/// From this cluster level on, the rules for payments, the cancel window and buyer limits still apply to erased orders.
 const KEEPS_RULES_FROM: u16 = 11;
 
 /// Erase a buyer's personal data.

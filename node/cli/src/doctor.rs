@@ -1,4 +1,4 @@
-//! `holdfast doctor`: says what would go wrong in a sale, and how to fix it. It only reads. `checks` judges.
+//! `holdfast doctor`: reports what would go wrong in a sale, and how to fix it. It only reads. The checks are in `checks`.
 
 use std::cmp::Reverse;
 
@@ -17,7 +17,7 @@ use crate::sku;
 /// It changes nothing, and a viewer's key is enough. The exit code is 1 if a check finds a fault or cannot be made.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
-    /// The orders that you expect, with holds that are never paid. Default: one for each unit that is still for sale.
+    /// The number of orders that you expect, including holds that are never paid. Default: one for each unit that is still for sale.
     #[arg(long, value_name = "N")]
     orders: Option<u64>,
     /// Checks to leave out, separated by commas.
@@ -36,7 +36,7 @@ impl DoctorArgs {
 /// The output of `doctor --json`.
 #[derive(Debug, Serialize)]
 struct Report {
-    /// The orders that the checks of room planned for; `null` if they could not be estimated.
+    /// The number of orders that the capacity checks assumed; `null` if it could not be estimated.
     expected_orders: Option<u64>,
     checks: Vec<Outcome>,
     /// The checks of programs that have never reported to this cluster.
@@ -77,7 +77,8 @@ impl Report {
         self.checks.iter().filter(|outcome| outcome.verdict == verdict).map(|outcome| outcome.check.to_string()).collect()
     }
 
-    /// Each finding once, with the checks that have it: a silent node leaves many of them without data. Faults come first.
+    /// The distinct findings, faults first, each with the checks that reported it. One unreachable node causes the same finding in many
+    /// checks.
     fn findings(&self) -> Vec<(&Finding, Vec<String>)> {
         let mut all: Vec<(&Finding, Vec<String>)> = Vec::new();
         for Outcome { check, findings, .. } in &self.checks {

@@ -45,7 +45,7 @@ impl Endpoints {
         Client::new(self.config())
     }
 
-    /// A client that sends every call to the admin addresses. For commands of operators: --api may be a cache, or left at its default.
+    /// A client that sends every call to the admin addresses. Operators' commands use it, because `--api` may point at a cache or be unset.
     pub(crate) fn admin_client(&self) -> Result<Client, ClientError> {
         let config = self.config();
         Client::new(ClientConfig { api: config.admin.clone(), ..config })
@@ -61,7 +61,7 @@ impl Endpoints {
         Client::new(self.health_config())
     }
 
-    /// One such client for each admin address.
+    /// One [`health_client`](Self::health_client) for each admin address.
     pub(crate) fn health_client_of_each(&self) -> Result<Vec<Client>, ClientError> {
         let config = self.health_config();
         let only = |admin: &String| Client::new(ClientConfig { api: vec![admin.clone()], admin: vec![admin.clone()], ..config.clone() });
@@ -73,7 +73,8 @@ impl Endpoints {
         ClientConfig { attempt_timeout, retry_for, ..self.config() }
     }
 
-    /// A client for changes of members: a node may wait long for its leader, and a second request would not be sooner.
+    /// A client with long timeouts, for membership changes and the like. A node may wait long for its leader, and a retry would not be
+    /// faster.
     pub(crate) fn patient_client(&self) -> Result<Client, ClientError> {
         Client::new(ClientConfig { attempt_timeout: MEMBER_ATTEMPT, retry_for: MEMBER_RETRY_FOR, ..self.config() })
     }
@@ -106,10 +107,10 @@ pub fn addresses(text: &str) -> Result<List<String>, NoAddresses> {
     list::read(text, str::parse).map_err(NoAddresses)
 }
 
-/// Joins the addresses of a list whose blanks the shell took for the ends of arguments: `--admin http://a:1 http://b:1`.
+/// Rejoins an address list that the shell has split at spaces, as in `--admin http://a:1 http://b:1`.
 pub(crate) fn joined(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut joined: Vec<OsString> = Vec::new();
-    // The number of arguments before the value of an option that takes addresses.
+    // The index in `joined` of the address list that is being read.
     let mut value = None;
     for arg in args {
         let in_list = value.is_some_and(|value| joined.len() > value);

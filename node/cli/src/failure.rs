@@ -13,12 +13,12 @@ use crate::advice;
 use crate::endpoints::{KEY_VARIABLE, credential};
 use crate::output::counted;
 
-/// The api listener answers the calls of operators with `not-found`.
+/// Advice after `not-found`, which is what the api listener answers to operators' calls.
 const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
 /// Advice for a call that could connect to no node.
 const CHECK_ADDRESSES: &str =
     "Check that the nodes run, and that --api and --admin (or HOLDFAST_API and HOLDFAST_ADMIN) have their addresses.";
-/// For calls that may have had an effect.
+/// Advice for a call whose outcome is unknown.
 const SEE_STATUS: &str = "`holdfast status` shows whether a majority of the nodes is up.";
 
 /// Why a subcommand failed.
@@ -39,7 +39,7 @@ pub enum Failure {
     /// The command line is wrong.
     #[error("{0}")]
     Usage(String),
-    /// The operator broke off the wait. The work goes on.
+    /// The user interrupted the command. Work that the cluster has started continues.
     #[error("{0}")]
     Interrupted(String),
     /// A node or its data is at fault, in this process or in one that it started.
@@ -69,7 +69,7 @@ impl Failure {
         Self::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
     }
 
-    /// The failure of a call that version 0.1.0 does not have.
+    /// Converts the error of an endpoint added after 0.1.0. There, `not-found` may mean that the node is too old.
     pub fn of_newer_call(error: ClientError) -> Self {
         match &error {
             ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound) => Self::Failed(format!(
@@ -116,7 +116,7 @@ impl Failure {
         match (self, self.problem()) {
             (Self::Client(ClientError::Refused(_)), Some(problem)) => {
                 let name = problem.urn.rsplit(':').next().unwrap_or_default();
-                // Who has set no key cannot know from the node's answer how a command sends one.
+                // The node's message does not say how to give the command line a key, so add that.
                 let way_out = if problem.kind() == Some(ProblemType::Unauthorized) && credential().is_none() {
                     format!(
                         " Put a key into the environment variable {KEY_VARIABLE}; `holdfast key root` makes one from the access secret."
@@ -131,7 +131,7 @@ impl Failure {
                 format!("refused, {name}: {}{way_out}", problem.detail)
             }
             (Self::Client(ClientError::Unknown { key: Some(key), .. }), problem) => {
-                // The client's own first attempt has the key: the cluster has not finished it.
+                // `key-in-progress` means that this command's own first attempt is still running.
                 let is_waiting = problem.is_some_and(|problem| problem.kind() == Some(ProblemType::KeyInProgress));
                 let cause = if is_waiting { "the cluster has not answered yet".into() } else { self.detail() };
                 let way_out = format!("run the command again with --key {key}: it takes effect only once");
@@ -156,7 +156,7 @@ impl Failure {
         }
     }
 
-    /// A problem for an error that no node reported. Its type is `about:blank` unless a type of the contract has the same meaning.
+    /// A problem for an error that no node reported. Its type is `about:blank` unless a type of the API has the same meaning.
     fn own_problem(&self) -> Problem {
         let sentence = self.sentence();
         let detail = sentence.strip_prefix("error: ").unwrap_or(&sentence).to_owned();

@@ -1,4 +1,4 @@
-//! A client whose only node is a router of the test.
+//! A client for tests, connected to a fake node that the test defines as a router.
 
 use std::time::Duration;
 

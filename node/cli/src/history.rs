@@ -127,12 +127,12 @@ fn drop_report(dropped: &HistoryDrop) -> Vec<String> {
     lines
 }
 
-/// The sentence by which a list or an export says that it has reached the begin of history. None if history is whole.
+/// The note that a list or an export omits dropped history. `None` if no history was dropped.
 pub(crate) fn begins(begin: Option<HistoryBegin>) -> Option<String> {
     begin.map(|begin| format!("History begins at {begin}: older entries were dropped, and are not included."))
 }
 
-/// The sentence by which a list, an export or a check names the gaps that it has passed. None without any.
+/// The warning that a list, an export or a check has skipped these gaps. `None` if there are none.
 pub(crate) fn passed(gaps: &[HistoryGap], what: &str) -> Option<String> {
     (!gaps.is_empty()).then(|| format!("INCOMPLETE: the history of {} is lost, and with it the {what} of that time", in_words(gaps)))
 }

@@ -9,7 +9,7 @@ use crate::output;
 
 /// Make another node the leader.
 ///
-/// A node that stops in order hands the leadership over by itself.
+/// A node that shuts down gracefully hands the leadership over by itself.
 #[derive(Debug, Args)]
 pub(crate) struct LeaderArgs {
     #[command(subcommand)]

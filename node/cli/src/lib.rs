@@ -1,7 +1,7 @@
 //! The commands of `holdfast` that only call a cluster.
 //!
 //! Each has its own file with its arguments and its work. Results go to standard output, errors to standard error. With `--json` both are
-//! JSON, in the types of the HTTP contract.
+//! JSON, in the types of the HTTP API.
 //!
 //! The crate does not depend on the server: it uses the public calls, through the client. The commands that run a node or open its files
 //! are in `holdfast-node`, which uses the public modules here.
@@ -73,7 +73,7 @@ macro_rules! commands {
                 }
             }
 
-            /// Runs the command. The box keeps its code in this crate: an `async fn` is compiled where it is polled.
+            /// Runs the command. The future is boxed so that it is compiled in this crate, and not in the crate that polls it.
             pub fn run(self) -> LocalBoxFuture<'static, Result<(), Failure>> {
                 match self {
                     $(Self::$variant(args) => Box::pin($module::run(args))),*

@@ -1,4 +1,4 @@
-//! `holdfast limit`: how much callers may order.
+//! `holdfast limit`: shows and changes the rate limits on orders.
 
 use clap::{ArgAction, Args, Subcommand};
 use holdfast_client::api::{AccessMode, Limits, OrderRate, PatchLimits};
@@ -90,7 +90,7 @@ impl LimitArgs {
         self.asked().0.json
     }
 
-    /// Whom to ask, and for which change.
+    /// The nodes to contact, and the change to request. `None` for `list`.
     fn asked(&self) -> (&Endpoints, Option<PatchLimits>) {
         let same = PatchLimits::default();
         let (endpoints, patch) = match &self.command {

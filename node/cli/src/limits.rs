@@ -10,9 +10,9 @@ pub const STATUS_RETRY_FOR: Duration = Duration::from_millis(1_500);
 pub const MEMBER_ATTEMPT: Duration = Duration::from_secs(20);
 /// After this time a change of members is sent to no further node.
 pub const MEMBER_RETRY_FOR: Duration = Duration::from_secs(30);
-/// Pause between two looks at how far a change of members is.
+/// Polling interval while a command waits for a membership change.
 pub const MEMBER_PAUSE: Duration = Duration::from_millis(250);
-/// `holdfast member list` shows how long a member has been silent from this time on.
+/// `holdfast member list` marks a member as silent after this many milliseconds.
 pub const SHOWN_SILENCE_MS: u64 = 2_000;
 /// Most orders that `holdfast order list` prints and `holdfast verify --from` compares.
 pub const MAX_LISTED_ORDERS: u32 = 100_000;
@@ -24,15 +24,15 @@ pub const STATUS_WATCH_PAUSE: Duration = Duration::from_secs(1);
 pub const VERIFY_WITHIN: Duration = Duration::from_secs(15);
 /// Longest attempt of `verify` to list the orders of all nodes at the same log index.
 pub const VERIFY_ORDERS_WITHIN: Duration = Duration::from_secs(5);
-/// Pause between two questions of `verify` to the nodes.
+/// Interval at which `verify` polls the nodes.
 pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
 /// Log indices for which `verify` keeps the reports of the nodes.
 pub const MAX_DIGESTS_COMPARED: usize = 4_096;
-/// Audits of single SKUs that a command has under way. If it needs more, it reads pages of all audits.
+/// Most SKUs that a command audits by name, concurrently. For more it pages through all audits.
 pub const AUDITS_AT_ONCE: u32 = 16;
-/// Reads of availability that `sale list` and `presale list` have under way.
+/// Reads of availability that `sale list` and `presale list` have in flight.
 pub const READS_AT_ONCE: usize = 16;
-/// Requests that `sku open` and `sku close` have under way. They share their rounds through the log.
+/// Concurrent requests of `sku open` and `sku close`. The cluster commits concurrent requests together.
 pub const SWITCHES_AT_ONCE: usize = 32;
 /// Pause between two redraws of a progress line.
 pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
@@ -44,29 +44,30 @@ pub const EXPORT_START_BYTES: u64 = 4 << 10;
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
 /// How often `sku set` tries if somebody else changes the settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
-/// Below level 11: how often `sku import` and `sku set` may change a SKU from the same stock while the cluster remembers the keys.
+/// Below level 11: most idempotency keys that `sku import` and `sku set` try for changing a SKU from the same old stock.
 pub const MAX_EQUAL_UPDATES: u32 = 1_000;
 /// Most orders of one run of `order cancel --sku`, which keeps them in memory.
 pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
-/// Requests that `order cancel --sku` has under way.
+/// Requests that `order cancel --sku` has in flight.
 pub const CANCELS_AT_ONCE: usize = 32;
 /// How often `order cancel --sku` tries an order that changes meanwhile.
 pub const CANCEL_ATTEMPTS: u32 = 3;
 /// Most orders that `order cancel --sku` reads along the replacements of one order.
 pub const MAX_FOLLOWED_ORDERS: usize = 1_000;
-/// How often it reads an order again at a node that has not applied a cancel yet.
+/// How often `order cancel --sku` rereads an order from a node that has not applied a cancel yet.
 pub const LAGGING_READS: u32 = 20;
-/// The pause between those reads.
+/// The pause between two of the [`LAGGING_READS`].
 pub const LAG_PAUSE: Duration = Duration::from_millis(100);
-/// `line verify` warns if offers have expired and one was held for less than this many milliseconds: no person can take it.
+/// `line verify` warns about expired offers if one lasted less than this many milliseconds, which is too short for a person.
 pub const HASTY_OFFER_MS: u64 = 10_000;
 /// Most places that `line list` prints. `line export` has no limit.
 pub const MAX_LISTED_PLACES: u32 = 100_000;
-/// `doctor` warns of a certificate that ends within this time. It is longer than that of the alert, so that none fires during the sale.
+/// `doctor` warns of a certificate that expires within this time. The alert's threshold is shorter, so that it does not fire during the
+/// sale.
 pub const DOCTOR_CERTIFICATE_LEFT: Duration = Duration::from_hours(30 * 24);
 /// `doctor` warns if the last backup is older: ten log files of a continuous backup.
 pub const DOCTOR_BACKUP_AGE: Duration = Duration::from_mins(5);
-/// The same below level 12, where a daily backup has always been enough.
+/// Replaces [`DOCTOR_BACKUP_AGE`] below level 12, where a daily backup is enough.
 pub const DOCTOR_BASE_AGE: Duration = Duration::from_hours(26);
 /// `doctor` warns of a voter whose log takes longer to sync. A local SSD takes a few milliseconds.
 pub const DOCTOR_SYNC: Duration = Duration::from_millis(50);
@@ -84,7 +85,7 @@ pub const DOCTOR_NAMED_SKUS: usize = 5;
 pub const WARNED_SKUS: usize = 5;
 /// Most rows in which a report shows the units sold over time.
 pub(crate) const REPORT_TIMELINE_ROWS: usize = 12;
-/// Length of the longest bar in those rows.
+/// Width of the longest bar in a report's chart of units sold.
 pub(crate) const REPORT_BAR_COLUMNS: u64 = 40;
-/// The times after which a monitor may count as overdue.
+/// Allowed values of `--within`: the time after which a monitor is overdue.
 pub const MONITOR_WITHIN: std::ops::RangeInclusive<Duration> = Duration::from_secs(4)..=Duration::from_hours(366 * 24);

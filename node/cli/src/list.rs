@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-/// Why an argument is no list. `E` is the error of an item.
+/// Why an argument is not a list. `E` is the error of an item.
 #[derive(Debug, Error)]
 pub(crate) enum ListError<E> {
     #[error("{piece}: {error}")]

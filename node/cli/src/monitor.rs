@@ -15,8 +15,8 @@ use crate::limits::MONITOR_WITHIN;
 use crate::output::{self, or_dash};
 use crate::values::read_duration;
 
-/// The start of the name of an empty file in the folder of a continuous backup. A copy at another site tells clusters apart by its name. Its
-/// time is when the folder last had every change, which the other files do not show while the cluster is idle.
+/// Name prefix of an empty marker file in a continuous backup's folder. Its name identifies the cluster. Its modification time is when the
+/// folder was last up to date, which the other files do not show while the cluster is idle.
 pub const CLUSTER_FILE: &str = "cluster-";
 
 /// Show whether backups and webhook senders keep up.
@@ -53,7 +53,7 @@ struct OffsiteArgs {
     /// What the command copies: the folder of a continuous backup, or a backup file.
     #[arg(long, value_name = "PATH", default_value = ".")]
     backup: PathBuf,
-    /// The copy is overdue when what it has is this old.
+    /// The copy is overdue when its newest data is this old.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = read_within)]
     within: Duration,
     #[command(flatten)]
@@ -112,7 +112,7 @@ async fn offsite(args: &OffsiteArgs) -> Result<(), Failure> {
     let [program, words @ ..] = &args.command[..] else { unreachable!("the command line needs a command") };
     let (began, age) = (Instant::now(), age_of(&args.backup));
     let mut child = Command::new(program).args(words).spawn();
-    // Otherwise a copy that has never succeeded would never be overdue.
+    // Register the monitor before the copy ends, so that it becomes overdue even if no copy ever succeeds.
     send(&args.endpoints, &report(None)).await;
     let status = child.as_mut().map_err(|error| error.to_string()).and_then(|child| child.wait().map_err(|error| error.to_string()));
     match status.map_err(|error| Failure::Failed(format!("cannot run {program}: {error}")))? {
@@ -122,7 +122,7 @@ async fn offsite(args: &OffsiteArgs) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The time since a backup last had every change. If the clock was set back, the distance counts.
+/// The time since a backup was last up to date. If that lies in the future, returns the absolute difference.
 fn age_of(backup: &Path) -> Result<Duration, Failure> {
     let current_at = || {
         if !backup.is_dir() {
@@ -144,7 +144,7 @@ async fn send(endpoints: &Endpoints, report: &BackupReport) {
     }
 }
 
-/// The report of work that is done up to `age` ago, and overdue at the age `within`.
+/// Builds a monitor's report: the work was up to date `age` ago, and is overdue when that age reaches `within`.
 pub fn work(kind: MonitorKind, age: Option<Duration>, within: Duration) -> WorkReport {
     WorkReport::new(kind, age.map(millis), millis(within.min(*MONITOR_WITHIN.end())))
 }

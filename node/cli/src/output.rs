@@ -71,7 +71,7 @@ pub(crate) fn trimmed_table_lines<const N: usize>(mut head: [&str; N], rows: &[[
     table_lines(head, rows)
 }
 
-/// A number of units. That of a SKU without a limit is huge and means nothing.
+/// Formats a number of units, or "no limit" for an unlimited SKU.
 pub(crate) fn units(number: u64, is_unlimited: bool) -> String {
     if is_unlimited { "no limit".to_owned() } else { number.to_string() }
 }
@@ -81,7 +81,7 @@ pub fn counted(number: u64, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// A buyer's name, which is empty once the buyer is erased. No name has a space, so none reads like an erased one.
+/// A buyer's name, or `(buyer erased)` if it is empty. Real names have no spaces, so they cannot be confused with that.
 pub(crate) fn buyer(name: &str) -> String {
     if name.is_empty() { "(buyer erased)" } else { name }.to_owned()
 }
@@ -99,7 +99,7 @@ pub fn word(name: &str) -> Cow<'_, str> {
 
 fn write(lines: impl FnOnce(&mut io::StdoutLock<'static>) -> io::Result<()>) -> Result<(), Failure> {
     match lines(&mut io::stdout().lock()) {
-        // The reader closed the pipe early, as `head` does. That is no error.
+        // The reader closed the pipe early, as `head` does. That is not an error.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         written => written.map_err(Failure::from),
     }

@@ -1,6 +1,6 @@
 //! `holdfast presale`: opens a sale earlier for entitled buyers.
 //!
-//! The cluster takes the whole list of presales. So a change is made to the list that was just read, and again if that has changed meanwhile.
+//! The API replaces the whole list of presales. So each command reads the list, edits it, and retries after a concurrent change.
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
@@ -49,7 +49,7 @@ struct SetArgs {
     /// End of the presale. Default: `none`, it ends when the sale opens.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| or_none(text, read_time))]
     closes_at: Option<OrNone<Time>>,
-    /// It sells until orders have this many units of the sale, those of other presales included. Default: `none`, all units.
+    /// The presale stops when this many units of the sale are held or sold, including those of other presales. Default: `none`, all units.
     #[arg(long, value_name = "UNITS", value_parser = read_stock)]
     up_to: Option<OrNone<u64>>,
     /// Most units that one buyer may have while ordering in it. Default: `none`, only the sale's limit applies.
@@ -115,7 +115,7 @@ async fn list(client: &Client, name: Option<&str>, json: bool) -> Result<(), Fai
     output::lines(&table(&sales.iter().zip(availabilities.iter().map(Some)).collect::<Vec<_>>()))
 }
 
-/// The presales of these SKUs. An availability adds their state and their units.
+/// A table of these SKUs' presales. State and units are shown where the availability is given.
 pub(crate) fn table(sales: &[(&SkuInfo, Option<&AvailabilityInfo>)]) -> Vec<String> {
     let row = |sale: &SkuInfo, availability: Option<&AvailabilityInfo>, presale: &PresaleInfo| {
         let now = availability.and_then(|availability| availability.presales.iter().find(|now| now.name == presale.name));

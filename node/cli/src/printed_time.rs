@@ -4,12 +4,12 @@ use holdfast_client::api::{Time, TimeError};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
-/// Without the zone, commas and repeated spaces.
+/// The accepted formats, after zone, commas and repeated spaces are removed.
 const FORMS: [&str; 5] =
     ["%a %Y-%m-%d %H:%M:%S%.f", "%a %b %d %H:%M:%S %Y", "%a %b %d %I:%M:%S %p %Y", "%a %d %b %Y %H:%M:%S", "%a %d %b %Y %I:%M:%S %p"];
 
-/// None if the text has none of these forms. A zone's name is ambiguous, so apart from UTC only the name that `local` has at that time
-/// counts.
+/// Parses a time; `None` if it has none of the formats. Zone abbreviations are ambiguous, so only UTC and that of the `local` zone are
+/// accepted.
 pub(crate) fn read(text: &str, local: impl FnOnce() -> TimeZone) -> Option<Result<Time, TimeError>> {
     let is_zone = |word: &&str| word.starts_with(['+', '-']) || (word.len() > 2 && word.bytes().all(|byte| byte.is_ascii_uppercase()));
     let (zones, words): (Vec<&str>, Vec<&str>) = text.split([' ', ',']).filter(|word| !word.is_empty()).partition(is_zone);
@@ -21,7 +21,7 @@ pub(crate) fn read(text: &str, local: impl FnOnce() -> TimeZone) -> Option<Resul
     })
 }
 
-/// The name also decides the hour that occurs twice when summer time ends.
+/// Resolves a local time whose zone abbreviation is `name`. The abbreviation also disambiguates the repeated hour when summer time ends.
 fn in_zone(civil: DateTime, name: &str, zone: &TimeZone) -> Option<Time> {
     let ambiguous = zone.to_ambiguous_timestamp(civil);
     let mut moments = [ambiguous.earlier(), ambiguous.later()].into_iter().flatten();

@@ -22,7 +22,7 @@ impl Progress {
         Self::start(what, total, if total.is_some() { known } else { "{spinner} {msg}: {human_pos}, {elapsed}" })
     }
 
-    /// For work of which only the share is known: count to 100.
+    /// A progress bar that counts from 0 to 100 percent.
     pub(crate) fn of_percent(what: &'static str) -> Self {
         Self::start(what, Some(100), "{msg} [{bar:24}] {pos} %, {elapsed}")
     }

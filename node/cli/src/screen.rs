@@ -47,7 +47,7 @@ impl Screen {
     }
 }
 
-/// Wraps long lines. Of too many it leaves out those before the last paragraph, which has the alarms.
+/// Fits a report to the screen. Wraps long lines, and omits lines before the last paragraph, so that the alarms stay visible.
 fn fitted(lines: Vec<String>, rows: usize, columns: usize) -> Vec<String> {
     let wrapped = |line: String| {
         let letters: Vec<char> = line.chars().collect();

@@ -47,9 +47,9 @@ impl PlanFlags {
     }
 }
 
-/// Reads names between commas. A name's own comma is written `\,`.
+/// Parses comma-separated names. A comma inside a name is written `\,`.
 pub(crate) fn read_names(text: &str) -> Result<Names, EmptyName> {
-    // No argument has a NUL.
+    // NUL is a safe placeholder, because no argument can contain it.
     let names: Vec<String> = text.replace("\\,", "\0").split(',').map(|name| name.trim().replace('\0', ",").nfc().collect()).collect();
     if names.iter().any(String::is_empty) { Err(EmptyName) } else { Ok(Names(names)) }
 }
@@ -59,7 +59,7 @@ pub(crate) fn all(flags: &[Names]) -> Vec<String> {
     flags.iter().flat_map(|names| names.0.clone()).collect()
 }
 
-/// Gives seats to lines in turn, one for each unit. The only line needs no units.
+/// Distributes the seats over the order lines in sequence, one per unit. A single line's quantity defaults to the number of seats.
 pub(crate) fn deal(lines: &[(String, Option<u32>)], seats: &[Names]) -> Result<Vec<LineInfo>, Failure> {
     let mut seats = all(seats);
     let named = u32::try_from(seats.len()).unwrap_or(u32::MAX);
@@ -92,7 +92,7 @@ pub(crate) fn plan(seating: &Seating) -> String {
     format!("{} with {}, {} blocked", seating.plan, counted(seating.seats.into(), "seat"), seating.blocked)
 }
 
-/// Names the plans of SKUs that have ended: no later output has their ids.
+/// Lists the seating plans that removed or retired SKUs leave behind. No later output shows their ids.
 pub(crate) fn left_plans<'a>(ended: impl IntoIterator<Item = &'a SkuInfo>) -> Vec<String> {
     let left = |sku: &SkuInfo| {
         let ids = [("plan", sku.seating.as_ref().map(|seating| &seating.plan)), ("picture", sku.picture.as_ref())];

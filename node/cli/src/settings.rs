@@ -42,7 +42,7 @@ enum ChangeError {
 
 /// Show or change the capacities and times of the cluster, while it sells.
 ///
-/// The configuration file gives them only to a new cluster.
+/// The values in the configuration file apply only when a cluster is created.
 #[derive(Debug, Args)]
 pub(crate) struct SettingsArgs {
     #[command(subcommand)]
@@ -103,7 +103,7 @@ fn read_change(text: &str) -> Result<(&'static str, u64), ChangeError> {
     } else if name == bare {
         read_millis(value)?
     } else {
-        // A number without a unit may mean seconds or days.
+        // Require a unit: a bare number could mean seconds or days.
         read_duration_as_millis(value)?
     };
     Ok((name, value))
@@ -148,13 +148,13 @@ fn show(settings: &ClusterSettings) -> Result<(), Failure> {
         output::line("")?;
         output::table(["CAPACITY", "USED", "LIMIT"], &settings.capacities.iter().map(row).collect::<Vec<_>>())?;
     }
-    // An order is remembered for its key too.
+    // An order stays in memory until both its cancel window and its idempotency key have expired.
     let kept_ms = settings.cancel_window_ms.max(settings.fixed.get("idempotency_ttl_ms").copied().unwrap_or(0)).max(1);
     let a_day = u128::from(settings.max_orders) * 86_400_000 / u128::from(kept_ms);
     output::line(&format!("The cluster can confirm {a_day} orders a day, sustained."))
 }
 
-/// In the largest unit that divides it, as `settings set` reads it.
+/// Formats a duration in the largest unit that divides it, in the syntax of `settings set`.
 fn time(ms: u64) -> String {
     let units = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000)];
     let (unit, size) = units.into_iter().find(|(_, size)| ms > 0 && ms.is_multiple_of(*size)).unwrap_or(("ms", 1));

@@ -21,7 +21,7 @@ pub(crate) struct StatusArgs {
     /// Show it again every second, until Ctrl-C. With --json, one line each time.
     #[arg(long)]
     watch: bool,
-    /// Exit with code 1 if there is an alarm. A warning is none.
+    /// Exit with code 1 if there is an alarm. Warnings do not count.
     #[arg(long, conflicts_with = "watch")]
     check: bool,
     #[command(flatten)]
@@ -45,7 +45,7 @@ struct Status {
     warnings: Vec<String>,
     /// The changes of members that are not complete.
     changes: Vec<MemberChange>,
-    /// Who may ask; absent if everybody may.
+    /// The access policy; absent if authentication is off.
     #[serde(skip_serializing_if = "Option::is_none")]
     access: Option<AccessInfo>,
     /// What the members say about themselves; absent if the node runs an older build.
@@ -71,7 +71,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<(), Failure> {
     }
 }
 
-/// Goes on while no node answers: that is when an operator waits for one to come back.
+/// Shows the status repeatedly. It continues while no node answers, because an operator may be waiting for one to come back.
 async fn watch(endpoints: &Endpoints, clients: &(Client, Client)) -> Result<(), Failure> {
     let (json, mut screen) = (endpoints.json, Screen::new(endpoints.json));
     loop {

@@ -1,4 +1,4 @@
-//! `holdfast read-upload`: the child process in which a node reads a file for the console. It is not for people.
+//! `holdfast read-upload`: the internal child process in which a node parses a file for the console.
 //!
 //! Standard input has an [`Upload`], and standard output gets its preview. A wrong request gets one sentence there, and exit code 2.
 
@@ -42,7 +42,7 @@ enum Kind {
     Plan,
 }
 
-/// Limits this process, and answers. It starts no thread, whose stack would count as memory.
+/// Sets this process's resource limits, and writes the preview. It starts no thread, whose stack would count towards the memory limit.
 pub fn run(args: &UploadArgs) -> io::Result<Exit> {
     confined::enter()?;
     let (written, exit) = match preview(args.kind, bounded_file::read_from(io::stdin(), MAX_UPLOAD_BODY_BYTES)?) {
@@ -65,7 +65,7 @@ fn preview(kind: Kind, body: Vec<u8>) -> Result<serde_json::Result<Vec<u8>>, Upl
     })
 }
 
-/// `rest` are the arguments that the command needs besides.
+/// Parses an upload's options as command-line flags. `rest` are further arguments that the parser requires.
 pub(crate) fn options<T: Args>(options: &[String], rest: &[&str]) -> Result<T, UploadError> {
     let command = T::augment_args(clap::Command::new("options").no_binary_name(true).disable_help_flag(true));
     let matches = command.try_get_matches_from(options.iter().map(String::as_str).chain(rest.iter().copied()));

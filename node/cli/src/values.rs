@@ -1,4 +1,4 @@
-//! Values that several commands read.
+//! Parsers for argument values that several commands share.
 
 use std::num::TryFromIntError;
 use std::time::Duration;
@@ -21,14 +21,14 @@ pub(crate) enum OrderLineError {
     Units { units: String, line: String },
 }
 
-/// An argument is no time with a unit.
+/// An argument is not a duration with a unit.
 #[derive(Debug, PartialEq, Eq, Error)]
 #[error("{text:?} is not a time: write a number and its unit, such as 90s, 15m, 24h or 7d")]
 pub struct NotADuration {
     text: String,
 }
 
-/// Why an argument is no number of seconds or milliseconds.
+/// Why an argument is not a number of seconds or milliseconds.
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(crate) enum DurationError {
     #[error(transparent)]
@@ -39,7 +39,7 @@ pub(crate) enum DurationError {
     Fraction { text: String },
 }
 
-/// Why an argument is no number of units.
+/// Why an argument is not a number of units.
 #[derive(Debug, Error)]
 pub(crate) enum UnitsError {
     #[error("write a number of units, or `none` for no limit")]
@@ -110,12 +110,12 @@ pub(crate) fn read_limit(text: &str) -> Result<OrNone<u32>, UnitsError> {
     or_none(text, |text| text.parse().map_err(|_| UnitsError::Limit))
 }
 
-/// Reads a stock or a ceiling.
+/// Parses a number of units, or `none`, for `--stock` and `--up-to`.
 pub(crate) fn read_stock(text: &str) -> Result<OrNone<u64>, UnitsError> {
     or_none(text, |text| text.parse().ok().filter(|units| *units <= MAX_STOCK).ok_or(UnitsError::Stock))
 }
 
-/// Reads a word of the contract. The error lists those that it knows.
+/// Parses a variant of one of the API's enums. The error lists the valid values.
 pub(crate) fn read_word<T: DeserializeOwned>(text: &str) -> Result<T, value::Error> {
     T::deserialize(text.into_deserializer())
 }

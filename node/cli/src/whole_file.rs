@@ -6,7 +6,7 @@ use std::path::Path;
 
 use tempfile::NamedTempFile;
 
-/// Begins the name of a file or directory that is being written. A killed command leaves it behind, so it is not hidden.
+/// Name prefix of a file or directory that is being written. It is not hidden, so that users notice what a killed command leaves behind.
 pub const UNFINISHED: &str = "holdfast-unfinished-";
 
 /// A file that takes the place of `path` when it is finished, and disappears if it is dropped. Only its owner can read it.
@@ -16,7 +16,7 @@ pub struct WholeFile<'a> {
 }
 
 impl<'a> WholeFile<'a> {
-    /// Begins a draft beside `path`.
+    /// Creates a temporary file beside `path`.
     pub fn create(path: &'a Path) -> io::Result<Self> {
         // A rename would replace the device or the link itself.
         if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
@@ -25,7 +25,7 @@ impl<'a> WholeFile<'a> {
         Ok(Self { path, draft: NamedTempFile::with_prefix_in(UNFINISHED, folder_of(path))? })
     }
 
-    /// The draft, to write into.
+    /// The temporary file to write to.
     pub fn file(&mut self) -> &mut File {
         self.draft.as_file_mut()
     }

@@ -1,4 +1,4 @@
-//! `holdfast access`: who may ask.
+//! `holdfast access`: turns authentication on or off, and blocks buyers.
 
 mod status;
 
@@ -14,8 +14,9 @@ use crate::output;
 
 /// Turn authentication on or off, and block buyers.
 ///
-/// A cluster of `holdfast init` always asks for keys. In any other, everybody who reaches a node may make its calls at first. To ask for keys: make the access secret and give it to all nodes, make a key for
-/// each shop and operator, look with `observe` who still has none, and then run `keys`.
+/// A cluster made by `holdfast init` always requires API keys. Any other starts without authentication. To turn it on: create the access
+/// secret and copy it to all nodes, create a key for each shop and operator, use `observe` to find callers without a key, and then run
+/// `keys`.
 #[derive(Debug, Args)]
 pub(crate) struct AccessArgs {
     #[command(subcommand)]
@@ -28,7 +29,7 @@ enum AccessCommand {
     Init(InitArgs),
     /// Show the mode, and for each node how many requests it would refuse.
     Status(Endpoints),
-    /// Let everybody who reaches a node make its calls.
+    /// Turn authentication off: anybody who reaches a node may make its calls.
     Open(Endpoints),
     /// Refuse nobody, but count the requests that `keys` would refuse.
     Observe(Endpoints),
@@ -38,7 +39,8 @@ enum AccessCommand {
     Refuse(OneBuyer),
     /// Accept the tokens of a buyer again.
     Accept(OneBuyer),
-    /// Take the access secret of the asked node as that of the cluster. All keys and tokens end, and no node accepts the old secret again.
+    /// Make the contacted node's access secret that of the cluster. All keys and tokens become invalid, and no node accepts the old secret
+    /// again.
     NewSecret(Endpoints),
 }
 
@@ -103,7 +105,7 @@ async fn change(endpoints: &Endpoints, patch: PatchAccess) -> Result<(), Failure
     if endpoints.json { output::json(&access) } else { output::line(&describe(&patch, &access)) }
 }
 
-/// What is true now, and what the operator should do next.
+/// Describes the result of a change, and what the operator should do next.
 fn describe(patch: &PatchAccess, access: &AccessInfo) -> String {
     if let Some(buyer) = patch.refuse_buyers.first() {
         return format!("the tokens of {buyer} are refused; shops may still order for this buyer");
@@ -111,7 +113,7 @@ fn describe(patch: &PatchAccess, access: &AccessInfo) -> String {
     if let Some(buyer) = patch.accept_buyers.first() {
         return format!("the tokens of {buyer} are accepted");
     }
-    // A new secret ends all keys.
+    // A new secret revokes all keys. If any are left, the secret has not changed.
     if patch.new_secret && !access.keys.is_empty() {
         return format!(
             "no key has ended: node {} has the cluster's secret. Restart a node with the new one, and name it in --admin",

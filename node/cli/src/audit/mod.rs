@@ -1,4 +1,4 @@
-//! `holdfast audit`: what operators did.
+//! `holdfast audit`: shows the audit log.
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
@@ -12,7 +12,7 @@ use crate::{history, output};
 
 /// Show the audit log: which operator changed what.
 ///
-/// The cluster writes it down while it asks for keys or observes: see `holdfast access`.
+/// The cluster records changes in the access modes `keys` and `observe`: see `holdfast access`.
 #[derive(Debug, Args)]
 pub(crate) struct AuditArgs {
     #[command(subcommand)]
@@ -58,7 +58,7 @@ pub(crate) async fn run(args: AuditArgs) -> Result<(), Failure> {
         .try_for_each(|remark| output::line(remark))
 }
 
-/// Reads pages until `limit` acts are found. A page may be short although more follow.
+/// Reads pages until it has `limit` audit entries. A page may be short although more follow.
 async fn collect(client: &Client, limit: u32, before: Option<u64>) -> Result<ActPage, Failure> {
     let (mut found, mut left) = (ActPage::default(), limit);
     found.next = before;

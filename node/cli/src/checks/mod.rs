@@ -1,7 +1,7 @@
 //! The checks of `holdfast status` and `holdfast doctor`. Both take one [`ClusterState`], and every check is a pure function of what was read.
 //!
-//! `status` shows what is wrong now: the alarms. `doctor` shows those too, and what would go wrong later, each with its fix. A check that lacks
-//! its data says so: it never passes for want of an answer.
+//! `status` shows what is wrong now: the alarms. `doctor` also shows what would go wrong later, and how to fix each problem. A check that
+//! lacks its data is reported as unchecked, never as passed.
 
 mod monitors;
 mod nodes;
@@ -25,7 +25,7 @@ pub(crate) use self::security::{PeerTraffic, ended_certificates, peer_traffic};
 pub(crate) use self::state::ClusterState;
 pub(crate) use self::upkeep::{Unscrubbed, unscrubbed};
 
-/// One check of `doctor`. Scripts know these names.
+/// One check of `doctor`. Scripts depend on these names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Check {
@@ -60,7 +60,7 @@ pub(crate) struct Finding {
     pub(crate) fix: String,
 }
 
-/// Later ones are worse.
+/// The result of a check, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Verdict {
@@ -70,7 +70,7 @@ pub(crate) enum Verdict {
     Fault,
 }
 
-/// All that `doctor` judges.
+/// The input of all checks of `doctor`.
 #[derive(Debug)]
 pub(crate) struct Case {
     pub(crate) state: ClusterState,
@@ -78,7 +78,7 @@ pub(crate) struct Case {
     pub(crate) skus: Result<Vec<SkuInfo>, String>,
     /// The orders that the operator expects.
     pub(crate) orders: Option<u64>,
-    /// By this machine's clock, as callers judge certificates by theirs.
+    /// This machine's time, because clients check certificates against their own clocks.
     pub(crate) now: Time,
 }
 
@@ -112,7 +112,7 @@ impl Check {
         findings
     }
 
-    /// False if the check is only about a kind of program that has never reported.
+    /// False if the check concerns an optional program, such as a webhook sender, that has never reported to the cluster.
     pub(crate) fn is_set_up(self, state: &ClusterState) -> bool {
         self == Self::Backup || self.monitored().is_none_or(|kind| monitors::of_kind(state, kind).next().is_some())
     }
@@ -130,7 +130,7 @@ impl Check {
 }
 
 impl Case {
-    /// The orders that the checks of room plan for.
+    /// The number of orders that the capacity checks assume.
     pub(crate) fn expected_orders(&self) -> Option<u64> {
         room::expected(self).ok()
     }
@@ -152,7 +152,7 @@ impl Finding {
         Self { verdict: Verdict::Fault, problem: problem.into(), fix: fix.into() }
     }
 
-    /// A risk that the operator has chosen. It fails nothing.
+    /// A risk that the operator has chosen deliberately. It is shown, but does not fail the check.
     fn risk(problem: impl Into<String>, fix: impl Into<String>) -> Self {
         Self { verdict: Verdict::Ok, ..Self::fault(problem, fix) }
     }
@@ -166,7 +166,7 @@ impl Finding {
         (!nodes.is_empty()).then(|| Self::fault(format!("{}: {problem}", named(nodes)), fix))
     }
 
-    /// For the members that have reported no facts, if there are any.
+    /// "Unchecked" findings for the members that are down, or too old to report their configuration and resources.
     fn unknown(state: &ClusterState) -> Vec<Self> {
         let (down, older): (Vec<u64>, Vec<u64>) = state.unknown().into_iter().partition(|node| state.is_down(*node));
         let reasons = [

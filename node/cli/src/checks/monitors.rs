@@ -10,7 +10,7 @@ pub(super) fn overdue(state: &ClusterState, kind: MonitorKind) -> Vec<Finding> {
     of_kind(state, kind).filter(|monitor| monitor.overdue).map(finding).collect()
 }
 
-/// The copies at another site that have never succeeded, and are not overdue yet.
+/// Findings for off-site copies that have never succeeded, but are not overdue yet.
 pub(super) fn first_copies(state: &ClusterState) -> Vec<Finding> {
     let first = of_kind(state, MonitorKind::Offsite).filter(|monitor| monitor.done_at.is_none() && !monitor.overdue);
     let problem = |monitor: &Monitor| format!("the copy {} at another site has not succeeded yet", monitor.name);

@@ -1,4 +1,4 @@
-//! Whether the nodes run, can spare one of them, and are quick.
+//! Checks that the nodes are up, that the cluster survives the loss of one, and that disks and network are fast enough.
 
 use std::time::Duration;
 
@@ -50,7 +50,7 @@ pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
         return one_machine(state);
     }
     if running > majority {
-        // Without a leader an older build does not know who runs.
+        // Without a leader, an older build does not know which members are up.
         let is_known = state.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
         return (!is_known).then(|| Finding::unchecked("it is not known which voters run", REPEAT_WITH_LEADER)).into_iter().collect();
     }
@@ -66,7 +66,7 @@ pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
     vec![Finding::fault(format!("{running} of {} up, and {majority} needed: {outcome}", counted(voters.len() as u64, "voter")), fix)]
 }
 
-/// One voter is a choice, unlike a voter that is down, or a growth that was left half done.
+/// The findings for a cluster of one machine. That is a deliberate choice, unlike a failed voter or an unfinished expansion.
 fn one_machine(state: &ClusterState) -> Vec<Finding> {
     let stop = Finding::risk(
         "one machine: nothing sells while it is down or restarts",
@@ -84,19 +84,19 @@ fn one_machine(state: &ClusterState) -> Vec<Finding> {
     vec![stop, loss]
 }
 
-/// Whether a running voter may not keep up with the log. Without a leader none is ready, and that says nothing about it.
+/// Whether a running voter is lagging or not ready. Readiness is ignored without a leader, because no node is ready then.
 fn is_stuck(state: &ClusterState, voter: &Member) -> bool {
     let has = |cause| state.alarms.iter().any(|alarm| alarm.cause == cause);
     has(Cause::Behind(voter.id)) || (has(Cause::Unready(voter.id)) && !voter.drained && state.cluster.leader.is_some())
 }
 
-/// Wrong clocks are alarms. This names those that were not compared.
+/// Reports the members whose clock offset is unknown. Wrong clocks are already reported as alarms.
 pub(super) fn clocks(state: &ClusterState) -> Vec<Finding> {
     let unmeasured: Vec<u64> = state.members().filter(|member| member.clock_offset_ms.is_none()).map(|member| member.id).collect();
     not_measured(&unmeasured).into_iter().collect()
 }
 
-/// Only of voters: no order waits for a learner's disk.
+/// Checks the disk sync time of each voter. Learners are skipped, because no order waits for their disks.
 pub(super) fn sync(state: &ClusterState) -> Vec<Finding> {
     let (mut findings, mut unmeasured) = (Finding::unknown(state), Vec::new());
     for (node, facts) in state.facts().filter(|(node, _)| state.votes(*node)) {
@@ -113,7 +113,7 @@ pub(super) fn sync(state: &ClusterState) -> Vec<Finding> {
     findings
 }
 
-/// Only the leader measures them. Only those to voters count: a standby is meant to be far away.
+/// Checks the round-trip times from the leader to the voters. Learners are skipped, because a standby is meant to be far away.
 pub(super) fn round_trips(state: &ClusterState) -> Vec<Finding> {
     let Some(leader) = state.cluster.leader else { return vec![Finding::unchecked("only a leader measures them", REPEAT_WITH_LEADER)] };
     let Some(facts) = state.facts_of(leader) else { return Finding::unknown(state) };

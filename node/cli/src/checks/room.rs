@@ -1,6 +1,6 @@
-//! Whether the expected orders fit into the cap, the memory and the disks, and whether a capacity is filling up.
+//! Checks that the expected orders fit within `max_orders`, memory and disks, and that no capacity is nearly full.
 //!
-//! Unless the operator names a number, each unit that is still for sale counts as one order. Holds that end and are placed again make more.
+//! Without `--orders`, it assumes one order for each unit still for sale. Abandoned holds make the real number higher.
 
 use std::collections::HashMap;
 
@@ -26,7 +26,8 @@ pub(super) fn expected(case: &Case) -> Result<u64, Finding> {
     for_sale(&mut under, None).ok_or_else(no_limit)
 }
 
-/// `None` if nothing limits the units. It takes the sale out of `under`, so it ends whatever the list says.
+/// The units for sale under `sale`; `None` if unlimited. It removes the sale from `under`, so the recursion ends even if the data has a
+/// cycle.
 fn for_sale<'a>(under: &mut Under<'a>, sale: Option<&'a str>) -> Option<u64> {
     under.remove(&sale).unwrap_or_default().into_iter().try_fold(0_u64, |sum, sku| {
         let below = if sku.kind == SkuKind::Sale { for_sale(under, Some(&sku.sku)) } else { None };
@@ -38,7 +39,7 @@ pub(super) fn for_orders(case: &Case, check: fn(&ClusterState, u64) -> Vec<Findi
     expected(case).map_or_else(|unchecked| vec![unchecked], |orders| check(&case.state, orders))
 }
 
-/// The cap on orders has one finding at most: that of the expected orders names a number.
+/// Checks all capacities. If the expected orders exceed `max_orders`, the general warning about that capacity is left out.
 pub(super) fn capacities(case: &Case) -> Vec<Finding> {
     let mut findings = for_orders(case, cap);
     let has_orders = findings.iter().any(|finding| finding.verdict == Verdict::Fault);
@@ -47,7 +48,7 @@ pub(super) fn capacities(case: &Case) -> Vec<Finding> {
     findings
 }
 
-/// The numbers are replicated, so one node's are enough.
+/// Checks the expected orders against `max_orders`. The numbers are replicated, so one node's report is enough.
 fn cap(state: &ClusterState, orders: u64) -> Vec<Finding> {
     let Some((_, facts)) = state.facts().max_by_key(|(_, facts)| facts.remembered_orders) else { return Finding::unknown(state) };
     let (room, needed) = (facts.max_orders.saturating_sub(facts.remembered_orders), facts.remembered_orders.saturating_add(orders));
@@ -81,7 +82,7 @@ pub(super) fn memory(state: &ClusterState, orders: u64) -> Vec<Finding> {
 pub(super) fn disk(state: &ClusterState, orders: u64) -> Vec<Finding> {
     let needed = orders.saturating_mul(DOCTOR_ORDER_DISK_BYTES);
     let mut findings = Finding::unknown(state);
-    // No free byte is an alarm already: the disk is full, or the data directory is gone.
+    // Skip nodes with no free space, which already have an alarm.
     for (node, facts) in state.facts().filter(|(_, facts)| facts.disk_free_bytes > 0) {
         let room = facts.disk_free_bytes.saturating_sub(facts.disk_reserve_bytes);
         if room < needed {

@@ -16,7 +16,7 @@ use crate::limits::DOCTOR_CERTIFICATE_LEFT;
 #[serde(rename_all = "snake_case")]
 pub(crate) enum PeerTraffic {
     Encrypted,
-    /// The nodes use TLS, and would still talk plainly to an older build.
+    /// The nodes use TLS, but would still accept plaintext from an older build.
     PlainAllowed,
     /// A member that runs an older build knows no TLS.
     PartlyPlain,
@@ -61,7 +61,7 @@ pub(super) fn access(state: &ClusterState) -> Vec<Finding> {
         let open = Finding::on(&state.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
         return open.into_iter().chain(Finding::unknown(state)).collect();
     }
-    // Older builds have one mode for all nodes, and none below that level.
+    // Older builds report only the cluster-wide access mode. Below level 3 there is no authentication.
     match state.access.as_ref().map(|access| access.mode) {
         Some(AccessMode::Keys) => Vec::new(),
         None if state.cluster.level >= Level::L3_ACCESS.0 => Finding::unknown(state),
@@ -109,7 +109,7 @@ fn between_nodes(state: &ClusterState) -> Option<Finding> {
     })
 }
 
-/// For `status`. `doctor` has them among its [`certificates`].
+/// Alarms about expired certificates, for `status`. `doctor` reports them in [`certificates`].
 pub(crate) fn ended_certificates(state: &ClusterState, now: Time) -> Vec<Alarm> {
     let ended = state.facts().filter_map(|(node, facts)| Some((node, facts.certificate_ends_at.filter(|end| end.0 <= now.0)?)));
     let text =

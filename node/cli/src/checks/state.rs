@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::limits::STATUS_ATTEMPT;
 use crate::sku;
 
-/// What `status` and `doctor` both judge.
+/// The state of the cluster that `status` and `doctor` check.
 #[derive(Debug)]
 pub(crate) struct ClusterState {
     pub(crate) cluster: ClusterStatus,
@@ -22,16 +22,16 @@ pub(crate) struct ClusterState {
     pub(crate) alarms: Vec<Alarm>,
     /// The changes of members that are not complete.
     pub(crate) changes: Vec<MemberChange>,
-    /// Absent without a leader, and from release 0.1.0.
+    /// The access policy. `None` without a leader, or if the node runs release 0.1.0.
     pub(crate) access: Option<AccessInfo>,
     /// Absent if the node runs an older build.
     pub(crate) health: Option<ClusterHealth>,
-    /// Whether the node that was asked for the health runs a build that reports no facts.
+    /// Whether the node that answered the health request is too old to report the members' configuration and resources.
     pub(crate) is_older: bool,
 }
 
 impl ClusterState {
-    /// Only reads. Fails only if no node tells its view of the cluster.
+    /// Reads the cluster's state. Fails only if no node returns its status.
     pub(crate) async fn read(endpoints: &Endpoints, client: &Client, for_health: &Client) -> Result<Self, Failure> {
         let cluster = client.cluster().await?;
         Ok(match with_leader(endpoints, &cluster).await {
@@ -43,7 +43,7 @@ impl ClusterState {
     async fn around(cluster: ClusterStatus, client: &Client, for_health: &Client) -> Self {
         let mut alarms = of_cluster(&cluster);
         let has_leader = cluster.leader.is_some();
-        // At once, because each answer takes a while when the majority is down.
+        // Send the requests concurrently, because each is slow while there is no quorum.
         let (health, audits, changes, access) = tokio::join!(
             for_health.health(),
             sku::audits(client),
@@ -90,7 +90,7 @@ impl ClusterState {
         Self { cluster, audits, alarms, changes, access, health, is_older }
     }
 
-    /// The members that stay.
+    /// The members that are not being removed.
     pub(super) fn members(&self) -> impl Iterator<Item = &Member> {
         self.cluster.members.iter().filter(|member| member.standing != Standing::Leaving)
     }
@@ -107,12 +107,12 @@ impl ClusterState {
         self.health.as_ref()?.member(node)?.facts.as_ref()
     }
 
-    /// The members that have reported facts.
+    /// Each member that has reported its configuration and resources (its facts).
     pub(super) fn facts(&self) -> impl Iterator<Item = (u64, &NodeFacts)> {
         self.members().filter_map(|member| Some((member.id, self.facts_of(member.id)?)))
     }
 
-    /// The members of whose facts this is true.
+    /// The ids of the members whose facts satisfy `is_true`.
     pub(super) fn with(&self, is_true: impl Fn(&NodeFacts) -> bool) -> Vec<u64> {
         self.facts().filter(|(_, facts)| is_true(facts)).map(|(node, _)| node).collect()
     }
@@ -134,7 +134,8 @@ async fn with_leader(endpoints: &Endpoints, first: &ClusterStatus) -> Option<(Cl
     views.into_iter().flatten().find(|(view, _)| view.leader.is_some() && view.cluster_id == first.cluster_id)
 }
 
-/// A node without a leader gives no stock, so the client has moved on to another node. After a restore that one may be of another cluster.
+/// Returns an alarm if the stock came from another cluster. The client fails over from a node without a leader, and after a restore the
+/// next address may belong to a different cluster.
 async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String> {
     if first.leader.is_some() || first.applied == 0 {
         return None;
@@ -143,7 +144,7 @@ async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String>
     Some(format!("node {node} belongs to another cluster, {cluster_id}: after a restore, start every node on its new data directory"))
 }
 
-/// A node of an older build does not know the call, and has no changes.
+/// The pending membership changes. Empty if the node is too old to support them.
 async fn changes(client: &Client) -> Result<Vec<MemberChange>, ClientError> {
     match client.members().await {
         Err(error) if is_unknown_call(&error) => Ok(Vec::new()),

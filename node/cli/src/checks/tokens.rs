@@ -22,7 +22,7 @@ pub(super) fn unlimited(case: &Case) -> Vec<Finding> {
     for goods in skus.iter().filter(|sku| sku.kind != SkuKind::Sale && sku.state != SaleState::Closed) {
         let path: Vec<&SkuInfo> = iter::successors(Some(goods), |sku| by_name.get(sku.sale.as_deref()?).copied()).take(MAX_PATH).collect();
         if path.iter().all(|sku| sku.per_buyer_limit.is_none()) {
-            // One limit on the top sale counts for all its goods.
+            // Suggest the top sale, because one limit there covers all its goods.
             no_limit.extend(path.last().map(|top| top.sku.as_str()));
         }
         no_hold.extend((goods.hold_ttl_ms == 0).then_some(goods.sku.as_str()));
@@ -37,7 +37,7 @@ pub(super) fn unlimited(case: &Case) -> Vec<Finding> {
 fn finding(skus: &BTreeSet<&str>, problem: &str, option: &str) -> Option<Finding> {
     let names: Vec<_> = skus.iter().take(DOCTOR_NAMED_SKUS).copied().map(word).collect();
     let more = if skus.len() > names.len() { format!(" and {} more", skus.len() - names.len()) } else { String::new() };
-    // After `--`, because a name may begin with a hyphen.
+    // Put a name that begins with a hyphen after `--`, so that the suggested command works.
     let name = names.first().map(|name| if name.starts_with('-') { format!("{option} -- {name}") } else { format!("{name} {option}") })?;
     let fix = format!("`holdfast sku set {name}`, for each. If your shop signs no tokens, repeat with `--skip tokens`");
     Some(Finding::fault(format!("{}{more}: {problem}", names.join(", ")), fix))

@@ -14,9 +14,9 @@ use crate::limits::{DOCTOR_BACKUP_AGE, DOCTOR_BASE_AGE};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Unscrubbed {
     node: u64,
-    /// The Raft log and the snapshots.
+    /// Whether the Raft log or the snapshots may have them.
     log: bool,
-    /// The order log.
+    /// Whether the order log may have them.
     orders: bool,
 }
 
@@ -99,7 +99,7 @@ pub(super) fn settings(state: &ClusterState) -> Vec<Finding> {
     differing.chain(Finding::unknown(state)).collect()
 }
 
-/// The time is replicated, so one node's is enough. A clock that is behind, here or in the cluster, must not hide its age.
+/// Checks the age of the last backup. It uses the later of local time and cluster time, so that a slow clock cannot hide an old backup.
 pub(super) fn backup(state: &ClusterState, now: Time) -> Vec<Finding> {
     let now = Time(state.health.as_ref().and_then(|health| health.now).map_or(now.0, |cluster| cluster.0.max(now.0)));
     if state.cluster.level < Level::L9_YEARS.0 {

@@ -1,4 +1,4 @@
-//! `holdfast key`: makes, lists and ends keys.
+//! `holdfast key`: creates, lists, rotates and revokes API keys.
 
 mod root;
 
@@ -25,15 +25,15 @@ pub(crate) struct KeyArgs {
 
 #[derive(Debug, Subcommand)]
 enum KeyCommand {
-    /// Print an operator's key made from the access secret. Asks no node, so whoever has the file is never locked out.
+    /// Print an operator's key made from the access secret. It contacts no node, so you cannot be locked out while you have that file.
     Root(RootArgs),
     /// Make a key and print it. Printed again if the holder has it already.
     Create(CreateArgs),
     /// List the keys, without their secrets.
     List(Endpoints),
-    /// Replace a key, and print the new one. The tokens that the old one signed end with it.
+    /// Replace a key, and print the new one. Tokens signed with the old key are valid only as long as that key.
     Rotate(RotateArgs),
-    /// End all keys of a holder, or one of them. No node accepts them when the command returns.
+    /// Revoke all keys of a holder, or one of them. No node accepts them when the command returns.
     Revoke(RevokeArgs),
 }
 
@@ -96,7 +96,7 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
     }
 }
 
-/// Names the key that it replaces, so that a second attempt after a lost answer makes no further key.
+/// Rotates a key. The request names the old key's number, so that a retry does not create another key.
 async fn rotate(args: RotateArgs) -> Result<(), Failure> {
     let client = args.endpoints.patient_client()?;
     let access = client.access_info().await.map_err(Failure::of_newer_call)?;

@@ -1,4 +1,4 @@
-//! The public record of a line in words.
+//! Formats the public record of a waiting line as text.
 
 use holdfast_client::api::{Party, TicketFate};
 use holdfast_client::draw::{Examined, FateCount};
@@ -6,7 +6,7 @@ use holdfast_client::draw::{Examined, FateCount};
 use crate::limits::{HASTY_OFFER_MS, WINNERS_SHOWN};
 use crate::output::counted;
 
-/// What became of a ticket, as it reads behind a count. `has_choices`: the line is that of a sale.
+/// Describes how a ticket ended, as a phrase that follows a number. `has_choices` is set for the waiting line of a sale.
 pub(super) fn words(fate: TicketFate, by: Option<Party>, has_choices: bool) -> String {
     let who = match by {
         Some(Party::Buyer) => "the buyer",
@@ -34,7 +34,7 @@ pub(super) fn tickets(mut all: impl Iterator<Item = u32>) -> String {
     if first.is_empty() { "-".into() } else { format!("tickets {}", first.join(" ")) }
 }
 
-/// How offers ended, which were exchanged, and why ranks were passed over.
+/// Summarizes how offers ended, which were exchanged, and why places were skipped.
 pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static str, String)> {
     let listed = |counts: &[FateCount]| {
         let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by, has_choices))).collect();
@@ -46,12 +46,12 @@ pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static st
     offers.into_iter().chain(exchanges).chain(listed(&examined.passes).map(|passes| ("passed", passes))).collect()
 }
 
-/// The units that staff have entered past the line.
+/// Describes the units that staff sold without going through the waiting line.
 pub(super) fn passed(units: u64) -> String {
     format!("{} went past the line, in orders that staff entered", counted(units, "unit"))
 }
 
-/// What may have steered the draw, although nobody was served before their turn.
+/// Warnings about interventions that may have influenced who won, even though buyers were served in the right order.
 pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     let mut warnings = Vec::new();
     if !examined.interventions.is_empty() {
@@ -63,7 +63,7 @@ pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     warnings
 }
 
-/// The warnings about turns whose end has no author. `ends`: each fate, who caused it, and its number of tickets.
+/// Warnings about tickets that ended without a recorded author. `ends` has each fate, its author and its number of tickets.
 fn doubts(ends: &[(TicketFate, Option<Party>, usize)], shortest_offer_ms: Option<u64>) -> Vec<String> {
     let count = |fates: &[TicketFate]| {
         ends.iter().filter(|(fate, by, _)| fates.contains(fate) && by.is_none()).map(|(_, _, many)| *many as u64).sum::<u64>()
@@ -72,7 +72,7 @@ fn doubts(ends: &[(TicketFate, Option<Party>, usize)], shortest_offer_ms: Option
     if let (expired @ 1.., Some(ms @ ..HASTY_OFFER_MS)) = (count(&[TicketFate::Expired]), shortest_offer_ms) {
         doubts.push(format!("{} expired, and the shortest was held for only {ms} ms", counted(expired, "offer")));
     }
-    // The join was within the SKU's limit, so something has changed since.
+    // These buyers were within the limit when they joined, so the limit or their orders have changed since.
     if let over @ 1.. = count(&[TicketFate::OverLimit]) {
         doubts.push(format!("a limit per buyer ended {}, and an operator can lower it after the draw", counted(over, "turn")));
     }

@@ -1,4 +1,4 @@
-//! `holdfast line`: sells a SKU or a sale in turn.
+//! `holdfast line`: manages the waiting line or draw of a SKU or a sale.
 
 mod fates;
 mod list;
@@ -76,7 +76,7 @@ struct JoinArgs {
     /// Confirm the order when the turn comes, instead of holding it.
     #[arg(long)]
     confirm: bool,
-    /// Return only when the place waits no more, or has lost all its choices. Ctrl-C keeps the place.
+    /// Wait until the place is served or ends, or until all its choices are sold out. Ctrl-C keeps the place.
     #[arg(long)]
     wait: bool,
     #[command(flatten)]
@@ -178,7 +178,7 @@ async fn join(client: &Client, JoinArgs { sku, buyer, choices, quantity, confirm
     let mut wanted = NewPlace::new(buyer);
     (wanted.choices, wanted.quantity, wanted.confirm) = (choices, quantity, confirm);
     let mut shown = client.take_place(&sku, &wanted).await?;
-    // In a plain line it waits for cancellations too, as scripts expect.
+    // A place without choices keeps waiting even when it is final, because a cancel may free units. Scripts rely on that.
     while wait && shown.place.status == PlaceStatus::Waiting && (!shown.is_final || shown.choices.is_empty()) {
         let read = client.read_place(&shown.place.id, LONGEST_POLL).await;
         shown = read.map_err(|error| {

@@ -27,7 +27,7 @@ use crate::sku::import::read_file;
 pub(super) struct RemoveArgs {
     /// Name of the SKU.
     sku: String,
-    /// Id of one buyer, who can join again at the end: in a draw, once that has closed.
+    /// Id of one buyer to remove. The buyer can join again at the end of the line, but not before its draw has closed.
     #[arg(long, required_unless_present = "file", conflicts_with_all = ["file", "undo", "apply"])]
     buyer: Option<String>,
     /// Buyers who can never join this line again: one on each line, or a spreadsheet with a column `buyer`. `-` reads standard input.
@@ -125,7 +125,7 @@ fn of_text(text: &str) -> Vec<(u64, String)> {
     if let Some(column) = rows.next().as_ref().and_then(buyer_column) {
         return rows.map(|row| (row.line, unguarded(row.cell(column)))).collect();
     }
-    // A name may have any separator in it.
+    // Take each whole line as one name, because a name may contain commas or other separators.
     let unquoted = |line: &str| line.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).map(|name| name.replace("\"\"", "\""));
     (1..).zip(text.lines().map(str::trim)).map(|(number, line)| (number, unquoted(line).unwrap_or_else(|| line.to_owned()))).collect()
 }
@@ -146,7 +146,7 @@ fn buyer_column(row: &Row<'_>) -> Option<usize> {
     row.cells.iter().position(|cell| cell.eq_ignore_ascii_case("buyer") || cell.eq_ignore_ascii_case("buyers"))
 }
 
-/// Our exports put an apostrophe before what a spreadsheet would run, such as the `+` of a telephone number.
+/// Removes the apostrophe with which our exports escape formula characters, such as the `+` of a telephone number.
 fn unguarded(cell: &str) -> String {
     let plain = ["=", "+", "-", "@"].into_iter().fold(cell.to_owned(), |text, sign| text.replace(&format!("'{sign}"), sign));
     if guarded(&plain) == cell { plain } else { cell.to_owned() }

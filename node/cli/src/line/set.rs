@@ -70,7 +70,7 @@ impl SetArgs {
     }
 }
 
-/// A line serves nobody before its draw, and its time is fixed with the first join. So a mistyped date must show at once.
+/// Warns if the draw is after the sale's opening. That is likely a typo, and the time cannot change once a buyer has joined.
 fn late_draw(name: &str, opens_at: Option<Time>, draw_at: Option<Time>) -> Option<String> {
     let (opens_at, draw_at) = opens_at.zip(draw_at).filter(|(opens_at, draw_at)| draw_at > opens_at)?;
     Some(format!(
@@ -80,7 +80,7 @@ fn late_draw(name: &str, opens_at: Option<Time>, draw_at: Option<Time>) -> Optio
     ))
 }
 
-/// A winner can join again once the key of the order is forgotten. From then on only the sale's limit prevents a second win.
+/// Warns if a sale has no limit per buyer. A winner could then join and win again, once the order's idempotency key is forgotten.
 async fn warn_without_limit(client: &Client, name: &str) {
     if client.sku_info(name).await.is_ok_and(|sku| sku.kind == SkuKind::Sale && sku.per_buyer_limit.is_none()) {
         let way_out = format!("holdfast sale set {} --per-buyer-limit UNITS", word(name));

@@ -54,7 +54,7 @@ fn choice_row(choice: &ChoiceBoard) -> [String; 6] {
     [choice.sku.clone(), choice.waiting.to_string(), available, choice.held.to_string(), is_final.to_owned(), or_dash(choice.served_to)]
 }
 
-/// What the line waits for.
+/// Describes the current phase of a waiting line.
 fn moment(board: &Board) -> String {
     match (board.draw.as_ref().filter(|draw| draw.seed.is_none()), board.state) {
         _ if board.ended => "ended".into(),

@@ -36,13 +36,13 @@ pub(super) struct VerifyArgs {
 struct Report {
     #[serde(flatten)]
     examined: Examined,
-    /// Of `--ticket`.
+    /// The rank of the ticket given with `--ticket`.
     rank: Option<u32>,
     warnings: Vec<String>,
-    /// The line is that of a sale. Choices are not public, so nothing proves that a place was rightly passed over.
+    /// Whether buyers choose among a sale's goods. Choices are private, so the record cannot prove that a place was rightly skipped.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_choices: bool,
-    /// Units that staff have entered past the line.
+    /// Units that staff sold without going through the waiting line.
     #[serde(skip_serializing_if = "Option::is_none")]
     passed_units: Option<u64>,
 }

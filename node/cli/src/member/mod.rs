@@ -33,7 +33,7 @@ enum MemberCommand {
     Resume(Target),
     /// Give a member a vote.
     Promote(Target),
-    /// Take a member's vote. It goes on selling.
+    /// Remove a member's vote. It goes on selling.
     Demote(VoterTarget),
     /// Set a member's share of the stock, relative to the other members.
     Weight(WeightTarget),
@@ -46,7 +46,7 @@ struct Target {
     /// Id of the member.
     #[arg(value_name = "NODE")]
     node: u64,
-    /// Return as soon as the cluster knows what is wanted.
+    /// Return as soon as the cluster has accepted the change, without waiting for it to finish.
     #[arg(long)]
     no_wait: bool,
     #[command(flatten)]
@@ -149,7 +149,7 @@ pub async fn promote(client: &Client, node: u64) -> Result<(), Failure> {
     output::line(&format!("node {node} {}", wait::PROMOTED.done))
 }
 
-/// The stock follows within seconds, and there is nothing to wait for.
+/// Sets a member's weight. It does not wait: the cluster redistributes the stock within seconds.
 async fn weigh(target: &WeightTarget) -> Result<(), Failure> {
     let patch = PatchMember { weight: Some(target.weight), ..PatchMember::default() };
     let changed = target.endpoints.patient_client()?.patch_member(target.node, &patch).await.map_err(Failure::of_newer_call)?;

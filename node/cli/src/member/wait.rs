@@ -1,4 +1,4 @@
-//! Shows how far a change is until the cluster has carried it out.
+//! Waits for a membership change, and shows its progress.
 
 use std::io::{self, IsTerminal as _, Write as _};
 
@@ -9,19 +9,19 @@ use tokio::time::sleep;
 use crate::failure::Failure;
 use crate::limits::MEMBER_PAUSE;
 
-/// What a command waits for, and how it says so.
+/// The member state that a command waits for, with its messages.
 pub(super) struct Goal {
     is_reached: fn(&MemberSeat, &MemberList) -> bool,
-    /// "node 2: …", once the wish is logged.
+    /// Printed after "node 2: " when the cluster has accepted the request.
     pub(super) asked: &'static str,
-    /// "node 2 …", if the wait is broken off.
+    /// Printed after "node 2 " if the user interrupts the wait.
     pub(super) goes_on: &'static str,
-    /// "node 2 …", at the end.
+    /// Printed after "node 2 " when the change is complete.
     pub(super) done: &'static str,
 }
 
 impl Goal {
-    /// Whether the member is gone, and a member that is gone is never as wanted.
+    /// Whether the goal can no longer be reached, because the member was removed.
     fn is_out_of_reach(&self, record: &MemberSeat) -> bool {
         record.standing == Standing::Gone && !(self.is_reached)(record, &MemberList::default())
     }
@@ -69,12 +69,12 @@ pub(super) const REMOVED: Goal = Goal {
     done: "is removed, and its id is never used again",
 };
 
-/// Whether old and new voters still decide together.
+/// Whether a change of this member's vote is still in progress (joint consensus).
 fn votes_change(record: &MemberSeat, list: &MemberList) -> bool {
     list.changes.iter().any(|change| change.member == record.id && super::is_of_vote(change.change))
 }
 
-/// Asks for a change until no other change of votes is in its way.
+/// Requests a change, and retries while another change of voters is in progress.
 pub(super) async fn until_asked(ask: &impl AsyncFn() -> Result<MemberChanged, ClientError>) -> Result<MemberChanged, ClientError> {
     let mut progress = Progress::default();
     loop {
@@ -86,7 +86,7 @@ pub(super) async fn until_asked(ask: &impl AsyncFn() -> Result<MemberChanged, Cl
     }
 }
 
-/// Waits until the member is as wanted, and shows what that waits for.
+/// Waits until the member reaches `goal`, and meanwhile shows what the change is waiting for.
 pub(super) async fn until_done(client: &Client, node: u64, goal: &Goal) -> Result<MemberSeat, Failure> {
     let mut progress = Progress::default();
     loop {
@@ -113,7 +113,7 @@ pub(super) async fn until_done(client: &Client, node: u64, goal: &Goal) -> Resul
 
 fn waits_for(list: &MemberList, node: u64, goal: &Goal) -> String {
     let own = list.changes.iter().filter(|change| change.member == node);
-    // Of two changes, such as the loss of its vote and its last orders, the longer text says what it waits for.
+    // A member may have two pending changes, such as a demotion and a drain. Show the longer text, which names the cause of the wait.
     let detail = own.map(|change| &change.detail).max_by_key(|detail| detail.len());
     match (list.leader, detail) {
         (None, _) => "The cluster has no leader at the moment.".to_owned(),

@@ -40,7 +40,7 @@ pub(super) struct ExportArgs {
 }
 
 impl ExportArgs {
-    /// Names accepted gaps on standard error, because standard output may be the export.
+    /// Writes the export. Warnings about gaps go to standard error, because standard output may be the export.
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         if self.since.zip(self.until).is_some_and(|(since, until)| since >= until) {
             return Err(Failure::Usage("--since must be before --until".into()));
@@ -49,7 +49,7 @@ impl ExportArgs {
         let mut export = self.target.begin(&orders.headings(), self.endpoints.json)?;
         let mut query = OrderSearch::default();
         (query.sku, query.buyer, query.limit, query.facts) = (self.sku, self.buyer, Some(MAX_PAGE), true);
-        // A line of JSON is a whole order, with its own status.
+        // JSON has one record per order, so it filters by the order's status. A sheet filters by the status of each row.
         query.status = if self.endpoints.json { self.status } else { orders.listed_status() };
         let mut gaps = Vec::new();
         loop {
@@ -69,7 +69,7 @@ impl ExportArgs {
     }
 }
 
-/// A node of an earlier release does not know `facts`.
+/// Reads one page. Retries without `facts` if the node is too old to support that parameter.
 async fn page(client: &Client, query: &mut OrderSearch) -> Result<OrderPage, ClientError> {
     match client.search_orders(query).await {
         Err(ClientError::Refused(problem)) if query.facts && problem.kind() == Some(ProblemType::Malformed) => {

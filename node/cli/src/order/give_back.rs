@@ -46,11 +46,12 @@ pub(super) struct Part {
     /// order.
     #[arg(value_name = "SKU[:UNITS]", value_parser = read_line)]
     lines: Vec<(String, Option<u32>)>,
-    /// The seats to return, separated by commas, only together with their SKU. Several SKUs get them in turn. Default: its last seats.
+    /// The seats to return, separated by commas. Name their SKU too. With several SKUs, list the seats in the same order. Default: the
+    /// SKU's last seats.
     #[arg(long, value_name = "SEATS", value_parser = read_names, requires = "lines")]
     seats: Vec<Names>,
     /// Idempotency key, only together with units. Repeating the command with the same key returns them only once. Random if omitted.
-    // Without units it is refused: a user who repeats a command and forgets them must not return the whole order.
+    // It requires units, so that a retry that forgets them does not return the whole order.
     #[arg(long, value_name = "KEY", value_parser = read_key, requires = "lines")]
     key: Option<IdempotencyKey>,
 }
@@ -73,7 +74,7 @@ impl Part {
 }
 
 impl Return {
-    /// These lines, under a random key.
+    /// A return of these order lines, with a random idempotency key.
     pub(super) fn of(lines: Vec<LineInfo>) -> Self {
         Self { key: IdempotencyKey::random(), lines, is_written_off: false }
     }

@@ -49,8 +49,8 @@ pub(super) fn links(replaces: Option<&String>, replaced_by: Option<&String>) -> 
     links.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// The seats and the journey of each line that has seats. Among several lines it is named by its SKU. A journey outlasts the names of its
-/// seats, which go with the plan.
+/// Formats the seats and journey of each order line, prefixed by the SKU if there are several lines. If the seating plan was removed, only
+/// the journey is known.
 pub(super) fn seated(lines: &[LineInfo]) -> impl Iterator<Item = String> {
     lines.iter().filter(|line| !line.seats.is_empty() || line.from.is_some()).map(|line| {
         let sku = if lines.len() > 1 { format!("{}: ", output::word(&line.sku)) } else { String::new() };

@@ -1,18 +1,20 @@
-//! Puts the best runs first. The cluster sells the earliest run of a plan, and a file begins each row at the wall.
+//! Sorts runs of adjacent seats so that the best come first. The cluster sells in the plan's sequence, but files list each row from the
+//! wall.
 
 use std::collections::BTreeMap;
 
 use super::layout;
 use super::venue::{Point, Run};
 
-/// Orders the parts of each row of a sheet from the middle outwards. The rows keep their order, and so do parts that other rows separate.
+/// Sorts the runs of each row from the middle outwards. Only consecutive runs of the same row change places.
 ///
-/// A page that draws a category alone would show its parts in that order. So `place` gets the runs of each category in which one has moved.
+/// Without coordinates, a page would draw the runs in their new sequence. So `place` is called to assign coordinates in each reordered
+/// category.
 pub(super) fn middle_first(runs: Vec<Run>, mut place: impl FnMut(&mut [Run])) -> Vec<Run> {
     let mut ranks = Vec::new();
     for parts in runs.chunk_by(|one, next| one.row == next.row) {
         let first = ranks.len();
-        // The bits of numbers from 0 on are in their order.
+        // Non-negative floats sort like their bit patterns.
         ranks.extend(layout::off_middle(parts).into_iter().zip(first..).map(|(distance, at)| (first, distance.to_bits(), at)));
     }
     let mut categories = BTreeMap::<String, (Vec<_>, Vec<Run>)>::new();
@@ -30,12 +32,12 @@ pub(super) fn middle_first(runs: Vec<Run>, mut place: impl FnMut(&mut [Run])) ->
     ranked.into_iter().map(|(_, run)| run).collect()
 }
 
-/// Where the stage of a plan may be that shows none: before the middle of the hall, on the side of the first run. None without positions.
+/// Guesses the position of the stage: on the hall's centre line, in front of the first run. `None` if the seats have no coordinates.
 ///
 /// It uses no function whose result may differ between machines, because the id of a plan depends on it.
 pub(super) fn likely_stage(runs: &[Run]) -> Option<Point> {
     let (middle, first) = (centre(runs)?, centre(runs.get(..1)?)?);
-    // Directions are added with their angles doubled, so that a row which is numbered backwards cancels no other.
+    // Average the rows' directions with doubled angles, so that rows numbered in opposite directions do not cancel out.
     let ends = runs.iter().filter_map(|run| run.seats.first()?.at.zip(run.seats.last()?.at));
     let [a, b] =
         ends.map(|(from, to)| [to[0] - from[0], to[1] - from[1]]).fold([0.0; 2], |[a, b], [x, y]| [a + x * x - y * y, b + 2.0 * x * y]);
@@ -46,7 +48,7 @@ pub(super) fn likely_stage(runs: &[Run]) -> Option<Point> {
         _ => [a - length, b],
     };
     let dot = |one: Point, other: Point| one[0] * other[0] + one[1] * other[1];
-    // As far before the first row as that is before the middle.
+    // Put the stage twice as far from the hall's centre as the first row.
     let reach = 2.0 * dot([first[0] - middle[0], first[1] - middle[1]], across) / dot(across, across);
     Some([0, 1].map(|axis| (middle[axis] + reach * across[axis]).round()))
 }

@@ -1,8 +1,9 @@
-//! Seats that a manifest marks as sold or kept back. They enter the plan as blocked, so that an imported order can take them, or a refund
-//! can put them on sale.
+//! Seats that a file marks as sold or reserved. They are imported as blocked, so that an imported order can take them, or a refund can put
+//! them on sale.
 //!
-//! A SKU cannot be created with blocked seats. So it gets an opening time that never comes, until its seats are blocked. That time also tells
-//! a repeated import that this step is unfinished. It never blocks seats of a finished SKU: they may have been freed on purpose.
+//! A SKU cannot be created with blocked seats. So it is created with an opening time in the far future, and gets its real one after the
+//! seats are blocked. A repeated import recognizes an unfinished SKU by that time. It never blocks seats of a finished SKU, because staff
+//! may have unblocked them.
 
 use std::collections::HashSet;
 
@@ -14,11 +15,11 @@ use super::venue::{Category, Fault, plain};
 use crate::output::{counted, word};
 use crate::sku::import::cells::shown;
 
-/// The start of the year 9999, as in the console.
+/// The opening time of a SKU whose seats are not blocked yet: the start of the year 9999. The console uses the same value.
 pub(super) const UNFINISHED: Time = Time(253_370_764_800_000);
 const REASON: &str = "sold or kept back in the imported file";
 
-/// What has been read of such seats.
+/// The sold or reserved seats found in a file so far.
 #[derive(Debug, Default)]
 pub(super) struct Blocked {
     /// Whether to leave them out of the plan, as releases up to 0.5.0 did.
@@ -27,7 +28,7 @@ pub(super) struct Blocked {
     named: Vec<(String, bool)>,
     /// Their full names.
     pub(super) seats: HashSet<String>,
-    /// A status whose seats are in no plan, and which `--blocked` could name.
+    /// A status whose seats were left out of the plan. It is suggested as a value for `--blocked`.
     pub(super) other_status: Option<String>,
 }
 
@@ -42,13 +43,14 @@ impl Blocked {
         named.map(|(_, is_found)| *is_found = true).count() > 0
     }
 
-    /// Ends the note on seats that are in no plan.
+    /// The suggestion to use `--blocked`, for the end of the note about omitted seats.
     pub(super) fn advice(&self) -> String {
         let advice = |status: &String| format!(" If those with {} are sold or kept back, add --blocked {}.", shown(status), word(status));
         self.other_status.as_ref().filter(|_| !self.is_left_out).map(advice).unwrap_or_default()
     }
 
-    /// Gives each category its blocked seats, and returns a note on them. A mistyped `--blocked` would sell the seats that it means.
+    /// Assigns the blocked seats to their categories, and returns a note about them. Fails if a value of `--blocked` matches nothing,
+    /// because a typo would put those seats on sale.
     pub(super) fn mark(&self, categories: &mut [Category]) -> Result<Option<String>, Fault> {
         if let Some((name, _)) = self.named.iter().find(|(_, is_found)| !is_found) {
             return Err(format!("no seat has the status {} of --blocked", shown(name)).into());
@@ -75,7 +77,7 @@ pub(super) async fn still_free(client: &Client, sku: &str, category: &Category) 
     Ok(names(category).enumerate().filter(|(at, seat)| map.free.contains(*at) && wanted.contains(seat)).map(|(_, seat)| seat).collect())
 }
 
-/// Blocks the seats of an [unfinished](UNFINISHED) SKU, and then gives it its hours.
+/// Blocks the seats of an [unfinished](UNFINISHED) SKU, and then sets its real opening and closing times.
 pub(super) async fn finish(client: &Client, sku: &str, category: &Category, hours: [Option<Time>; 2]) -> Result<(), ClientError> {
     for seats in still_free(client, sku, category).await?.chunks(MAX_BLOCK_SEATS) {
         client.adjust(sku, &IdempotencyKey::random(), &NewAdjustment::block(seats.to_vec(), REASON)).await?;

@@ -1,4 +1,4 @@
-//! Why `holdfast plan import` refuses a file that is right in itself.
+//! Conflicts between a valid file and the cluster, for which `holdfast plan import` refuses the file.
 
 use holdfast_inventory::MAX_LEGS;
 use thiserror::Error;

@@ -1,6 +1,7 @@
-//! Finds cells that `ranges` can read, but that may mean something else. Read as they are, they would sell seats that do not exist.
+//! Finds cells that `ranges` can parse, but whose author may have meant something else. Taken literally, they would sell seats that do not
+//! exist.
 //!
-//! Each check refuses a cell whose other meaning is the likely one, and gives a note if both are.
+//! A check refuses the cell if the other meaning is more likely. If both are plausible, it adds a note.
 
 use thiserror::Error;
 
@@ -12,7 +13,7 @@ use crate::sku::import::sums;
 const LINKS: &str =
     "to thru through till until bis a à au al até hasta do tm t/m tot til до по 至 到 and und et y e en x , ; & + ~ ～ 〜 …";
 
-/// A cell more likely means something else than what would be read.
+/// A cell that probably does not mean what it would be parsed as.
 #[derive(Debug, Error)]
 pub(super) enum DoubtError {
     #[error("{} may have a number with a separator: write 1040 for 1,040, or a range such as 1..12", shown(.cell))]
@@ -52,7 +53,7 @@ pub(super) fn seats(cell: &str) -> Result<Option<String>, DoubtError> {
         for (at, word) in words.iter().enumerate().filter(|(_, word)| !word.contains('-')) {
             let letters = word.trim_matches(|c: char| c.is_ascii_digit());
             let is_remark = if has_digit(word) {
-                // As in `1to4`.
+                // A range word between two numbers, as in `1to4`.
                 !word.starts_with(letters) && !word.ends_with(letters) && letters.len() > 1 && is_link(letters)
             } else {
                 let is_between = at > 0 && at + 1 < words.len() && is_link(word) && (has_numbers || word.len() > 1);
@@ -69,7 +70,7 @@ pub(super) fn seats(cell: &str) -> Result<Option<String>, DoubtError> {
     Ok(note)
 }
 
-/// Whether two words are the halves of `1,040` or `12,00`, unlike `99,100` and `1-8,101-108`.
+/// Whether two words are really one number that was split at its comma, as in `1,040` or `12,00`. `99,100` and `1-8,101-108` are lists.
 fn is_one_number(left: &str, right: &str, are_alone: bool) -> bool {
     let (high, low) = (left.rsplit('-').next().unwrap_or(left), right.split('-').next().unwrap_or(right));
     if !is_digits(high) || !is_digits(low) || high.len() > 2 {
@@ -82,7 +83,7 @@ fn is_one_number(left: &str, right: &str, are_alone: bool) -> bool {
     }
 }
 
-/// Checks the name of one row for a sum, and for several rows such as `A bis F`.
+/// Checks that a row's name is neither a label such as `Total` nor a range such as `A bis F`.
 pub(super) fn row(name: &str) -> Result<Option<String>, DoubtError> {
     if sums::is_label(name) {
         return Err(DoubtError::Sum { name: name.to_owned() });
@@ -106,12 +107,12 @@ pub(super) fn zone(name: &str) -> Result<Option<String>, DoubtError> {
     }
 }
 
-/// The 12 of `12.0`.
+/// Strips `.0` or `.00` from a whole number. `None` for any other text.
 pub(super) fn whole_number(text: &str) -> Option<&str> {
     text.strip_suffix(".0").or(text.strip_suffix(".00")).filter(|number| is_digits(number))
 }
 
-/// Refuses what a program has made of a number, or of an empty cell.
+/// Refuses names that are export artefacts, such as `12.0`, `1E+5` or `NaN`.
 fn check_number(name: &str) -> Result<(), DoubtError> {
     match whole_number(name) {
         Some(number) => Err(DoubtError::Decimals { name: name.to_owned(), number: number.to_owned() }),
@@ -122,7 +123,7 @@ fn check_number(name: &str) -> Result<(), DoubtError> {
     }
 }
 
-/// The two numbers or letters with which a text ends, and the word or sign between them.
+/// Splits the end of a text such as `Row A to F` into first name, separator and last name.
 fn two_names(text: &str) -> Option<(&str, &str, &str)> {
     let (before, last) = last_word(text);
     let is_letters = |word: &str| (1..=2).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_uppercase());

@@ -1,4 +1,4 @@
-//! From a file to its plans, or to the places at which it is wrong.
+//! Parses a file into seating plans, or reports where it is invalid.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -60,7 +60,7 @@ pub(crate) struct PlanFile {
     /// Sell the parts of rows in the order of the file instead of from the middle. The plans then have the ids that they had before 0.5.0.
     #[arg(long, conflicts_with = "focus")]
     pub(super) file_order: bool,
-    /// Read it as an earlier release did, which found aisles in this way.
+    /// If set, parse as an earlier release did, with this way of detecting aisles.
     #[arg(skip)]
     released: Option<Aisles>,
     /// Leave the seats that are sold or kept back out of the plan.
@@ -102,14 +102,15 @@ impl PlanFile {
         Self { omits_blocked: true, ..self.clone() }
     }
 
-    /// Reads it as 0.5.0, 0.4.0 or 0.3.0 did, if that gives a plan in `stored` which `venue` lacks. So an old import can be repeated.
+    /// Parses the file as 0.5.0, 0.4.0 or 0.3.0 did, if that reproduces a `stored` plan which `venue` lacks. So an import made with an
+    /// older release can be repeated.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
         let read = |aisles| Self { file_order: true, released: Some(aisles), ..self.without_blocked() };
         let readings = [self.without_blocked(), read(Aisles::Judged), read(Aisles::Usual)];
         let earlier = readings.into_iter().filter(|_| !others.is_empty()).filter_map(|file| file.parse(bytes).ok());
-        // Several may read one category alike.
+        // Several releases may reproduce the same plan. Take the one that reproduces the most.
         let known = |earlier: &Venue| others.iter().filter(|plan| has(earlier, plan)).count();
         earlier.rev().max_by_key(known).filter(|earlier| known(earlier) > 0)
     }
@@ -158,7 +159,7 @@ impl PlanFile {
         basic.map_or_else(|| self.venue("", Ranking::Middle, |draft| read(Reading::Full(&self.columns), draft)), Ok)
     }
 
-    /// `text` has the lines of the faults of a JSON file.
+    /// Builds the venue with `read`. `text` is the JSON source, for converting the byte offsets of errors to line numbers.
     fn venue(&self, text: &str, ranking: Ranking, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, FileError> {
         let mut draft = Draft::new(&self.off_sale);
         draft.ranking = if self.file_order || self.focus.is_some() { Ranking::File } else { ranking };

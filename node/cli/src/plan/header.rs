@@ -21,7 +21,8 @@ pub(super) const STATUS: usize = 7;
 
 const OPTIONS: [&str; 8] = ["row", "seat", "from", "to", "zone", "category", "step", "status"];
 
-/// [`folded`], with a space between two. A new word here would change the plans of files that release 0.3.0 has read.
+/// The headings that release 0.3.0 knew, [`folded`] and separated by spaces. Do not add any: that would change the plans of files already
+/// imported.
 const BASIC: [&str; 8] = [
     "row rows rownumber rowname",
     "seats seat seatnumbers seatrange",
@@ -32,7 +33,7 @@ const BASIC: [&str; 8] = [
     "",
     "",
 ];
-/// In English, German and Chinese, as the pages are. Of two in one sheet the earlier word counts.
+/// Further headings in the shop page's languages: English, German and Chinese. If a sheet has two for one column, the earlier word wins.
 const USUAL: [&str; 8] = [
     "rowno rownr rowlabel reihe reihen reihennummer 排 排号 排数 行 行号 table tables tisch 桌 桌号",
     "seatnumber seatno seatnr seatnum seatname seatlabel platz platznummer platznr sitz sitzplatz sitznummer 座 座号 座位 座位号 plätze sitze sitzplätze",
@@ -44,10 +45,9 @@ const USUAL: [&str; 8] = [
     "step stepsize seatstep increment incrementby seatincrement inc incr interval countby schritt schrittweite 步长 间隔",
     "status seatstatus state availability available forsale onsale sellable active verfügbar 状态 座位状态 可售",
 ];
-/// Under these headings a number may be a count.
+/// Plural headings, under which `12` may mean twelve seats instead of seat 12.
 const PLURALS: &str = "seats seatnumbers seatrange plätze sitze sitzplätze";
 
-// The headings that a user names.
 /// Two columns of a sheet say the same thing.
 #[derive(Debug, Error)]
 pub(super) enum AmbiguousColumns {
@@ -86,10 +86,10 @@ pub(super) struct Columns {
     status_column: Option<String>,
 }
 
-/// How much is made of a sheet. A file keeps the ids of its plans, so one that is right in the basic reading gets no other.
+/// Which rules parse a sheet. A file that is valid under the basic rules always uses those, so that its plan ids do not change.
 #[derive(Clone, Copy)]
 pub(super) enum Reading<'a> {
-    /// That of release 0.3.0: a line for each row, under the basic headings.
+    /// The rules of release 0.3.0: one line for each row of seats, and only the basic headings.
     Basic,
     Full(&'a Columns),
 }
@@ -148,7 +148,7 @@ impl Header {
             columns[part] = Some(free(&columns, &folded(name))?);
         }
         for table in [BASIC, USUAL].into_iter().take(if is_full { 2 } else { 1 }) {
-            // Seats are in a list or between two ends. What an option or a basic heading has chosen rules out the other form.
+            // Seats are given either in one column, or as first and last seat. Once one form is chosen, ignore headings of the other.
             let before = columns;
             for part in [ROW, FIRST, LAST, SEATS, ZONE, CATEGORY, STEP, STATUS] {
                 let has_other_form = match part {
@@ -177,12 +177,12 @@ impl Header {
         is_among("coach carriage car wagen 车厢", &folded(self.heading(ZONE)))
     }
 
-    /// Whether a name alone among the seats may be one seat.
+    /// Whether a single name in the seat column may mean one seat, rather than a count.
     pub(super) fn may_list_seats(&self) -> bool {
         self.is_full && self.columns[SEATS].is_some() && (self.is_named[SEATS] || !is_among(PLURALS, &folded(self.heading(SEATS))))
     }
 
-    /// Notes on the columns that mean nothing here. One that could be meant instead of another is refused, unless options have chosen.
+    /// Notes about unused columns. Fails if one has the same meaning as a used column, unless an option has chosen between them.
     pub(super) fn unread_columns(&self) -> Result<Vec<String>, AmbiguousColumns> {
         let unread =
             self.headings.iter().enumerate().filter(|(column, heading)| !heading.is_empty() && self.used().all(|used| used != *column));

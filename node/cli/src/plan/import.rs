@@ -1,4 +1,4 @@
-//! `holdfast plan import`: creates a SKU for each category of a file. An import that broke off can be repeated.
+//! `holdfast plan import`: creates a SKU for each category of a file. An import that was interrupted can be repeated.
 //!
 //! Each SKU has a map of its own, so nothing in the cluster keeps two of them from selling one seat. That is why a file is refused if the sale
 //! has its seats under another name, or with another plan.
@@ -172,7 +172,7 @@ impl ImportArgs {
         Ok(Entry { sku: name, category: &category.name, plan: &category.id, seats: category.seats, action, is_unfinished, kinds })
     }
 
-    /// Finds a category that was renamed since an earlier import.
+    /// Refuses seats that another SKU of the sale already has, as happens if a category was renamed since an earlier import.
     async fn refuse_sold_seats(&self, client: &Client, venue: &Venue, report: &Report<'_>, existing: &[SkuInfo]) -> Result<(), Failure> {
         let names: HashSet<String> = report.new_seats(venue).flat_map(|(_, seats)| seats).collect();
         for other in existing.iter().filter(|sku| !names.is_empty() && sku.sale.as_ref() == Some(&self.sale)) {
@@ -218,7 +218,7 @@ impl ImportArgs {
             for kind in entry.kinds.iter_mut().filter(|kind| kind.action == Action::New) {
                 let title = format!("{}, {}", entry.category, kind.name);
                 let mut sku = self.terms.of(kind.sku.clone(), None, Some(title), Some(entry.sku.clone()));
-                // Those of the category count, over all its kinds.
+                // Ticket kinds get no limit or hours of their own: those of the category apply to all of them.
                 (sku.per_buyer_limit, sku.opens_at, sku.closes_at) = (None, None, None);
                 create(sku).await?;
                 kind.action = Action::Created;
@@ -247,7 +247,7 @@ impl ImportArgs {
     }
 }
 
-/// What the new SKUs would mean for the whole top sale.
+/// Warnings about the new SKUs in their top sale, such as seats that could be sold twice.
 async fn warnings(client: &Client, sale: &SkuInfo, venue: &Venue, report: &Report<'_>) -> Result<Vec<String>, Failure> {
     let mut survey = Survey::read(client, sale, &[]).await?;
     survey.planned = report.new_seats(venue).collect();
@@ -303,7 +303,7 @@ impl Action {
 }
 
 impl Report<'_> {
-    /// Each category and each kind.
+    /// The SKU name and the action of each category and ticket kind.
     fn all(&self) -> impl Iterator<Item = (&String, Action)> {
         self.skus
             .iter()

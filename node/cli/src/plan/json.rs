@@ -1,6 +1,6 @@
 //! Reads a plan in JSON: that of the HTTP API here, and pretix's in `pretix`.
 //!
-//! A list is first split into the texts of its entries. So each entry knows its place in the file, and no list grows beyond its bound.
+//! Arrays are first split into raw entries. That gives each entry its position in the file for errors, and limits the array's length.
 
 use std::fmt;
 
@@ -31,7 +31,7 @@ struct Format {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a plan")]
 struct Plan<'a> {
-    /// What the API answers can be read again.
+    /// Accepted and ignored, so that a plan returned by the API can be imported again.
     #[serde(rename = "id")]
     _id: Option<IgnoredAny>,
     #[serde(borrow)]
@@ -55,7 +55,7 @@ pub(super) fn read(text: &str, aisles: pretix::Aisles, draft: &mut Draft) -> Res
         Format { zones: Some(_), .. } => pretix::read(json, aisles, draft),
         Format { .. } if matches!(aisles, pretix::Aisles::Wide(_)) => Err("--aisle is for plans of pretix".to_owned().into()),
         Format { rows: Some(_), .. } => {
-            // This format ranks its rows itself.
+            // In this format the rows are already listed best first.
             draft.ranking = Ranking::File;
             json.whole::<Plan<'_>>()?.rows.0.into_iter().try_for_each(|row| read_row(json, row, draft))
         }
@@ -85,7 +85,7 @@ impl<'a> Json<'a> {
         self.parse_text(part.get())
     }
 
-    /// A string, or a whole number as a script writes it.
+    /// Parses a string. Also accepts a whole number, which scripts often write instead.
     pub(super) fn text(self, part: &'a RawValue) -> Result<String, Fault> {
         if part.get().bytes().all(|byte| byte.is_ascii_digit()) { Ok(part.get().to_owned()) } else { self.parse(part) }
     }
@@ -98,7 +98,7 @@ impl<'a> Json<'a> {
         FileLocation::Byte(self.offset(part.get()))
     }
 
-    /// `part` is a slice of the text.
+    /// The byte offset of `part`, which must be a slice of the file's text.
     fn offset(self, part: &str) -> usize {
         part.as_ptr().addr() - self.0.as_ptr().addr()
     }

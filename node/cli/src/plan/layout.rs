@@ -1,7 +1,7 @@
-//! Invents the positions of the seats of a sheet, for its picture.
+//! Generates coordinates for the seats of a sheet, so that the venue can be drawn.
 //!
-//! Sections and rows follow the file from the stage down, and the parts of a row stand from left to right. Sections stand side by side where
-//! one column of them would be far taller than wide. Seats that are not for sale keep their room.
+//! Sections and rows are laid out in the file's sequence from the stage down, and a row's runs from left to right. Sections are placed side
+//! by side if one column would be much taller than wide. Seats that are not for sale leave a gap.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -9,16 +9,16 @@ use std::hash::Hash;
 use super::list::rank;
 use super::venue::{Point, Run};
 
-/// From one seat to the next. Positions become whole numbers, and a centred row may be shifted by half of it.
+/// The distance between adjacent seats. Half of it must be a whole number too, because centring can shift a row by that.
 pub(super) const PITCH: f64 = 10.0;
 
-// In seats.
+// These distances are in seat widths.
 const ROW_DISTANCE: f64 = 1.2;
 const AISLE: f64 = 1.0;
-/// Between two sections: room for the names of rows, and for that of the section.
+/// The horizontal and vertical space between sections, for the labels of rows and sections.
 const MARGIN: [f64; 2] = [4.0, 2.8];
 
-/// The aim for the width of the picture, if its area were a square of 1.
+/// The picture's target width, as a multiple of the square root of its area.
 const WIDTH: f64 = 1.2;
 
 /// The runs of one row, each with its number and the position of its first seat.
@@ -29,7 +29,7 @@ struct Row {
 
 struct Section {
     laid_rows: Vec<Row>,
-    /// With its margin.
+    /// Width and height, including the margin.
     size: [f64; 2],
 }
 
@@ -56,7 +56,7 @@ pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run)
     positions
 }
 
-/// How far the middle of each part of one row is from that of the row, in seats.
+/// The distance of each run's centre from the centre of its row, in seat widths.
 pub(super) fn off_middle(parts: &[Run]) -> Vec<f64> {
     let (row, mut distances) = (Row::of(parts, (0..parts.len()).collect()), vec![0.0; parts.len()]);
     for (part, first) in row.parts {
@@ -65,7 +65,7 @@ pub(super) fn off_middle(parts: &[Run]) -> Vec<f64> {
     distances
 }
 
-/// The items with equal keys, in the order of their first ones.
+/// Groups items by key, in order of first appearance.
 pub(super) fn grouped<T, K: Copy + Eq + Hash>(items: impl Iterator<Item = T>, key: impl Fn(&T) -> K) -> Vec<(K, Vec<T>)> {
     let (mut groups, mut places) = (Vec::<(K, Vec<T>)>::new(), HashMap::new());
     for item in items {
@@ -82,7 +82,7 @@ impl Section {
     fn of(runs: &[Run], own: Vec<usize>) -> Self {
         let mut rows = grouped(own.into_iter(), |at| runs[*at].row.as_str());
         let number = |name| rank(str::rsplit(name, '-').next()?);
-        // A sheet that lists the best rows first, such as E to H before A to D, does not show where they are.
+        // Sort the rows by name, unless they descend. A sheet may list the best rows first, such as E to H before A to D.
         if let Some(numbers) = rows.iter().map(|(name, _)| number(name)).collect::<Option<Vec<_>>>()
             && numbers.iter().all(|(kind, _)| *kind == numbers[0].0)
             && !numbers.is_sorted_by(|one, next| one >= next)
@@ -94,7 +94,7 @@ impl Section {
         Self { size: [width + MARGIN[0], laid_rows.len() as f64 * ROW_DISTANCE + MARGIN[1]], laid_rows }
     }
 
-    /// `middle` and `top` are in seats.
+    /// Computes the coordinates of the section's seats. `middle` and `top` are in seat widths.
     fn place(&self, runs: &[Run], [middle, top]: Point, positions: &mut [Vec<Point>]) {
         for (number, row) in self.laid_rows.iter().enumerate() {
             for &(run, first) in &row.parts {
@@ -108,7 +108,7 @@ impl Section {
 impl Row {
     fn of(runs: &[Run], mut own: Vec<usize>) -> Self {
         let numbers = |at: usize| runs[at].seats.iter().map(|seat| rank(&seat.name));
-        // The middle of a row may be listed first, for its category.
+        // Sort the runs by seat number: a sheet sorted by category may list the middle of a row first.
         if own.iter().all(|at| numbers(*at).all(|number| number.is_some()) && numbers(*at).is_sorted()) {
             own.sort_by_key(|at| numbers(*at).next());
         }
@@ -123,7 +123,7 @@ impl Row {
     }
 }
 
-/// Whether only a change of category, or the length of a row, has cut two runs.
+/// Whether two runs have no aisle between them, and were split only by category or by the limit on row length.
 fn goes_on(run: &Run, next: &Run) -> bool {
     let ends = run.seats.last().and_then(|seat| rank(&seat.name)).zip(rank(&next.seats[0].name));
     let is_next_number = ends.is_some_and(|((kind, number), (next_kind, next))| kind == next_kind && number.abs_diff(next) <= 2);

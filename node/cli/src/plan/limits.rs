@@ -6,7 +6,7 @@ pub(super) const MAX_FILE_SEATS: usize = 250_000;
 pub(super) const MAX_SAVED_BYTES: usize = 8 << 20;
 /// Most categories of a file.
 pub(super) const MAX_CATEGORIES: usize = 256;
-/// Most texts of a plan of pretix that its picture shows.
+/// Most text labels that are taken from a pretix plan into the venue's picture.
 pub(super) const MAX_SIGNS: usize = 256;
 
 /// Most seats of one cell, and most rows of one range.

@@ -1,4 +1,5 @@
-//! Makes runs of a sheet with a seat on each line. Such a sheet has no aisles, so only the numbers say which seats are side by side.
+//! Finds runs of adjacent seats in a sheet with one seat per line. Such a sheet marks no aisles, so adjacency follows from the seat
+//! numbers.
 
 use std::collections::HashMap;
 
@@ -34,7 +35,7 @@ impl SeatList {
     }
 
     pub(super) fn finish(self, draft: &mut Draft) -> Result<(), Fault> {
-        // With one line for each row, the numbers may be counts.
+        // If every row has only one line, its number may be a count of seats. Refuse that as ambiguous.
         for Listed { seat, .. } in self.rows.iter().flat_map(|(_, seats)| seats).filter(|_| self.count == self.rows.len()) {
             ranges::seats(&seat.name).map_err(|reason| seat.location.fault(reason))?;
         }
@@ -57,7 +58,7 @@ impl SeatList {
     }
 }
 
-/// The number of `W7` with its letters, or a letter as a number.
+/// A sort key for a seat's name: `("W", 7)` for `W7`, or the character code for a single letter.
 pub(super) fn rank(name: &str) -> Option<(&str, u32)> {
     match name.as_bytes() {
         [letter] if letter.is_ascii_alphabetic() => Some(("letter ", u32::from(*letter))),
@@ -70,18 +71,18 @@ fn gap(one: &Listed, other: &Listed) -> Option<u32> {
     (prefix == other_prefix).then(|| number.abs_diff(other_number))
 }
 
-/// Where odd and even numbers meet, 1 is beside 2 in spite of a step of 2.
+/// Whether two seats are adjacent. A difference of 1 always counts, because a row's odd and even halves meet at seats 1 and 2.
 fn are_neighbours(one: &Listed, other: &Listed, step: u32) -> bool {
     gap(one, other).is_some_and(|gap| gap == 1 || gap == step)
 }
 
-/// 2 in a row of odd or even numbers. Elsewhere a missing number or letter is a missing seat, or an aisle.
+/// The difference between adjacent seat numbers: 2 in a row of only odd or even numbers, otherwise 1.
 fn step(seats: &[Listed]) -> u32 {
     let count = |wanted| seats.windows(2).filter(|pair| gap(&pair[0], &pair[1]) == Some(wanted)).count();
     if count(2) > count(1) && seats.iter().any(|listed| numbered(&listed.seat.name).is_some()) { 2 } else { 1 }
 }
 
-/// Whether the order of the lines says nothing about the hall: they are sorted as text, as in 1, 10, 2, or not at all.
+/// Whether the lines are not in physical sequence: they are sorted as text (1, 10, 2), or not sorted at all.
 fn is_unordered(seats: &[Listed]) -> bool {
     let jumps = seats.windows(2).filter(|pair| gap(&pair[0], &pair[1]).is_some_and(|gap| gap > 2)).count();
     seats.is_sorted_by_key(|listed| &listed.seat.name) && jumps > 0 || 2 * jumps >= seats.len()

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-/// The line `empty` was filled like a merged cell, but its column has none.
+/// The empty cell in line `empty` was treated as merged, but a later line shows that the column has no merged cells.
 #[derive(Debug, Error)]
 #[error("this line repeats its {what}, so the empty one in line {empty} is no merged cell: fill it in")]
 pub(super) struct NotMerged {
@@ -10,11 +10,12 @@ pub(super) struct NotMerged {
     empty: u64,
 }
 
-/// One column. If it ever repeats a text in the next line, it is not merged, and an empty cell is a mistake.
+/// Tracks the merged cells of one column. If two consecutive lines have the same text, the column has no merged cells, and an empty cell is
+/// an error.
 #[derive(Default)]
 pub(super) struct Merged {
     above: String,
-    /// Whether the line above has its text itself.
+    /// Whether the cell above had its own text, rather than being filled in.
     is_written: bool,
     has_repeat: bool,
     /// The first line that was filled.
@@ -27,7 +28,7 @@ impl Merged {
         !self.has_repeat && !self.above.is_empty()
     }
 
-    /// The text that counts for this line. It is empty if it is missing.
+    /// The cell's text, or that of the cell above if they are merged. Empty if the value is missing.
     pub(super) fn fill(&mut self, what: &'static str, cell: &str, line: u64) -> Result<String, NotMerged> {
         let follows_written = std::mem::replace(&mut self.is_written, !cell.is_empty());
         if cell.is_empty() {

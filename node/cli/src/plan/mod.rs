@@ -4,7 +4,7 @@
 //!
 //! | step | files |
 //! |---|---|
-//! | bytes to runs of seats, led by `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
+//! | bytes to runs of adjacent seats, starting in `file` | `json` and `pretix`; `sheet`, with `header`, `ranges`, `list`, `merged`, `status`, `doubts` and `unread` |
 //! | runs to a plan for each category | `venue`, `names`, `best`, `choice` |
 //! | runs to the picture of all categories | `picture`, `layout` |
 //! | plans to SKUs | `import`, `blocked`, `conflict`, `sale_picture` |
@@ -113,9 +113,9 @@ pub(crate) async fn run(args: PlanArgs) -> Result<(), Failure> {
 }
 
 impl AddArgs {
-    /// Standard output has only the id, for `$(holdfast plan add FILE)`.
+    /// Stores the plan. Prints only its id to standard output, for use in `$(holdfast plan add FILE)`.
     async fn run(self) -> Result<(), Failure> {
-        // A plan alone blocks nothing, so it must not have the seats that are sold.
+        // Leave out sold seats: this command creates no SKU, so it cannot block them.
         let venue = self.file.without_blocked().read()?;
         let category = if self.picture {
             venue.picture.as_ref().ok_or_else(|| self.file.wrong("the hall is too large for one picture"))?

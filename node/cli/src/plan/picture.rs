@@ -1,6 +1,7 @@
 //! The picture of a venue: one more plan, with the seats of all categories, their positions, the stage and the names of the sections.
 //!
-//! It is only drawn. So it may have what the plans of the categories must not, because their ids are released.
+//! The picture is only drawn, never sold. So it can gain details that the categories' plans cannot, whose ids must stay the same across
+//! releases.
 
 use std::collections::{HashMap, HashSet};
 
@@ -17,13 +18,13 @@ use crate::sku::import::header::folded;
 /// The value of `--stage` that leaves the stage out.
 pub(super) const NO_STAGE: &str = "none";
 
-/// What a plan may write where its buyers look, [`folded`].
+/// The words that label a stage, [`folded`].
 const STAGES: &str = "stage screen pitch bühne leinwand podium scène escenario palco 舞台 银幕";
 
-/// What a file says about its picture, besides the seats.
+/// The labels and zones of a file, for the venue's picture.
 #[derive(Debug, Default)]
 pub(super) struct Signs {
-    /// By the name of a row.
+    /// The zone of each row, by the row's name.
     zones: HashMap<String, String>,
     labels: Vec<PlanLabel>,
     /// Texts at a position, of which one may be the stage.
@@ -45,7 +46,7 @@ impl Signs {
         }
     }
 
-    /// Notes how a row or its seats are called. A file that imports without its labels is never refused for one.
+    /// Records the display label of a row or its seats. An invalid label is skipped, so that it never fails an import.
     pub(super) fn note_label(&mut self, kind: LabelKind, row: &str, written: &str) {
         if let Some(text) = text(written).filter(|_| self.labels.len() < MAX_PLAN_SEATS) {
             let mut label = label(kind, Some(text), None);
@@ -76,7 +77,7 @@ impl Signs {
         let pitch = Some(median(gaps.collect())).filter(|pitch| *pitch > 0.0).unwrap_or(layout::PITCH);
 
         let mut plan = NewPlan::new(sold.iter().map(|(run, at)| run.row(at)).collect());
-        // The best place may be a seat in the middle of the hall.
+        // Do not draw the stage at the focus if that is among the seats.
         let focus = focus.filter(|focus| seats().all(|seat| distance(seat, *focus) > 1.5 * pitch));
         plan.labels.extend(self.stage(focus.unwrap_or(Bounds::of(seats())?.above(4.0 * pitch)), stage));
         plan.labels.extend(self.sections(&sold, pitch));
@@ -85,12 +86,12 @@ impl Signs {
         Some(plan)
     }
 
-    /// Where the file writes the word for its stage.
+    /// The position of the file's stage label, if it has one.
     pub(super) fn written_stage(&self) -> Option<Point> {
         self.written.iter().find(|label| label.kind == LabelKind::Stage)?.at.map(|at| at.map(f64::from))
     }
 
-    /// Gives seats of a sheet the positions that a picture of them alone would have.
+    /// Assigns generated coordinates to these runs, as if they were the whole venue.
     pub(super) fn place(&self, runs: &mut [Run]) {
         let positions = layout::invent(runs, self.has_coaches, |run| self.zone(run));
         for (seat, at) in runs.iter_mut().flat_map(|run| &mut run.seats).zip(positions.into_iter().flatten()) {
@@ -102,7 +103,7 @@ impl Signs {
         self.zones.get(&run.row).map_or("", String::as_str)
     }
 
-    /// Where the file has it, or else at `usual`.
+    /// The stage's label, at its position in the file, or else at `usual`.
     fn stage(&self, usual: Point, named: Option<&str>) -> Option<PlanLabel> {
         if named.map_or(self.has_coaches, |name| name == NO_STAGE) {
             return None;
@@ -113,7 +114,7 @@ impl Signs {
         Some(stage)
     }
 
-    /// The texts of the file, and above each zone its name, unless that is among them.
+    /// The section labels: those of the file, plus the name above each zone that has none.
     fn sections(&self, runs: &[(&Run, &[Point])], pitch: f64) -> Vec<PlanLabel> {
         let mut labels: Vec<PlanLabel> = self.written.iter().filter(|label| label.kind == LabelKind::Section).cloned().collect();
         for (zone, runs) in layout::grouped(runs.iter(), |(run, _)| self.zone(run)) {

@@ -1,7 +1,7 @@
 //! Reads a seating plan of pretix.
 //!
-//! Seats are named by zone, row and number, because `seat_guid` repeats even in pretix's own example. An aisle is only a wider gap there.
-//! Labels and the texts of areas go into the picture. Shapes and colours are not read.
+//! Seats are named by zone, row and number, because `seat_guid` is not unique even in pretix's own example. The format marks an aisle only
+//! by a wider gap. Labels and the texts of areas go into the venue's picture. Shapes and colours are ignored.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -19,14 +19,14 @@ use crate::sku::import::cells::{shown, shown_list};
 /// A gap of this many times the usual one is an aisle.
 const AISLE: f64 = 1.5;
 
-/// How it is told which seats are side by side.
+/// How aisles are detected.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Aisles {
-    /// From this width on. All pieces of a row are joined.
+    /// Any gap of at least this width is an aisle. All pieces of a row are joined first.
     Wide(f64),
-    /// By the usual gap of each row, but a pair between two single seats has two aisles, and a piece may continue its row.
+    /// By each row's typical gap. It also recognizes the layout 1-2-1, and joins pieces that continue a row.
     Judged,
-    /// By the usual gap alone, as 0.3.0 did. A sale that was imported so keeps its plans.
+    /// Only by each row's typical gap, as in 0.3.0. Needed to reproduce the plans of that release.
     Usual,
 }
 
@@ -60,7 +60,7 @@ struct Zone<'a> {
 #[derive(Deserialize)]
 struct Area {
     position: Position,
-    /// In degrees, around `position`.
+    /// The area's rotation around `position`, in degrees.
     #[serde(default)]
     rotation: f64,
     text: AreaText,
@@ -98,7 +98,7 @@ struct WrittenSeat<'a> {
     category: &'a RawValue,
 }
 
-/// Relative to that of the row or the zone around it.
+/// A position relative to the enclosing row or zone.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(expecting = "a position")]
 struct Position {
@@ -108,7 +108,7 @@ struct Position {
 
 struct Row {
     name: String,
-    /// From one end to the other.
+    /// The seats in physical sequence.
     seats: Vec<Placed>,
 }
 
@@ -177,7 +177,7 @@ fn joined(pieces: Vec<Row>, continues: impl Fn(&Row, &Row) -> bool) -> Vec<Row> 
     rows
 }
 
-/// pretix does not sell a seat without a category. A plan without any categories is still to be sold.
+/// A seat's category. As in pretix, a seat without one is not sold, unless the plan has no categories at all.
 fn category_of<'a>(json: Json<'a>, text: &'a RawValue, categories: &BTreeSet<String>) -> Result<String, Fault> {
     if text.get() == "\"\"" {
         return Ok(if categories.is_empty() { NO_CATEGORY } else { OFF_SALE }.to_owned());
@@ -191,7 +191,7 @@ fn category_of<'a>(json: Json<'a>, text: &'a RawValue, categories: &BTreeSet<Str
 }
 
 impl<'a> Zone<'a> {
-    /// Most areas have no text. None is a reason to refuse a file.
+    /// Records the texts of a zone's areas as labels. Areas that are invalid or have no text are skipped.
     fn note_areas(&self, json: Json<'a>, signs: &mut Signs) {
         let List(areas) = self.areas.and_then(|areas| json.parse(areas).ok()).unwrap_or_default();
         for Area { position, rotation, text } in areas.into_iter().filter_map(|area| serde_json::from_str(area.get()).ok()) {
@@ -242,7 +242,7 @@ impl Row {
         Some(distance(self.seats.last()?.at, next.seats.first()?.at))
     }
 
-    /// The width of an aisle, if that is not to be judged by the usual gap.
+    /// The minimum width of an aisle in this row. `None` means that the typical gap decides.
     fn aisle(&self, aisles: Aisles) -> Option<f64> {
         match (aisles, gaps(self.seats.iter()).take(4).collect::<Vec<_>>().as_slice()) {
             (Aisles::Wide(width), _) => Some(width),
@@ -251,11 +251,12 @@ impl Row {
         }
     }
 
-    /// Cuts it at its aisles, and where the category changes. A row of two seats, or one of wide gaps only, is judged by the `usual` gap of the whole plan.
+    /// Splits the row into runs at aisles and changes of category. A row with only two seats, or only wide gaps, is compared with the whole
+    /// plan's `usual` gap.
     fn cut(self, usual: f64, aisles: Aisles, draft: &mut Draft) -> Result<(), Fault> {
         let aisle = self.aisle(aisles);
         let least = gaps(self.seats.iter()).fold(f64::INFINITY, f64::min);
-        // As wheelchair bays do. By its own gaps such a row would have no aisle.
+        // Detect rows whose seats all stand apart, such as wheelchair bays. Compared with their own gaps, they would seem adjacent.
         let stands_apart = self.seats.len() > 2 && aisle.is_none() && usual > 0.0 && least >= AISLE * usual && !draft.is_as_released;
         if stands_apart {
             let (name, width) = (shown(&self.name), AISLE * least);
@@ -279,8 +280,8 @@ impl Row {
     }
 }
 
-/// A file may list the seats of a row by number, or with later ones at its end. They are sorted along an axis if that makes the row shorter.
-/// Those of a round table stay as they are.
+/// Puts a row's seats into physical sequence, which the file may not have. Sorts along an axis only if that shortens the path through them,
+/// so round tables stay unchanged.
 fn lined_up(mut seats: Vec<Placed>) -> Vec<Placed> {
     for axis in 0..2 {
         let by_axis = |one: &Placed, other: &Placed| one.at[axis].total_cmp(&other.at[axis]);

@@ -1,4 +1,4 @@
-//! What the console shows of a file of seats.
+//! The console's preview of an uploaded file of seats.
 
 use holdfast_api::{NamedPlan, PlanPreview};
 

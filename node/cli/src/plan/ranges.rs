@@ -1,4 +1,4 @@
-//! Reads the cells of a sheet that name many seats or rows. What a spreadsheet has made a date, or what has two meanings, is refused.
+//! Parses cells with lists and ranges of seats or rows. Refuses ambiguous cells, and ranges that a spreadsheet has turned into dates.
 
 use thiserror::Error;
 
@@ -8,7 +8,7 @@ use crate::sku::import::cells::{is_digits, shown};
 const AS_TEXT: &str = "A spreadsheet turns 1-12 into a date, but not 1..12";
 pub(super) const ROWS_RULE: &str = "write a range like 1..20 or A..F, or give each row a line of its own";
 
-/// Why a cell is no list or range of seats or rows.
+/// Why a cell is not a list or range of seats or rows.
 #[derive(Debug, Error)]
 pub(super) enum RangeError {
     #[error("the seats are missing")]
@@ -35,7 +35,7 @@ pub(super) enum RangeError {
     TooManyNumbers { from: u32, to: u32 },
 }
 
-/// The runs of `1-4 | 5-9 odd, 8-6 even, W1`: `|` is an aisle.
+/// Parses a list such as `1-4 | 5-9 odd, 8-6 even, W1` into runs of adjacent seats. `|` marks an aisle.
 pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, RangeError> {
     let text = with_hyphens(cell);
     if text.is_empty() {
@@ -65,7 +65,7 @@ pub(super) fn seats(cell: &str) -> Result<Vec<Vec<String>>, RangeError> {
     Ok(runs)
 }
 
-/// Like [`seats`]. If the cell is one plain range, only every `step`th seat of it exists. A list must say that itself, by `odd` or `even`.
+/// Like [`seats`], but takes only every `step`th seat of a single range. A list of ranges must use `odd` or `even` instead.
 pub(super) fn stepped(cell: &str, step: &str) -> Result<Vec<Vec<String>>, RangeError> {
     let (mut runs, text) = (seats(cell)?, with_hyphens(cell));
     if step.is_empty() || runs.iter().all(|run| run.len() == 1) {
@@ -102,7 +102,7 @@ pub(super) fn rows(cell: &str) -> Result<Vec<String>, RangeError> {
     }
 }
 
-/// The range from a first to a last seat. A list in either would add seats: `1,001` is not 1 and 001.
+/// Builds a range from a first and a last seat. Refuses an end that would parse as a list, such as `1,001`.
 pub(super) fn between(first: &str, last: &str) -> Result<String, RangeError> {
     match [first, last].into_iter().find(|end| words(end).filter(|word| !is_parity(word)).count() > 1) {
         Some(end) => Err(RangeError::EndIsList { end: end.to_owned() }),
@@ -118,7 +118,7 @@ pub(super) fn is_parity(word: &str) -> bool {
     ["odd", "even"].iter().any(|parity| word.eq_ignore_ascii_case(parity))
 }
 
-/// With single spaces, and with `-` for every way to write a range.
+/// Normalizes spaces, and replaces every range separator with `-`.
 pub(super) fn with_hyphens(cell: &str) -> String {
     let spaced = cell.split_whitespace().collect::<Vec<_>>().join(" ");
     let text = spaced
@@ -130,13 +130,13 @@ pub(super) fn with_hyphens(cell: &str) -> String {
     text.replace(" -", "-").replace("- ", "-")
 }
 
-/// A longer word without a digit is a month, or a remark.
+/// Whether a word can name a seat. More than two letters without a digit are probably a month or a remark.
 pub(super) fn is_seat(word: &str) -> bool {
     let has_digit = word.contains(|c: char| c.is_ascii_digit());
     word.chars().all(char::is_alphanumeric) && (has_digit || (1..=2).contains(&word.chars().count()))
 }
 
-/// The names from one to the other, up or down: letters, or numbers behind the same letters. `None` if these are no such ends.
+/// Expands an ascending or descending range, such as `A` to `F` or `W1` to `W9`. `None` if the two names form no range.
 fn range(first: &str, last: &str, parity: Option<&str>) -> Result<Option<Vec<String>>, RangeError> {
     let is_letter = |text: &str| text.len() == 1 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
     let between = |from: u32, to: u32| (0..=from.abs_diff(to)).map(move |step| if from <= to { from + step } else { from - step });
@@ -161,7 +161,7 @@ fn range(first: &str, last: &str, parity: Option<&str>) -> Result<Option<Vec<Str
     Ok(Some(names).filter(|names| !names.is_empty()))
 }
 
-/// The letters of `W07`, its number, and the width to which zeros fill it.
+/// Splits a name such as `W07` into prefix, number and zero-padded width.
 pub(super) fn numbered(name: &str) -> Option<(&str, u32, usize)> {
     let digits = name.trim_start_matches(char::is_alphabetic);
     let number = Some(digits).filter(|digits| is_digits(digits))?.parse().ok()?;

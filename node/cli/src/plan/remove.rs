@@ -48,7 +48,7 @@ impl RemoveArgs {
         output::line(&format!("The plan {} was removed.{}", self.id, way_back.unwrap_or_default()))
     }
 
-    /// Returns the name of the file, which is durable by then.
+    /// Saves the plan to a file, syncs it, and returns its name.
     async fn save(&self, client: &Client) -> Result<String, Failure> {
         let plan = client.plan(&self.id).await.map_err(Failure::of_newer_call)?;
         let bytes = serde_json::to_vec(&plan).map_err(io::Error::from)?;

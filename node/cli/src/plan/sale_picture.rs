@@ -1,4 +1,4 @@
-//! Gives the sale of an import its picture. The seats sell without one, so nothing here refuses an import.
+//! Sets the venue's picture on the sale after an import. Seats sell without a picture, so nothing here fails the import.
 
 use holdfast_api::{SkuInfo, SkuPatch};
 use holdfast_client::Client;
@@ -40,7 +40,7 @@ pub(super) async fn wanted<'a>(
     if let Some(other) = existing.iter().find(is_left_out) {
         return Err(NoPicture::LacksSeats { sku: other.sku.clone(), sale: sale.sku.clone() });
     }
-    // An import of a released script must not raise the level, which rules out a rollback.
+    // Skip the picture rather than raise the level: an existing script must not make a rollback impossible.
     let level = client.settings().await.ok().and_then(|settings| settings.level).unwrap_or(0);
     if level < Level::L11_CHANGES.0 {
         return Err(NoPicture::LevelTooLow);

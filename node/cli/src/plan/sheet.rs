@@ -39,7 +39,7 @@ enum SheetRowError {
     Merged(#[from] NotMerged),
     #[error(transparent)]
     Unread(#[from] unread::Contradiction),
-    /// It has its place already, or concerns the whole file.
+    /// An error that already has its location, or concerns the whole file.
     #[error(transparent)]
     Located(#[from] Fault),
     #[error("{} is not one seat, as on the first line: give each seat a line, or each line a list", shown(.seats))]
@@ -78,7 +78,7 @@ struct Reader<'a> {
     header: &'a Header,
     guess: Option<Guess>,
     draft: &'a mut Draft,
-    /// For each of [`NAMES`].
+    /// The state of merged cells in each column of [`NAMES`].
     merged: [Merged; 3],
     /// Whether each line is one seat. The first line with seats decides that.
     is_list: Option<bool>,
@@ -120,7 +120,7 @@ pub(super) fn read_workbook(
     }
 }
 
-/// An East Asian keyboard may write digits, letters and signs in their wide forms.
+/// Converts full-width characters, which East Asian keyboards produce, to ASCII.
 fn narrow(text: &str) -> String {
     text.chars()
         .filter_map(|c| if ('！'..='～').contains(&c) { char::from_u32(u32::from(c) - u32::from('！') + u32::from('!')) } else { Some(c) })
@@ -217,7 +217,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Whether the line's seats are sold or kept back. Such a status in a column that is not read would put them on sale.
+    /// Whether the line's seats are sold or reserved. Fails if such a status is in an unused column, because the seats would go on sale.
     fn is_blocked(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
         let (header, cell) = (self.header, self.header.cell(row, STATUS));
         if self.draft.blocked.is_named(cell) {
@@ -230,7 +230,7 @@ impl<'a> Reader<'a> {
         if let Some((heading, cell)) = cells.find(|(heading, cell)| status::is_heading(heading) && status::is_kept(heading, cell)) {
             return Err(SheetRowError::UnreadStatus { heading: heading.clone(), cell: cell.clone() });
         }
-        // Without its category it has no plan to be in.
+        // A seat without a category belongs to no plan, so it cannot be blocked.
         let has_category = header.columns[CATEGORY].is_none() || !header.cell(row, CATEGORY).is_empty() || self.merged[2].would_fill();
         Ok(has_category && status::is_kept(header.heading(STATUS), cell))
     }
@@ -257,7 +257,7 @@ impl<'a> Reader<'a> {
         }))
     }
 
-    /// The row, the zone and the category. The zone is empty without its column.
+    /// The line's row, zone and category. The zone is empty if the sheet has no such column.
     fn names(&mut self, row: &Row<'_>, is_list: bool, is_sold: bool) -> Result<[String; 3], SheetRowError> {
         let (header, mut names) = (self.header, ["", "", NO_CATEGORY].map(String::from));
         for ((name, merged), (part, what)) in names.iter_mut().zip(&mut self.merged).zip(NAMES) {
@@ -266,11 +266,11 @@ impl<'a> Reader<'a> {
                 continue;
             }
             let text = if header.is_full && (part != ROW || is_list) { merged.fill(what, cell, row.line)? } else { cell.to_owned() };
-            // That of a row may be a range.
+            // The row's name is validated later, because it may be a range.
             *name = if part == ROW { text } else { self.draft.spelled(what, names::name(what, &text)?) };
         }
         if !is_sold {
-            // Its category may be named too.
+            // Record a match of the category too, so that its `--off-sale` is not reported as a typo.
             self.draft.match_off_sale(&names[2]);
             OFF_SALE.clone_into(&mut names[2]);
         }
@@ -279,7 +279,7 @@ impl<'a> Reader<'a> {
 }
 
 impl Header {
-    /// A program that exports numbers may write 12 as `12.0`.
+    /// A cell's text, without the `.0` that some programs append to whole numbers.
     fn cell<'r>(&self, row: &'r Row<'_>, part: usize) -> &'r str {
         let cell = row.cell(self.columns[part]);
         doubts::whole_number(cell).filter(|_| self.is_full && part != CATEGORY).unwrap_or(cell)
@@ -296,7 +296,7 @@ impl Header {
         Ok((ranges::stepped(&seats, step)?, doubts::seats(&seats)?))
     }
 
-    /// Refuses a line whose cells may not be under their headings, or may not be what somebody entered.
+    /// Refuses a line whose cells may be shifted against the headings, or were altered by a spreadsheet.
     fn check_shape(&self, row: &Row<'_>) -> Result<(), SheetRowError> {
         for column in self.used() {
             let cell = row.cell(column);

@@ -7,16 +7,16 @@ use super::unread::is_off_sale;
 use crate::sku::import::cells::shown;
 use crate::sku::import::header::folded;
 
-// Cells, folded, with a space between two.
+// Known cell values, in lower case and separated by spaces.
 const YES: &str = "yes y true 1 x ja 是";
 const NO: &str = "no n false 0 nein 否";
 const OPEN: &str = "open available free onsale forsale active ok frei offen verfügbar 可售 空闲";
 const NOT_OPEN: &str = "soldout taken booked reserved house comp verkauft reserviert belegt 不可售 已售 锁定 预留";
-/// Such a seat exists, and may be sold later.
+/// The statuses of seats that exist, but are sold or reserved.
 const KEPT: &str =
     "sold soldout taken booked reserved house houseseat comp hold held onhold blocked verkauft reserviert belegt 已售 锁定 预留";
 
-// Headings.
+// The headings of status columns.
 const STATES: &str = "status seatstatus state 状态 座位状态";
 const QUESTIONS: &str = "availability sellable";
 
@@ -37,7 +37,8 @@ pub(super) fn is_heading(heading: &str) -> bool {
     is_among(STATES, &folded(heading)) || is_among(QUESTIONS, &folded(heading))
 }
 
-/// None if the word is unknown, or a yes or no under an unknown heading. Under one such as `Blocked`, a yes means that it is not sold.
+/// Whether a status means "for sale". A yes under a heading such as `Blocked` means the opposite. `None` for an unknown word, or a yes or
+/// no under an unknown heading.
 pub(super) fn is_sold(heading: &str, cell: &str) -> Result<Option<bool>, EmptyStatus> {
     let (column, word) = (folded(heading), folded(cell));
     let is_closed = |text: &str| is_off_sale(text) || is_among(NOT_OPEN, &folded(text));

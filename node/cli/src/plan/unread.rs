@@ -7,7 +7,7 @@ use super::ranges::numbered;
 use crate::sku::import::cells::shown;
 use crate::sku::import::header::folded;
 
-// Headings and cells, folded, with a space between two.
+// Known headings and cell values, in lower case and separated by spaces.
 const STEPS: &str = "step stepsize seatstep increment incrementby seatincrement inc incr interval by countby schritt schrittweite pas paso";
 const COUNTS: &str = "count seatcount numberofseats noofseats totalseats quantity qty anzahl";
 const EXCEPTIONS: &str = "except exceptions exclude excluded excludedseats skip skipped skipseats omit without missing missingseats kills";
@@ -42,7 +42,7 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
         (folded(heading), folded(cell), cell.trim_end_matches(".0").parse::<isize>().ok().map(isize::unsigned_abs));
     let number_of = |seat: &String| numbered(seat).map(|(_, number, _)| number);
     let has_parity = |parity: u32| runs.iter().flatten().filter_map(number_of).any(|number| number % 2 == parity);
-    // Where odd and even numbers meet, two of them follow each other in spite of a step of 2.
+    // Only a run that counts by one throughout contradicts a step of 2. A single such pair occurs where odd and even halves meet.
     let counts_by_one = |run: &Vec<String>| {
         run.len() > 1 && run.windows(2).all(|pair| number_of(&pair[0]).zip(number_of(&pair[1])).is_some_and(|(a, b)| a.abs_diff(b) == 1))
     };
@@ -54,7 +54,7 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
     {
         "write them in a column seats, such as 1..9 odd, or name a step with --step-column"
     } else if (is_among(COUNTS, &column) && number.is_some_and(|number| number != count && number != count * rows))
-        // A row may go on in another line.
+        // A larger number is fine, because the row may continue on another line.
         || (column == "seatsperrow" && number.is_some_and(|number| number < count))
     {
         "correct the seats or the number"

@@ -20,7 +20,7 @@ use crate::sku::import::cells::shown;
 /// The category of a file that has none.
 pub(super) const NO_CATEGORY: &str = "seats";
 
-/// In place of a category: the seats are in no plan. No name is empty.
+/// The category of seats that belong to no plan. It cannot collide, because real names are never empty.
 pub(super) const OFF_SALE: &str = "";
 
 pub(super) type Point = [f64; 2];
@@ -29,9 +29,9 @@ pub(super) type Point = [f64; 2];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FileLocation {
     Line(u64),
-    /// Of the decoded text. Its line is only counted for a message.
+    /// A byte offset in the decoded text. It is converted to a line and column only for an error message.
     Byte(usize),
-    /// A byte whose line has been counted.
+    /// A byte offset that has been converted to a line and column.
     Column {
         line: usize,
         column: usize,
@@ -43,7 +43,7 @@ pub(super) enum FileLocation {
 pub(super) struct Fault {
     location: Option<FileLocation>,
     reason: String,
-    /// Where a repeated seat was first.
+    /// For a duplicate seat: its first occurrence.
     first: Option<FileLocation>,
 }
 
@@ -60,11 +60,11 @@ pub(super) struct Run {
     pub(super) row: String,
     pub(super) category: String,
     pub(super) seats: Vec<Seat>,
-    /// The next run goes on without a gap: together they are longer than a row may be.
+    /// Whether the next run is adjacent, and was split off only because of the limit on row length.
     pub(super) is_cut: bool,
 }
 
-/// How the runs are ordered, unless `--focus` says it.
+/// How runs are ranked from best to worst, if `--focus` is not given.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Ranking {
     /// As they are listed.
@@ -80,7 +80,7 @@ pub(super) enum Ranking {
 #[derive(Debug, Default)]
 pub(super) struct Draft {
     runs: Vec<Run>,
-    /// By full name, over all categories: two SKUs must not sell one seat.
+    /// Where each seat is in the file, by full name. It spans all categories, so that two SKUs cannot sell one seat.
     places: HashMap<String, FileLocation>,
     /// The first spelling of each zone and category, by its [`plain`] name.
     spellings: HashMap<(&'static str, String), String>,
@@ -94,15 +94,15 @@ pub(super) struct Draft {
     pub(super) notes: Vec<String>,
 }
 
-/// A file that is right.
+/// The seating plans of a valid file.
 #[derive(Debug, Serialize)]
 pub(super) struct Venue {
-    /// That of the best row first.
+    /// The categories, ordered by their best row.
     pub(super) categories: Vec<Category>,
-    /// All their seats as pages draw them, unless they are too many for one plan.
+    /// The seats of all categories in one plan, for drawing. `None` if there are too many.
     #[serde(skip)]
     pub(super) picture: Option<Category>,
-    /// What the user may not expect.
+    /// Notes for the user about how the file was interpreted.
     pub(super) notes: Vec<String>,
     /// Whether the seats were ranked by a stage that the file does not show.
     #[serde(skip)]
@@ -153,7 +153,7 @@ impl From<String> for Fault {
 }
 
 impl Fault {
-    /// Counts the lines and columns of its places in `text`.
+    /// Converts the error's byte offsets to lines and columns of `text`.
     pub(super) fn in_text(self, text: &str) -> Self {
         Self {
             location: self.location.map(|location| location.in_text(text)),
@@ -171,17 +171,17 @@ impl Display for Fault {
     }
 }
 
-/// Equal for names that differ only in case, width, blanks or a last full stop.
+/// Normalizes a name for comparison: ignores case, character width, spaces and a final full stop.
 pub(super) fn plain(name: &str) -> String {
     name.trim_end_matches('.').nfkc().filter(|c| *c != ' ').flat_map(char::to_lowercase).collect()
 }
 
-/// Without `hypot`, which ties the program to the glibc that it was linked with.
+/// The Euclidean distance. It avoids `hypot`, which would tie the program to the glibc version that it was linked with.
 pub(super) fn distance(one: Point, other: Point) -> f64 {
     ((one[0] - other[0]).powi(2) + (one[1] - other[1]).powi(2)).sqrt()
 }
 
-/// Of two in the middle the smaller one, because the larger may be an aisle.
+/// The lower median, because the upper one may be an aisle.
 pub(super) fn median(mut gaps: Vec<f64>) -> f64 {
     gaps.sort_by(f64::total_cmp);
     gaps.get(gaps.len().saturating_sub(1) / 2).copied().unwrap_or(0.0)
@@ -203,7 +203,7 @@ impl Draft {
         named.map(|(_, is_found)| *is_found = true).count() > 0
     }
 
-    /// Adds one of possibly many notes.
+    /// Adds a note, unless there are already [`MAX_NOTES`].
     pub(super) fn note(&mut self, note: String) {
         match self.notes.len() {
             ..MAX_NOTES => self.notes.push(note),
@@ -212,7 +212,7 @@ impl Draft {
         }
     }
 
-    /// The first spelling of a zone or a category. Under two spellings it would be two, and a repeated seat would not be found.
+    /// Maps a zone or category to its first spelling in the file. Otherwise two spellings would make two zones, and hide duplicate seats.
     pub(super) fn spelled(&mut self, what: &'static str, name: String) -> String {
         let first = self.spellings.entry((what, plain(&name))).or_insert_with(|| name.clone()).clone();
         if first == name || self.is_as_released {
@@ -229,7 +229,7 @@ impl Draft {
         self.runs.last().is_some_and(|run| run.row == row && run.seats.len() == 1)
     }
 
-    /// Adds seats that are side by side, with names that [`name`] has made. More than a row can have are cut into equal parts.
+    /// Adds adjacent seats, whose names must be validated. A run that exceeds the limit on row length is split into equal parts.
     pub(super) fn add(&mut self, row: &str, category: &str, seats: Vec<Seat>) -> Result<(), Fault> {
         for seat in &seats {
             if self.places.len() == MAX_FILE_SEATS {
@@ -246,7 +246,7 @@ impl Draft {
         }
         let category = if self.match_off_sale(category) { OFF_SALE } else { category };
         let mut seats = seats.into_iter();
-        // An odd number of parts has one in the middle.
+        // Use an odd number of parts, so that the best seats in the middle stay together.
         let odd = usize::from(self.ranking != Ranking::File && seats.len() > 0);
         for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS) | odd).rev() {
             let length = seats.len().div_ceil(parts);
@@ -256,7 +256,8 @@ impl Draft {
         Ok(())
     }
 
-    /// A mistyped `--off-sale` would sell the seats that it means.
+    /// Removes the seats that are not for sale. Fails if a value of `--off-sale` matches nothing, because a typo would put those seats on
+    /// sale.
     fn leave_out_unsold(&mut self) -> Result<(), Fault> {
         if let Some((name, _)) = self.off_sale.iter().find(|(_, is_found)| !is_found) {
             return Err(format!("no seat has the category or status {} of --off-sale", shown(name)).into());
@@ -273,7 +274,7 @@ impl Draft {
     pub(super) fn finish(mut self, focus: Option<Point>, stage: Option<&str>) -> Result<Venue, Fault> {
         let picture = self.signs.picture(&self.runs, focus, stage).and_then(|plan| Category::new("picture", plan).ok());
         if self.ranking == Ranking::Middle && !self.signs.has_coaches {
-            // The positions fit a plan if the picture does.
+            // Add coordinates only if there is a picture, which proves that they fit within a plan's limits.
             self.runs = best::middle_first(self.runs, |runs| self.signs.place(if picture.is_some() { runs } else { &mut [] }));
         }
         let needs_stage = self.ranking == Ranking::Stage;
@@ -285,7 +286,7 @@ impl Draft {
             (Some(_), Some(seat)) => {
                 return Err(seat.location.fault("these seats have no positions: leave out --focus, and put the best rows first"));
             }
-            // The bits of numbers from 0 on are in their order.
+            // Non-negative floats sort like their bit patterns.
             (Some(focus), None) => self.runs.sort_by_cached_key(|run| run.distance_from(focus).to_bits()),
             (None, _) => {}
         }
@@ -311,7 +312,7 @@ impl Draft {
 }
 
 impl Run {
-    /// The mean of its seats: the middle of a bent row is nearer than any of them.
+    /// The mean distance of the run's seats from `focus`. The centroid would be wrong for a curved row: it is nearer than any seat.
     fn distance_from(&self, focus: Point) -> f64 {
         self.seats.iter().filter_map(|seat| seat.at).map(|at| distance(at, focus)).sum::<f64>() / self.seats.len() as f64
     }
@@ -324,7 +325,7 @@ impl Run {
 }
 
 impl Category {
-    /// A note if its name may not mean a category of its own.
+    /// A note if the category's name looks like a status, or like another spelling of an earlier category.
     fn doubt(&self, earlier: &[Self]) -> Option<String> {
         let name = shown(&self.name);
         if is_off_sale(&self.name) {
@@ -361,7 +362,7 @@ impl Category {
     }
 }
 
-/// The cluster refuses a label that has no written form.
+/// Converts a label to the cluster's type. `None` if it lacks a required field.
 fn written_label(label: &PlanLabel) -> Option<Label> {
     let [text, row] = [&label.text, &label.row].map(|name| name.as_deref().map(Box::from));
     Some(match label.kind {
@@ -373,7 +374,8 @@ fn written_label(label: &PlanLabel) -> Option<Label> {
 }
 
 impl Venue {
-    /// A plan as the API answers it, if its rows still have its id. Its names are taken as they are: tidied, they would have another id.
+    /// Reads a plan that was saved from the API, if its content still matches its id. Names are not normalized, because that would change
+    /// the id.
     pub(super) fn saved(bytes: &[u8]) -> Option<Self> {
         let plan: holdfast_api::Plan = serde_json::from_slice(Some(bytes).filter(|bytes| bytes.len() <= MAX_SAVED_BYTES)?).ok()?;
         let mut new = NewPlan::new(plan.rows);

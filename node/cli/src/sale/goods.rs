@@ -1,6 +1,6 @@
 //! `holdfast sale add` and `take-out`: move goods into a sale, and out of it.
 //!
-//! Each SKU moves by a call of its own. So all are read first, and a mistake that shows there changes nothing.
+//! Each SKU is moved by a separate call. So all are checked first, and nothing changes if one fails the check.
 
 use clap::Args;
 use holdfast_client::Client;
@@ -48,7 +48,7 @@ impl GoodsArgs {
         Ok(goods)
     }
 
-    /// `above` is the new sale, followed by those that it is in.
+    /// Moves the goods. `above` is the target sale followed by its parent sales, or empty for no sale.
     async fn move_all(&self, client: &Client, mut goods: Vec<SkuInfo>, above: &[SkuInfo]) -> Result<(), Failure> {
         let (to, mut paths) = (above.first().map(|sale| sale.sku.clone()), Vec::new());
         for sku in &goods {

@@ -70,7 +70,7 @@ struct CreateArgs {
     /// End of the sale. Default: none.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     closes_at: Option<Time>,
-    /// Title for people.
+    /// Display title.
     #[arg(long)]
     title: Option<String>,
     #[command(flatten)]

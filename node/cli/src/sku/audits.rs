@@ -11,7 +11,7 @@ use super::list::all;
 use crate::failure::Failure;
 use crate::limits::AUDITS_AT_ONCE;
 
-/// Audits every SKU, in the order of creation. Needs no majority if there is none to audit.
+/// Audits every SKU, in the order of creation. If there are no SKUs, it needs no quorum.
 pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
     let mut few = SkuQuery::default();
     few.limit = Some(AUDITS_AT_ONCE);
@@ -26,7 +26,7 @@ pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
     by_names(client, &skus.into_iter().map(|sku| sku.sku).collect::<Vec<_>>()).await
 }
 
-/// Audits those of these SKUs that the node knows, and perhaps others.
+/// Audits these SKUs, and skips unknown ones. The result may include other SKUs too.
 pub(crate) async fn audits_of(client: &Client, names: &[String]) -> Result<Vec<AuditInfo>, Failure> {
     if names.len() > AUDITS_AT_ONCE as usize
         && let Some(audits) = by_pages(client).await?
@@ -36,7 +36,7 @@ pub(crate) async fn audits_of(client: &Client, names: &[String]) -> Result<Vec<A
     by_names(client, names).await
 }
 
-/// None if the node does not know the call.
+/// Reads all audits page by page. `None` if the node is too old for that.
 async fn by_pages(client: &Client) -> Result<Option<Vec<AuditInfo>>, ClientError> {
     let (mut audits, mut query) = (Vec::new(), PageQuery { cursor: None, limit: Some(MAX_PAGE) });
     loop {

@@ -22,7 +22,7 @@ pub(super) struct CreateArgs {
     sale: Option<String>,
     #[command(flatten)]
     terms: Terms,
-    /// Title for people.
+    /// Display title.
     #[arg(long)]
     title: Option<String>,
     #[command(flatten)]
@@ -49,7 +49,8 @@ pub(crate) struct Terms {
     /// End of the sale. Default: none.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     closes_at: Option<Time>,
-    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. Without a rule: reacquire.
+    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. The flag alone means
+    /// reacquire.
     #[arg(long, value_name = "RULE", value_parser = read_word::<LateConfirm>, num_args = 0..=1, default_missing_value = "reacquire")]
     late_confirm: Option<LateConfirm>,
 }
@@ -72,7 +73,7 @@ impl From<CreateArgs> for NewSku {
     }
 }
 
-/// Creates a SKU whose name was free a moment ago. If the outcome is unknown, as when the leader dies, a SKU just like it counts as created.
+/// Creates a SKU. If the outcome is unknown, for example after a failover, it succeeds if a matching SKU exists now.
 pub(crate) async fn add_missing(client: &Client, wanted: &NewSku) -> Result<(), ClientError> {
     let Err(error) = client.add_sku(wanted).await else { return Ok(()) };
     let is_there = matches!(error, ClientError::Unknown { .. })

@@ -1,7 +1,7 @@
-//! Warns of a sale that can sell a chair twice, or tickets without a chair.
+//! Warns if a sale can sell a physical seat twice, or sell tickets without a seat.
 //!
-//! Each plan has a map of its own, and the cluster cannot know whether two seats of one name are one chair, or that of two dates. So these
-//! are warnings. The console gives them too, in `seats/hazards.js`.
+//! Each SKU with a plan has its own seat map. Equal seat names in two maps may be a mistake, or the same hall on two dates, so these are
+//! only warnings. The console has them too, in `seats/hazards.js`.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -17,17 +17,18 @@ use crate::sku;
 
 /// A top sale with everything under it, and what a command changes there.
 pub(crate) struct Survey {
-    /// The top sale first.
+    /// All SKUs of the sale, starting with the top sale itself.
     skus: Vec<SkuInfo>,
     /// Only what concerns these SKUs is reported.
     changed: Vec<String>,
     /// SKUs that are about to be created, with the names of their seats.
     pub(crate) planned: Vec<(String, Vec<String>)>,
-    /// The sale that gets them.
+    /// The sale in which the `planned` SKUs will be created.
     pub(crate) planned_in: Option<String>,
 }
 
-/// Whether neither seats nor a stock limit the SKU itself. "No limit" is the largest stock, so an adjustment by -1 makes it a number.
+/// Whether the SKU has neither seats nor a real stock limit. A huge stock counts too: "unlimited" is the maximum, which an adjustment can
+/// lower slightly.
 pub(crate) fn is_limitless(sku: &SkuInfo) -> bool {
     sku.seating.is_none() && (sku.unlimited || sku.stock > MAX_STOCK / 2)
 }
@@ -69,7 +70,7 @@ impl Survey {
     pub(crate) async fn read(client: &Client, member: &SkuInfo, changed: &[SkuInfo]) -> Result<Self, Failure> {
         let top = sku::path(client, member.clone()).await?.pop().unwrap_or_else(|| member.clone());
         let mut under = super::under(client, &top.sku).await?;
-        // The list may come from a node that is behind. Changed SKUs come last, so that a repeated seat is found in them.
+        // Prefer the changed SKUs to the list, which may be stale. Put them last, so that a duplicate seat is reported against them.
         for sku in changed.iter().filter(|sku| sku.sku != top.sku) {
             under.retain(|listed| listed.sku != sku.sku);
             under.push(sku.clone());
@@ -105,7 +106,8 @@ impl Survey {
         std::iter::successors(Some(sku), |sku| self.skus.iter().find(|sale| Some(&sale.sku) == sku.sale.as_ref())).take(MAX_PATH)
     }
 
-    /// An inner sale with a capacity and without seats is standing room. A capacity that seats share is no limit for the others.
+    /// Whether these goods can be sold without a seat or a limit of their own. An inner sale with a capacity and no seats is standing room,
+    /// and counts as a limit. A capacity shared with seated goods does not.
     fn lacks_chairs(&self, goods: &SkuInfo) -> bool {
         let is_shared = |sale: &SkuInfo| {
             sale.sale.is_none() || self.seated().map(|sku| &sku.sale).chain([&self.planned_in]).flatten().any(|name| *name == sale.sku)
@@ -113,7 +115,7 @@ impl Survey {
         goods.kind == SkuKind::Goods && self.path(goods).all(|sku| is_limitless(sku) || (sku.seating.is_none() && is_shared(sku)))
     }
 
-    /// Blocked seats do not count: that is how a seat leaves its category.
+    /// Warns of seats that two SKUs sell. Blocked seats are ignored, because blocking is how a seat is moved out of a category.
     async fn repeated_seats(&self, client: &Client) -> Result<Option<String>, Failure> {
         if self.seated().count() + self.planned.len() < 2 {
             return Ok(None);
@@ -146,7 +148,7 @@ impl Survey {
         )))
     }
 
-    /// A retired SKU has no map any more, but its tickets are valid.
+    /// Warns if a retired SKU has sold units. Its tickets are still valid, but it has no seat map to compare.
     async fn retired_seats(&self, client: &Client) -> Result<Option<String>, Failure> {
         let top = &self.skus[0];
         let listed: u64 = self.skus.iter().filter(|sku| sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();

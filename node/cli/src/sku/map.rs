@@ -66,7 +66,7 @@ impl MapArgs {
     }
 }
 
-/// The parts of a row are one line, with a space at each aisle.
+/// Draws the seat map with one line for each row, and a space at each aisle.
 fn drawn(plan: &Plan, map: &SeatMap) -> Vec<String> {
     let states: Vec<State> = (0..map.seats as usize).map(|seat| State::of(map, seat)).collect();
     let mut signs = states.iter().map(|state| state.sign());
@@ -77,7 +77,7 @@ fn drawn(plan: &Plan, map: &SeatMap) -> Vec<String> {
         rows[at].push((part.clone(), signs.by_ref().take(part.seats.len()).collect()));
     }
     let line = |mut parts: Vec<(PlanRow, String)>| {
-        // A plan has its best parts first. They go by position, in the direction in which the longest one runs.
+        // A plan lists a row's best parts first. Sort them by position instead, along the direction of the longest part.
         let longest = parts.iter().map(|(part, _)| &part.at).max_by_key(|at| at.len());
         let ends = longest.and_then(|at| at.first().zip(at.last()));
         let way = ends.map_or([0; 2], |(first, last)| [0, 1].map(|axis| i128::from(last[axis]) - i128::from(first[axis])));

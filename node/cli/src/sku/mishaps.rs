@@ -58,7 +58,7 @@ impl PostponeArgs {
     }
 }
 
-/// The sale is put off already, so a board that cannot be read only costs the note.
+/// Notes that the draw's time has not moved. Errors are ignored, because the sale is already postponed.
 async fn note_draw(client: &Client, sku: &SkuInfo) {
     let board = client.board(&sku.sku).await.ok().filter(|board| board.order == LineOrder::Draw && !board.ended);
     if let Some(draw) = board.and_then(|board| board.draw).filter(|draw| draw.drawn.is_none()) {

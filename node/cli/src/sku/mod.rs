@@ -155,7 +155,7 @@ pub(crate) async fn run(command: SkuCommand) -> Result<(), Failure> {
     Ok(())
 }
 
-/// What a table says about the part that a SKU has in sales. Empty for a plain SKU.
+/// The column `SALE` of a table: whether the SKU is a sale, and which sale it is in.
 pub(crate) fn part(kind: SkuKind, sale: Option<&str>) -> String {
     match (kind, sale) {
         (SkuKind::Sale, Some(sale)) => format!("is a sale in {sale}"),
@@ -165,7 +165,7 @@ pub(crate) fn part(kind: SkuKind, sale: Option<&str>) -> String {
     }
 }
 
-/// Before the opening a stop does not show in the state, although it ends the presales and outlasts the opening.
+/// A SKU's state as text. Adds "and closed" where the state would hide that an operator has closed it, such as before the opening.
 pub(crate) fn state(sku: &SkuInfo) -> String {
     match &sku.halt {
         Some(halt) if halt.stays_closed => format!("{} and closed", halt.kind),
@@ -175,7 +175,7 @@ pub(crate) fn state(sku: &SkuInfo) -> String {
     }
 }
 
-/// The units in the pool. A train has no such number.
+/// The available units as text. For a train they depend on the journey.
 fn available(sku: &SkuInfo) -> String {
     let is_train = sku.seating.as_ref().is_some_and(|seating| !seating.stops.is_empty());
     if is_train { "by journey".to_owned() } else { units(sku.available, sku.unlimited) }

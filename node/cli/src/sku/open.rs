@@ -1,4 +1,4 @@
-//! `holdfast sku open`: says what the end of a call-off does, and what still keeps a SKU from being on sale.
+//! The warnings of `holdfast sku open`: that it ends a call-off, or that the SKU is still not on sale.
 
 use holdfast_client::api::{HaltKind, SaleState, SkuInfo};
 use holdfast_client::{Client, ClientError};
@@ -8,7 +8,7 @@ use crate::output::{self, word};
 /// Warns if opening this SKU ends its call-off. It cannot ask first, because scripts reopen a SKU after `order cancel --sku`.
 pub(super) async fn warn_of_call_off(client: &Client, name: &str) -> Result<(), ClientError> {
     let sku = match client.sku_info(name).await {
-        // The opening gets the same refusal.
+        // Ignore the refusal here: the request to open the SKU will report it.
         Err(ClientError::Refused(_)) => return Ok(()),
         read => read?,
     };
@@ -35,7 +35,7 @@ pub(super) async fn warn(client: &Client, sku: SkuInfo) {
     output::warning(&format!("warning: {name} is not on sale, because {cause}"));
 }
 
-/// The stop or the time that decides on a path, and the way out.
+/// Explains which closed sale or which time on the path prevents selling, and how to change it.
 fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
     if let Some(halt) = path.first()?.halt.as_ref().filter(|halt| halt.kind == HaltKind::CalledOff) {
         return Some(format!("the sale {} is called off", halt.sku));

@@ -24,7 +24,8 @@ impl RemoveSkuArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let before = client.sku_info(&self.sku).await.ok();
         if let Err(error) = client.remove_sku(&self.sku).await {
-            // The problem has `waiting` only if nothing else is in the way, so no line ends for a SKU that orders keep.
+            // `waiting` is set only if the waiting line is the sole obstacle. So the line is not ended if orders would still prevent the
+            // removal.
             let in_use = error.problem().filter(|problem| problem.kind() == Some(ProblemType::SkuInUse));
             match in_use.and_then(|problem| problem.waiting) {
                 None => return Err(error.into()),

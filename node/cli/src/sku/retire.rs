@@ -1,7 +1,7 @@
 //! `holdfast sku retire` and `sale retire`: end a finished SKU for good, or a sale with everything in it.
 //!
-//! Each SKU is retired by a call of its own. So all get a dry run first, and an obstacle that shows there changes nothing. The command
-//! keeps no state: what is left to do is what the sale still has.
+//! Each SKU is retired by a separate call. So all get a dry run first, and nothing changes if one fails. The command keeps no state, and a
+//! repeated run retires whatever the sale still contains.
 
 use clap::Args;
 use holdfast_client::api::{Problem, ProblemType, RetireSku, Retirement, SkuInfo, SkuKind};
@@ -35,7 +35,7 @@ impl RetireArgs {
 
     /// Retires a sale after the SKUs `under` it, which are in order of creation.
     pub(crate) async fn run_for_sale(&self, client: &Client, sale: SkuInfo, mut under: Vec<SkuInfo>) -> Result<(), Failure> {
-        // A sale never moves, so it is younger than the sales above it. Goods may be older.
+        // Retire goods first, then sales from newest to oldest. A sale is always newer than its parent, but goods may be older.
         under.reverse();
         under.sort_by_key(|sku| sku.kind == SkuKind::Sale);
         let waiting = running_line(client, &sale).await?;
@@ -51,7 +51,7 @@ impl RetireArgs {
         if self.endpoints.json { output::json(&retired) } else { self.show(&retired, &under, outcome.is_ok()) }.and(outcome)
     }
 
-    /// `before` begins with the same SKUs.
+    /// Prints the result. `before` has the same SKUs in the same sequence, as they were before.
     fn show(&self, retired: &[Retirement], before: &[SkuInfo], is_complete: bool) -> Result<(), Failure> {
         let row = |sku: &Retirement| {
             let part = super::part(sku.kind, sku.sale.as_deref());
@@ -84,11 +84,12 @@ async fn running_line(client: &Client, sale: &SkuInfo) -> Result<Option<u32>, Fa
     }
 }
 
-/// The dry run of each SKU. The cluster checks last what this command removes by itself: the sale's line, and the SKUs under a sale.
+/// Makes a dry run for each SKU. Ignores refusals for the sale's line and its SKUs, which this command removes. The cluster checks those
+/// last, so they hide no other refusal.
 async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<Retirement>, Failure> {
     let (progress, mut plan) = (Progress::of_items("checking", Some(skus.len() as u64)), Vec::new());
     let will_pass = |rule: &str| rule == "has-skus" || (has_line && rule == "line-runs");
-    // From the top: closing the sale is one command for all its SKUs.
+    // Check the top sale first, so that the error suggests closing it, which covers all its SKUs.
     for sku in skus.iter().rev() {
         plan.push(match client.retire_sku(&sku.sku, &RetireSku::dry_run()).await {
             Err(error) if error.problem().and_then(|problem| problem.rule.as_deref()).is_some_and(will_pass) => foreseen(sku),
@@ -100,7 +101,7 @@ async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<R
     Ok(plan)
 }
 
-/// What the dry run will answer when its turn comes.
+/// Predicts the result for a SKU that can be retired only after this command's earlier steps.
 fn foreseen(sku: &SkuInfo) -> Retirement {
     let mut retired = Retirement::default();
     (retired.sku, retired.kind, retired.sale, retired.index) = (sku.sku.clone(), sku.kind, sku.sale.clone(), sku.index);
@@ -130,7 +131,7 @@ fn failure(sku: &str, error: ClientError) -> Failure {
     maybe_retired(Failure::of_newer_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku))))
 }
 
-/// A retired name is as unknown as a mistyped one.
+/// Adds to `unknown-sku` that the SKU may already be retired.
 pub(crate) fn maybe_retired(mut failure: Failure) -> Failure {
     if let Failure::Client(ClientError::Refused(problem)) = &mut failure
         && problem.kind() == Some(ProblemType::UnknownSku)

@@ -25,7 +25,8 @@ pub(super) struct SetArgs {
     /// Longest hold that a single order may ask for: milliseconds, a time such as 3d, or `none` for the hold of the SKU.
     #[arg(long, value_name = "MS", value_parser = |text: &str| or_none(text, read_millis))]
     max_hold_ttl_ms: Option<OrNone<u64>>,
-    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. Without a rule: reacquire.
+    /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. The flag alone means
+    /// reacquire.
     #[arg(long, value_name = "RULE", value_parser = read_word::<LateConfirm>, num_args = 0..=1, default_missing_value = "reacquire")]
     late_confirm: Option<LateConfirm>,
     /// Refuse the change unless the settings still have this version, which `holdfast sku show` prints.
@@ -35,10 +36,10 @@ pub(super) struct SetArgs {
     pub(super) endpoints: Endpoints,
 }
 
-// What goods and sales both have.
+// The options that `sku set` and `sale set` share.
 #[derive(Debug, Args)]
 pub(crate) struct Rules {
-    /// Title for people. An empty text removes it.
+    /// Display title. An empty text removes it.
     #[arg(long)]
     title: Option<String>,
     /// All units that may ever be sold, including those that are held or sold already. For a sale or a SKU in one also `none`: no limit.
@@ -90,7 +91,7 @@ impl SetArgs {
 }
 
 impl Change {
-    /// The stock comes first, so that an earlier opening never sells the old stock.
+    /// Sets the stock, and then the settings. In the other order, an earlier opening time could put the old stock on sale.
     pub(crate) async fn send(self, client: &Client, sku: &str) -> Result<SkuInfo, Failure> {
         let Some(OrNone(stock)) = self.stock else { return patch(client, sku, &self.settings).await };
         self.set_stock(client, sku, stock).await?;
@@ -102,7 +103,7 @@ impl Change {
         rest.map_err(|failure| Failure::Failed(format!("the stock of {sku} is set, but then: {}", failure.detail())))
     }
 
-    /// `None` is no limit.
+    /// Sets the stock. `None` means unlimited.
     async fn set_stock(&self, client: &Client, sku: &str, stock: Option<u64>) -> Result<(), Failure> {
         let read = client.audit_info(sku).await?;
         let number = |units: Option<u64>| units.unwrap_or(if read.unlimited { read.stock } else { MAX_STOCK });
@@ -149,12 +150,12 @@ fn explained(failure: Failure, lifts_limit: bool) -> Failure {
     }
 }
 
-/// Changes these settings, whatever has happened to the others.
+/// Changes these settings, and retries if another setting changes concurrently.
 pub(crate) async fn patch(client: &Client, sku: &str, changes: &SkuPatch) -> Result<SkuInfo, Failure> {
     patch_by(client, sku, |_| Ok(changes.clone())).await
 }
 
-/// Makes the changes that follow from the SKU's present settings.
+/// Reads the SKU, computes a patch from it with `changes`, and applies that. Retries after a concurrent change.
 pub(crate) async fn patch_by(
     client: &Client,
     sku: &str,

@@ -1,4 +1,4 @@
-//! Sets the stock of a SKU to a number: by compare-and-set, or below level 11 by the one adjustment that leads there.
+//! Sets a SKU's stock by compare-and-set. Below level 11 it sends the difference as an adjustment instead.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,21 +13,21 @@ use crate::limits::MAX_EQUAL_UPDATES;
 /// How a command sets stocks.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Setter {
-    /// Whether it sends the number itself. The first such call raises the level.
+    /// Whether to send the new stock instead of a difference. That raises the cluster to level 11.
     sends_stock: bool,
     close_if_short: bool,
-    /// Whether the user has named the old stock. Then any other one is refused, even the wanted one.
+    /// Whether `--if-stock` was given. Then any other current stock is refused, even if it equals the new one.
     is_strict: bool,
 }
 
 impl Setter {
-    /// Only a flag that needs the level raises it.
+    /// Uses compare-and-set if the cluster's level supports it, or if a flag requires it.
     pub(super) async fn choose(client: &Client, close_if_short: bool, is_strict: bool) -> Self {
         let sends_stock = close_if_short || is_strict || client.cluster().await.is_ok_and(|status| status.level >= Level::L11_CHANGES.0);
         Self { sends_stock, close_if_short, is_strict }
     }
 
-    /// Returns the new stock. It is above `to` if orders have more, and then the SKU is closed.
+    /// Sets the stock, and returns it. If more than `to` units are held or sold, `close_if_short` keeps that many and closes the SKU.
     pub(super) async fn set(self, client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<u64, Failure> {
         if !self.sends_stock {
             return adjust(client, sku, from, to, reason).await.map(|()| to);
@@ -35,7 +35,7 @@ impl Setter {
         let mut adjustment = NewAdjustment::set(to, reason);
         (adjustment.if_stock, adjustment.close_if_short) = (Some(from), self.close_if_short);
         let mut problem = match client.adjust(sku, &IdempotencyKey::random(), &adjustment).await {
-            // The answer may show a later change of the stock.
+            // Return `to` unless the SKU was closed, because the response may already show a later change of the stock.
             Ok(set) => return Ok(if self.close_if_short && set.stopped { set.stock.max(to) } else { to }),
             Err(ClientError::Refused(problem)) => problem,
             Err(error) => return Err(error.into()),
@@ -55,10 +55,10 @@ impl Setter {
     }
 }
 
-/// The way past a refusal of less than orders have.
+/// Advice for a new stock that is below the held and sold units.
 pub(super) const OR_CLOSE: &str = "With --close-if-short it loses all free units and is closed";
 
-/// What to do about a SKU that was closed because its orders have more than the wanted stock. `sku` is a word of a command line.
+/// Advice for a SKU that `--close-if-short` has closed. `sku` must already be quoted for the shell.
 pub(super) fn way_to_reopen(sku: &str) -> String {
     format!(
         "Holds can still be confirmed. Release or cancel orders (`holdfast order list --sku {sku}`), repeat this command, and then run \
@@ -70,17 +70,16 @@ fn changed(from: u64, now: u64) -> Failure {
     Failure::Failed(format!("its stock has changed from {from} to {now} meanwhile"))
 }
 
-/// Changes the stock once, even if two people do it at the same moment. The key does not depend on `to`: of two different numbers only one
-/// gets it. Otherwise both differences would be added, and the stock would be neither of the two.
+/// Emulates compare-and-set with an idempotency key derived from the SKU and `from`, but not `to`. So only one of two concurrent changes
+/// takes effect. Otherwise both differences would be added.
 ///
-/// A stock may go from 10 to 20, and back. Then the first key belongs to an adjustment that is older than the stock read here, and the next key
-/// is tried.
+/// If the stock has had the value `from` before, an older adjustment has used that key. A counter in the key is then increased.
 async fn adjust(client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<(), Failure> {
     let adjustment = AdjustStock { delta: to.cast_signed() - from.cast_signed(), reason: reason.into(), reference: None };
-    // A name may have characters that a key may not.
+    // Hash the name, because it may have characters that an idempotency key cannot.
     let change = URL_SAFE_NO_PAD.encode(Sha256::digest(format!("{from} {sku}")));
     for counter in 0..MAX_EQUAL_UPDATES {
-        // Unlike a list, an audit is never behind.
+        // Read the stock from an audit, which is linearizable.
         let read = client.audit(sku).await?;
         if read.stock == to {
             return Ok(());

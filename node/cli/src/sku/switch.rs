@@ -55,7 +55,7 @@ impl SwitchArgs {
         Err(Failure::Failed(format!("{causes}. Done: {} of {all}. Repeating the command does no harm", done.len())))
     }
 
-    /// An unknown name does not stop the others. Any other failure would hit them too, so none begins after it.
+    /// Opens or closes several SKUs. It continues after an unknown name, but starts no request after any other failure.
     async fn several(&self, client: &Client, opens: bool) -> (Vec<SkuInfo>, Vec<(&str, ClientError)>) {
         let progress = Progress::of_items(if opens { "opening" } else { "closing" }, Some(self.skus.len() as u64));
         let (mut done, mut failed, is_broken) = (Vec::new(), Vec::new(), Cell::new(false));

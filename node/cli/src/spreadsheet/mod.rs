@@ -24,7 +24,6 @@ use crate::output::{self, counted};
 use crate::progress::Progress;
 use crate::whole_file::{WholeFile, folder_of};
 
-// Where an export goes.
 /// An argument names no separator of cells.
 #[derive(Debug, Error)]
 #[error("must be comma, semicolon or tab")]
@@ -69,7 +68,7 @@ impl Target {
         Self::of(Some(path.to_owned()))
     }
 
-    /// Whether an option asks for a sheet.
+    /// Whether `--out` or `--separator` was given.
     pub(crate) fn is_given(&self) -> bool {
         self.out.is_some() || self.separator.is_some()
     }
@@ -112,7 +111,7 @@ impl Target {
 }
 
 impl Export<'_> {
-    /// For a command that shows a progress of its own.
+    /// Hides the export's progress bar, for a command that has its own.
     pub(crate) fn without_progress(self) -> Self {
         Self { progress: Progress::hidden(), ..self }
     }
@@ -136,7 +135,7 @@ impl Export<'_> {
         added.and_then(|()| if is_due { self.flush() } else { Ok(()) }).map_err(|error| unwritable(self.path(), error))
     }
 
-    /// Whether the reader of standard output has seen enough, as `head` does.
+    /// Whether the reader of standard output has closed the pipe, as `head` does.
     pub(crate) fn is_unread(&self) -> bool {
         self.is_unread
     }
@@ -166,7 +165,7 @@ impl Export<'_> {
         let pending = std::mem::take(&mut self.pending);
         let written = match &mut self.file {
             Some((_, whole)) => return whole.file().write_all(pending.as_bytes()),
-            // Only there: a program or a spreadsheet must get the text unchanged.
+            // Escape only for a terminal: a program or a spreadsheet must get the text unchanged.
             None if io::stdout().is_terminal() => io::stdout().write_all(terminal::lines(&pending).as_bytes()),
             None => io::stdout().write_all(pending.as_bytes()),
         };
@@ -182,7 +181,7 @@ fn unwritable(path: Option<&Path>, error: io::Error) -> Failure {
     }
 }
 
-/// A daily export may replace the last one, but a slip must not replace the stock sheet or a backup.
+/// Refuses to overwrite anything but an earlier export, so that a typo cannot destroy a stock sheet or a backup.
 fn refuse_other_file(path: &Path, first_heading: &str) -> io::Result<()> {
     let (sheet, mut start) = (format!("{BYTE_ORDER_MARK}\"{first_heading}\""), Vec::new());
     if path.try_exists()? {

@@ -14,7 +14,7 @@ use crate::limits::{EXPORT_START_BYTES, MAX_WORKSHEET_ROWS};
 const DAY_MS: f64 = 86_400_000.0;
 /// 1970-01-01 in Excel's count of days.
 const EPOCH_DAYS: f64 = 25_569.0;
-/// In characters. An order's id and a time fit.
+/// The width of each column in characters. An order id or a time fits.
 const COLUMN_WIDTH: u8 = 29;
 
 /// A workbook whose rows wait in temporary files. When a worksheet is full, the rows continue on another one.
@@ -24,7 +24,7 @@ pub(super) struct Workbook {
     /// The last row that is written on the last worksheet. The header is row 0.
     last_row: u32,
     rows_per_worksheet: u32,
-    /// Keeps a cell text even when somebody edits it.
+    /// The cell format "text", so that a value stays text even when somebody edits it.
     text: Format,
     time: Format,
 }
@@ -89,7 +89,7 @@ impl Workbook {
     }
 }
 
-/// The library panics if it cannot write a temporary file.
+/// Turns a panic into an error: the library panics if it cannot write a temporary file.
 fn without_panic(work: impl FnOnce() -> Result<(), XlsxError>) -> io::Result<()> {
     let outcome = catch_unwind(AssertUnwindSafe(work)).map_err(|_| io::Error::other("a temporary file beside it could not be written"))?;
     outcome.map_err(io::Error::other)

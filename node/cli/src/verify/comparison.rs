@@ -49,7 +49,7 @@ impl<T: PartialEq + Display> Comparison<T> {
                 None => groups.push((vec![*node], one)),
             }
         }
-        // The minority differs. Without a majority, nobody knows which nodes are wrong, and all differ.
+        // Blame the minority. Without a majority it is unknown who is wrong, so name all nodes.
         for (nodes, _) in &mut groups {
             nodes.sort_unstable();
         }

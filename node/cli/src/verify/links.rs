@@ -7,7 +7,7 @@ use holdfast_client::api::{OrderInfo, OrderStatus};
 /// The links of one list. Orders come newest first, so a successor comes before the order that it has replaced.
 #[derive(Default)]
 pub(super) struct Links {
-    /// The successor of each order that has not come yet.
+    /// For each replaced order that has not been listed yet, the order that replaced it.
     successors: HashMap<String, String>,
     /// The first wrong link, in words.
     fault: Option<String>,
@@ -37,7 +37,7 @@ impl Links {
         self.fault.get_or_insert(fault);
     }
 
-    /// A successor may be in a gap of history.
+    /// The first broken link. A missing successor is no error if history has gaps.
     pub(super) fn fault(self, has_gaps: bool) -> Option<String> {
         self.fault.or(self.missing.filter(|_| !has_gaps))
     }

@@ -62,8 +62,8 @@ impl Node {
         Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up{sums}: {units}", self.id)))
     }
 
-    /// Counts the newest orders. They belong to one log index only if no entry was applied meanwhile. Fails if they have a seat twice then,
-    /// or a wrong link.
+    /// Counts the newest orders. The result is a consistent view only if no entry was applied meanwhile. In that case, a seat sold twice or
+    /// a wrong link is an error.
     async fn orders(&self, seatings: &Seatings) -> Result<Listed, Failure> {
         let before = self.index().await?;
         let (mut orders, mut owners, mut links) = (Orders::default(), Owners::new(seatings), Links::default());
@@ -113,7 +113,7 @@ fn ensure_one_cluster(nodes: &[Node], urls: &[String]) -> Result<(), Failure> {
 struct Reports {
     digests: Comparison<String>,
     skus: BTreeMap<String, Comparison<Units>>,
-    /// SKUs that a node did not know at the last question, and the node. They were removed meanwhile, or the node is wrong.
+    /// SKUs that a node did not know when last asked, with that node. They were removed meanwhile, or the node is wrong.
     unknown: BTreeMap<String, u64>,
     orders: Comparison<Orders>,
     /// A node that could not list its orders.

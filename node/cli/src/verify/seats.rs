@@ -13,7 +13,7 @@ pub(super) struct Seatings(HashMap<String, Seating>);
 /// The seats of the live orders of one list.
 pub(super) struct Owners<'a> {
     seatings: &'a Seatings,
-    /// By map and seat.
+    /// The owners of each seat, keyed by the seat map's SKU and the seat's name.
     tickets: HashMap<(&'a str, String), Vec<Ticket>>,
     /// The first seat with two owners, in words.
     pub(super) twice: Option<String>,

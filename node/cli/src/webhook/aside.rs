@@ -10,7 +10,7 @@ use holdfast_api::FeedEvent;
 use super::receiver::payload;
 use crate::whole_file::{folder_of, sync_folder};
 
-/// It is opened for each event, so an operator may move it away at any time.
+/// The dead-letter file. It is reopened for each event, so an operator may move it away at any time.
 pub(super) struct Aside(PathBuf);
 
 impl Aside {
@@ -28,7 +28,7 @@ impl Aside {
 
     fn append(&self, line: &str) -> io::Result<()> {
         let (mut file, mut last) = (self.file()?, [b'\n']);
-        // A full disk may have cut the last line.
+        // Start a new line if a full disk has truncated the last one.
         if let Some(end) = file.metadata()?.len().checked_sub(1) {
             file.read_exact_at(&mut last, end)?;
         }

@@ -1,6 +1,6 @@
-//! Slows the whole sender down for an overloaded receiver.
+//! A circuit breaker that pauses the whole sender while the receiver is overloaded.
 //!
-//! No request leaves during a pause. After it one leaves at a time, until the receiver answers one without saying that it is overloaded.
+//! No request is sent during a pause. Afterwards requests are sent one at a time, until one no longer reports overload.
 
 use std::time::Duration;
 
@@ -18,11 +18,11 @@ pub(super) struct Brake {
 #[derive(Clone, Copy)]
 struct Pause {
     until: Instant,
-    /// Its length if the receiver asks for none. Doubles with each probe that fails.
+    /// The backoff if the receiver asks for no longer pause. It doubles after each failed probe.
     usual: Duration,
 }
 
-/// The right to send one request.
+/// A permit to send one request.
 pub(super) struct Turn<'a> {
     brake: &'a Brake,
     /// Set for the one request that tests whether the receiver has recovered.
@@ -30,7 +30,7 @@ pub(super) struct Turn<'a> {
 }
 
 impl Brake {
-    /// Waits until a request may leave.
+    /// Waits until a request may be sent.
     pub(super) async fn turn(&self) -> Turn<'_> {
         let probe = self.probing.lock().await;
         let mut pauses = self.pause.subscribe();
@@ -54,7 +54,7 @@ impl Turn<'_> {
     /// The receiver is overloaded, and has asked for this pause.
     pub(super) fn overloaded(self, asked: Duration) {
         self.brake.pause.send_modify(|pause| {
-            // Requests that were in flight together count once.
+            // Only a failed probe doubles the backoff, so that concurrent failures count once.
             let usual = pause.map_or(FIRST_BRAKE, |last| if self.probe.is_some() { LONGEST_BRAKE.min(last.usual * 2) } else { last.usual });
             let length = usual.max(asked);
             if pause.is_none() || self.probe.is_some() {
@@ -65,7 +65,7 @@ impl Turn<'_> {
         });
     }
 
-    /// The attempt ended in another way. One that left before the pause says nothing about it.
+    /// The attempt did not report overload. That ends the pause only if it was the probe, because other requests started earlier.
     pub(super) fn passed(self) {
         if self.probe.is_some() {
             self.brake.release();

@@ -13,14 +13,14 @@ use super::receiver::{Answer, Fault, Receiver};
 
 pub(super) struct Courier {
     pub(super) receiver: Receiver,
-    /// After the first failure, the second, and so on. The last one repeats.
+    /// The backoff after the first failure, the second, and so on. The last value repeats.
     pub(super) pauses: Vec<Duration>,
-    /// One for each request in flight. An event that pauses holds none.
+    /// One permit for each request in flight. An event that waits for its retry holds none.
     pub(super) places: Semaphore,
     /// After so many refusals an event is given up. Without it none ever is.
     pub(super) most_refusals: Option<u32>,
     pub(super) brake: Brake,
-    /// Ends the pauses of single events.
+    /// Wakes all events that wait for a retry.
     pub(super) hurry: Notify,
     /// Prevents further attempts. Those in flight are finished, so that a clean stop causes no duplicates of them.
     pub(super) stop: CancellationToken,
@@ -28,7 +28,7 @@ pub(super) struct Courier {
 
 pub(super) enum Delivery {
     Accepted(Box<FeedEvent>),
-    /// The event, and the last answer.
+    /// The event was refused too often. Has the event and the last error.
     GivenUp(Box<FeedEvent>, String),
     Gone,
     Stopped,
@@ -64,7 +64,7 @@ impl Courier {
             };
             let pause = pause_after(&self.pauses, step).max(asked_pause);
             failures += 1;
-            // Otherwise a rate limit would push the events that meet it to pauses of hours.
+            // A rate limit does not increase the backoff, or it could delay events by hours.
             step += usize::from(fault != Fault::RateLimited);
             refusals += u32::from(fault == Fault::Refused);
             if self.most_refusals.is_some_and(|most| refusals >= most) {

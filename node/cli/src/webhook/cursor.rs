@@ -1,4 +1,4 @@
-//! The file that says where to continue.
+//! The cursor file, which stores the feed position at which the sender resumes.
 
 use std::fs::{File, TryLockError};
 use std::io::{self, Write as _};
@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use crate::whole_file::WholeFile;
 
-/// A cursor file that this process has for itself.
+/// A cursor file that this process has locked.
 #[derive(Debug)]
 pub(super) struct Cursor {
     path: PathBuf,
@@ -24,7 +24,7 @@ pub(super) struct Cursor {
 /// The content of the file.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Saved {
-    /// In another cluster the same position would skip events silently.
+    /// The cluster's id. In another cluster, the same position would silently skip events.
     cluster: String,
     index: u64,
     position: u16,
@@ -35,7 +35,7 @@ pub(super) struct Saved {
 struct Lock(File);
 
 impl Drop for Lock {
-    /// Closing is not enough while another thread starts a child process, which shares the open file until `exec`.
+    /// Unlocks explicitly. Closing is not enough if a forked child process still shares the file before its `exec`.
     fn drop(&mut self) {
         drop(self.0.unlock());
     }
@@ -58,7 +58,7 @@ impl Saved {
 impl Cursor {
     /// Opens the file, or creates it at the log index `first`.
     pub(super) fn open(path: &Path, cluster: &str, first: u64) -> io::Result<Self> {
-        // A lock on the cursor itself would be lost when that is replaced.
+        // Lock a separate file, because each save replaces the cursor file.
         let lock = File::create(path.with_added_extension("lock"))?;
         lock.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => io::Error::other("another process uses this cursor: give each its own"),
@@ -72,7 +72,7 @@ impl Cursor {
             Err(error) => return Err(error),
         };
         saved.check(cluster)?;
-        // At once: after a crash before the first event, a new start would otherwise begin later than this one.
+        // Save the position now. Otherwise a crash before the first event would make the next start skip events.
         write(path, &saved)?;
         let next = watch::Sender::new(EventId { index: saved.index, position: saved.position });
         Ok(Self { path: path.to_owned(), saved, next, _lock: lock })
@@ -88,7 +88,7 @@ impl Cursor {
         *self.next.borrow()
     }
 
-    /// Follows what is saved.
+    /// Watches the saved position.
     pub(super) fn watch(&self) -> watch::Receiver<EventId> {
         self.next.subscribe()
     }

@@ -4,8 +4,7 @@
 use super::cursor::Saved;
 use super::signer::Signer;
 
-/// A cursor is refused, or it survives a round trip. A file of secrets is refused, or each of its lines signs. A file of headers is
-/// refused, or it replaces none that is signed.
+/// Checks the files that parse: a cursor survives a round trip, each secret gives a signature, and custom headers replace no signed one.
 pub fn webhook_files(bytes: &[u8]) {
     if let Ok(saved) = Saved::read(bytes) {
         assert_eq!(Saved::read(&serde_json::to_vec(&saved).expect("a cursor is JSON")).ok(), Some(saved));

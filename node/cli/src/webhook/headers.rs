@@ -5,7 +5,7 @@ use thiserror::Error;
 
 use super::limits::MAX_HEADERS;
 
-/// With another value, the request would not be the event that was signed.
+/// The headers that the sender sets itself. Overriding them would corrupt the request or its signature.
 const OWN: [&str; 9] = [
     "connection",
     "content-encoding",
@@ -18,7 +18,7 @@ const OWN: [&str; 9] = [
     "webhook-timestamp",
 ];
 
-/// Why a file of headers is refused. No variant has a value, which may be a secret.
+/// Why a file of headers is refused. No variant contains a header's value, which may be a secret.
 #[derive(Debug, Error)]
 pub(super) enum HeadersError {
     #[error("line {number} is not like `Authorization: Bearer 123`, in ASCII")]
@@ -31,7 +31,7 @@ pub(super) enum HeadersError {
     Empty,
 }
 
-/// Reads `Name: value` from each line that is not empty and no comment. An error never repeats the text.
+/// Reads `Name: value` from each line that is not empty and no comment. An error never quotes the text.
 pub(super) fn read(text: &str) -> Result<HeaderMap, HeadersError> {
     let mut headers = HeaderMap::new();
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1_u64..);

@@ -11,29 +11,29 @@ pub(super) const MAX_PARALLEL: i64 = 512;
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 /// Most bytes of an answer that are read in order to use its connection again.
 pub(super) const MAX_ANSWER_BYTES: usize = 64 << 10;
-/// How long an unused connection is kept. Common servers close theirs after 2 to 5 s, and a request that meets the close fails.
+/// How long an idle connection is kept. Common servers close theirs after 2 to 5 s, and a request that races with the close fails.
 pub(super) const IDLE_KEPT: Duration = Duration::from_secs(1);
 /// Shortest pause before an event is sent again.
 pub(super) const MIN_PAUSE: Duration = Duration::from_millis(50);
 /// Longest pause that a receiver can ask for with `Retry-After`.
 pub(super) const MAX_ASKED_PAUSE: Duration = Duration::from_hours(1);
-/// A pause is longer by a random part of up to this, so that events that failed together do not return together.
+/// Each backoff is lengthened by a random fraction up to this, so that events that failed together are not retried together.
 pub(super) const JITTER: f64 = 0.1;
 /// How often the cursor is written if it has moved.
 pub(super) const SAVE_EVERY: Duration = Duration::from_secs(1);
 /// Pause before the nodes are asked again after none of them served the feed.
 pub(super) const FEED_PAUSE: Duration = Duration::from_secs(1);
-/// How often the nodes are asked which cluster they are.
+/// How often the sender checks that the nodes still belong to the same cluster.
 pub(super) const CLUSTER_LOOK: Duration = Duration::from_secs(5);
 /// Length of a secret, by the specification.
 pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
 /// Pause of the whole sender after a receiver has said that it is overloaded, unless it asks for a longer one.
 pub(super) const FIRST_BRAKE: Duration = Duration::from_secs(1);
-/// That pause doubles up to this while the receiver stays overloaded.
+/// Longest pause of the whole sender. The pause doubles while the receiver stays overloaded.
 pub(super) const LONGEST_BRAKE: Duration = Duration::from_mins(1);
 /// Most headers of `--header-file`.
 pub(super) const MAX_HEADERS: usize = 64;
 /// Longest pause between two reports to the cluster.
 pub(super) const REPORT_EVERY: Duration = Duration::from_secs(30);
-/// At least this many reports fall into the time of `--within`.
+/// The sender reports to the cluster at least this many times per `--within`.
 pub(super) const REPORTS_WITHIN: u32 = 4;

@@ -155,7 +155,8 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     };
     ended.map_err(|failure| match &failure {
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::Malformed)) => {
-            // systemd must not restart the sender: once the log has passed the cursor, it would skip the new events below it.
+            // Exit with a usage error, so that systemd does not restart the sender. Once the log reached the cursor, it would skip the
+            // events before it.
             Failure::Usage(format!("{} Remove {}, and name that index with --from", failure.detail(), args.cursor.display()))
         }
         _ => failure,
@@ -167,7 +168,8 @@ fn read_file<T, E: Display>(file: &Path, read: impl FnOnce(&str) -> Result<T, E>
     read(&String::from_utf8_lossy(&bytes)).map_err(about(file))
 }
 
-/// Refuses the sender's other files: the next cursor would replace the events, and a secret would get them appended.
+/// Opens the file of `--set-aside`. It must not be one of the sender's other files, or events would be overwritten, or appended to a
+/// secret.
 fn open_aside(file: &Path, args: &WebhookArgs) -> Result<Aside, Failure> {
     let mut others = [&args.cursor, &args.secret_file].into_iter().chain(&args.header_file).chain(&args.receiver_ca);
     if file.canonicalize().is_ok_and(|file| others.any(|other| other.canonicalize().is_ok_and(|other| other == file))) {

@@ -19,13 +19,13 @@ pub(super) fn of_environment(url: &Uri) -> Result<Option<Intercept>, BadProxy> {
     variable("HTTPS_PROXY").map_or(Ok(None), |proxy| choose(url, &proxy, &variable("NO_PROXY").unwrap_or_default()))
 }
 
-/// An error never repeats `proxy`, which may have a password.
+/// Chooses the proxy for `url`. An error never quotes `proxy`, which may contain a password.
 fn choose(url: &Uri, proxy: &str, exceptions: &str) -> Result<Option<Intercept>, BadProxy> {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
-    // A proxy would take these for its own machine.
+    // Never proxy a loopback address: the proxy would connect to itself.
     let is_local = host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|address: IpAddr| address.is_loopback());
     let through = |proxy: &str| Matcher::builder().https(proxy).no(exceptions).build().intercept(url);
-    // The matcher drops a proxy that it cannot read, so a readable one shows whether `url` needs any.
+    // The matcher silently ignores an invalid proxy. So first ask with a valid dummy whether `url` needs one.
     if is_local || through("http://proxy").is_none() {
         return Ok(None);
     }

@@ -1,4 +1,4 @@
-//! One attempt: posts a signed event and judges the answer. Redirects are not followed.
+//! One attempt: posts a signed event and checks the answer. Redirects are not followed.
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -94,7 +94,7 @@ pub(super) fn payload(event: &FeedEvent) -> serde_json::Value {
     serde_json::json!({ "type": event.name(), "timestamp": event.at(), "data": event })
 }
 
-/// Checks a receiver's address. An error never repeats it: its path may be a secret.
+/// Checks a receiver's address. An error never quotes it: its path may be a secret.
 pub(super) fn read_url(text: &str) -> Result<Uri, BadUrl> {
     let url = text.trim().parse::<Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
     // Anything besides host and port would be ignored: a password, or a port that is no number.
@@ -145,7 +145,7 @@ impl Receiver {
 
     async fn exchange(&self, event: &FeedEvent) -> Result<Answer, Box<dyn Error + Send + Sync>> {
         let body = payload(event).to_string();
-        // The time of the attempt, not of the event: receivers refuse old signatures.
+        // Sign with the current time, not the event's, because receivers refuse old signatures.
         let (id, seconds) = (event.id().to_string(), SystemTime::UNIX_EPOCH.elapsed()?.as_secs());
         let mut request = Request::post(&self.url)
             .header(CONTENT_TYPE, "application/json")

@@ -29,7 +29,7 @@ pub(super) struct Relay {
 pub(super) struct Wanted {
     /// The types of events; all if it is empty.
     pub(super) only: Vec<String>,
-    /// Whether the arrival of imported orders is sent. A shop would ship them again.
+    /// Whether to send the creation events of imported orders. A shop might ship those orders again.
     pub(super) imported: bool,
 }
 
@@ -61,10 +61,9 @@ impl Relay {
 
     async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
         let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_cluster_id();
-        // A stream keeps its unfinished read while another branch runs. Starting anew each time would reset the timeouts that find a
-        // silent node.
+        // Wrap the feed in a stream, so that `select!` does not cancel its read. That would reset the timeouts that detect a silent node.
         let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));
-        // Another cluster may take the addresses. Each event shows that, but there may be none for a long time.
+        // Poll the cluster's id, because another cluster may take over the addresses. Events carry the id too, but may be rare.
         let mut clusters = pin!(stream::repeat(client).then(next_cluster_id));
         let mut save = tokio::time::interval(SAVE_EVERY);
         loop {
@@ -79,7 +78,7 @@ impl Relay {
                     None
                 }
                 Some(event) = feed.next(), if self.window.has_room() => {
-                    // Another cluster refuses a position that it has not reached, and then needs other advice.
+                    // After an error, first check whether this is another cluster, because that needs a different error message.
                     if event.is_err() && let Ok(cluster) = client.cluster().await {
                         self.cursor.check(&cluster.cluster_id)?;
                     }
@@ -100,7 +99,7 @@ impl Relay {
         }
     }
 
-    /// Returns the event that waited for this one.
+    /// Writes an event to the file of `--set-aside`. Returns the next event of the same order or SKU.
     fn set_aside(&mut self, event: &FeedEvent, cause: &str) -> Result<Option<FeedEvent>, Failure> {
         self.aside.as_ref().ok_or_else(|| Failure::Failed("there is no file to set an event aside".into()))?.add(event, cause)?;
         tracing::error!(event = %event.id(), "set aside, and not sent again: {cause}");
@@ -125,7 +124,7 @@ impl Relay {
     }
 }
 
-/// Waits for a node that answers and has a log. Faults are reported by the feed.
+/// Polls until an initialized node returns its cluster id. Errors are ignored, because the feed reports them.
 async fn next_cluster_id(client: &Client) -> String {
     loop {
         tokio::time::sleep(CLUSTER_LOOK).await;

@@ -23,7 +23,7 @@ pub(super) enum SecretsError {
 pub(super) struct Signer(Vec<Hmac<Sha256>>);
 
 impl Signer {
-    /// Reads one secret from each line. An error never repeats the text.
+    /// Reads one secret from each line. An error never quotes the text.
     pub(super) fn new(text: &str) -> Result<Self, SecretsError> {
         let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1..).filter(|(line, _)| !line.is_empty());
         let keys: Vec<_> = lines.map(|(line, number)| key(line).ok_or(SecretsError::Malformed { number })).collect::<Result<_, _>>()?;

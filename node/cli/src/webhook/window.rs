@@ -1,4 +1,4 @@
-//! The events between the feed and the receiver: which may be sent, and where a restart must begin. Pure.
+//! The events between the feed and the receiver: which may be sent, and where a restart must begin. Has no side effects.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 
@@ -6,13 +6,13 @@ use holdfast_api::{EventId, FeedChange, FeedEvent};
 
 use super::limits::MAX_WAITING_EVENTS;
 
-/// Of each order and each SKU one event is under way at a time. So a failing event delays only those that must follow it. An order also waits
-/// for the events of the order that it replaces: otherwise a shop would ship the new order, and then the old one.
+/// Keeps one event in flight for each order and each SKU, so that a failing event delays only those that must follow it. A replacement also
+/// waits for the old order's events. Otherwise a shop might ship the new order, and then the old one.
 pub(super) struct Window {
-    /// Earlier events were read already.
+    /// The id of the first event that has not been read from the feed.
     unread: EventId,
     unaccepted: BTreeSet<EventId>,
-    /// For each subject with an event under way, the events behind that one.
+    /// For each order or SKU with an event in flight, the events that wait for it.
     queues: HashMap<Subject, VecDeque<FeedEvent>>,
     /// The orders whose events join the queue of an earlier order of their chain, for as long as that queue exists.
     successors: HashMap<Subject, Subject>,
@@ -36,7 +36,7 @@ impl Window {
 
     /// Takes the feed's next event, and returns it if it may be sent now.
     pub(super) fn push(&mut self, event: FeedEvent) -> Option<FeedEvent> {
-        // The feed begins with a whole log entry, and the cursor may be in its middle.
+        // Skip events before the cursor: the feed starts at the beginning of a log entry, and the cursor may be inside it.
         if event.id() < self.unread {
             return None;
         }

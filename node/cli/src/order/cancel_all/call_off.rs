@@ -1,6 +1,6 @@
 //! `holdfast sku call-off`: calls a sale off, cancels its orders, and shows the list of refunds that the node makes.
 //!
-//! It does what the console does. So it spares the retired goods of a sale, and its list also has what others have cancelled.
+//! Like the console, it leaves a sale's retired goods alone, and also lists the refunds of orders that others have cancelled.
 
 use std::cell::Cell;
 
@@ -30,7 +30,7 @@ pub(crate) struct CallOffArgs {
     /// Call the sale off, and cancel its orders. That cannot be undone.
     #[arg(long)]
     apply: bool,
-    /// Also return the units of other SKUs in confirmed orders. Default: these go on with them. Held orders are always released whole.
+    /// Cancel confirmed orders completely, including their other SKUs. Default: they keep those. Held orders are always released whole.
     #[arg(long)]
     whole_orders: bool,
     #[command(flatten)]
@@ -70,7 +70,7 @@ struct Refused<'a> {
 
 impl CallOffArgs {
     pub(crate) async fn run(&self, client: &Client) -> Result<(), Failure> {
-        // A file that cannot be written must show before anything is cancelled.
+        // Fail before anything is cancelled.
         self.target.check_writable(&HEADINGS, self.endpoints.json)?;
         let sku = client.sku_info(&self.sku).await?;
         if self.apply {
@@ -82,7 +82,7 @@ impl CallOffArgs {
             Job { client, sku: &sku.sku, goods: &goods, retired: &[], whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
         let mut report = job.plan().await.map_err(failed)?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
-        // The repetition lists them. After refusals it would get no further, so those have their list now.
+        // If work remains, the next run lists the refunds. If only refused orders remain, another run would not help, so list them now.
         if outcome.is_err() && report.count(Action::Cancel) + report.count(Action::Release) > 0 {
             return outcome;
         }

@@ -1,4 +1,4 @@
-//! Follows replaced orders. A payment stays with its order, so a refund looks back. The goods go to the successor, so a cancel looks forward.
+//! Follows chains of replacements: backwards to find the payments to refund, and forwards to find the order that has the units now.
 
 use std::collections::HashSet;
 
@@ -15,13 +15,13 @@ pub(super) async fn find_payments(client: &Client, entries: &mut [Entry]) -> Res
     stream::iter(paid).map(Ok).try_for_each_concurrent(CANCELS_AT_ONCE, |entry| look_back(client, entry, 0)).await
 }
 
-/// Reads the payments again after the cancel, which `cancelled` has answered. A notice may have brought one since the order was listed. After the
-/// cancel of a whole order, a later notice calls for its own refund.
+/// Rereads the payments after a cancel, because a confirm may have added one since the order was listed. `cancelled` is the cancel's
+/// response. A payment that arrives after a full cancel is refused with `refund_required`.
 pub(super) async fn complete_payments(client: &Client, entry: &mut Entry, cancelled: OrderInfo) -> Result<(), ClientError> {
     if cancelled.payment.is_some() {
         entry.set_payment(cancelled.payment);
     }
-    // They stay marked if the read fails: no later run lists this order.
+    // Mark them as unread first, so that the report shows it if the read fails. No later run lists this order.
     entry.earlier.iter_mut().for_each(|earlier| earlier.is_unread |= earlier.payment.is_none());
     if entry.earlier.iter().any(|earlier| earlier.is_unread) { look_back(client, entry, cancelled.index).await } else { Ok(()) }
 }
@@ -32,7 +32,7 @@ async fn look_back(client: &Client, entry: &mut Entry, index: u64) -> Result<(),
     while let Some(id) = next.take() {
         let read = if earlier.len() < MAX_FOLLOWED_ORDERS { read(client, &id, index).await? } else { None };
         match read {
-            // A hold, as were all orders before it.
+            // Stop at a released order: neither it nor its predecessors were paid.
             Some(order) if order.status == OrderStatus::Released => {}
             Some(OrderInfo { reference, payment, replaces, erased, index: read_at, .. }) => {
                 let is_unread = erased || payment.is_none() && read_at < index;
@@ -48,7 +48,7 @@ async fn look_back(client: &Client, entry: &mut Entry, index: u64) -> Result<(),
     Ok(())
 }
 
-/// The newest successors of the entries from `first` on, unless they have entries already.
+/// For each replaced order in `entries[first..]`, finds the last order of its chain, unless that is already listed.
 pub(super) async fn successors(client: &Client, entries: &[Entry], first: usize) -> Result<Vec<OrderInfo>, ClientError> {
     let mut found = Vec::new();
     for id in entries[first..].iter().filter_map(|entry| entry.replaced_by.as_ref()) {
@@ -66,7 +66,8 @@ pub(super) async fn successors(client: &Client, entries: &[Entry], first: usize)
     Ok(found)
 }
 
-/// None if its history is lost, which must not keep other orders from being cancelled. Waits a little for a node that is behind `index`.
+/// Reads an order, and retries briefly if the node is behind `index`. Lost history gives `None`, so that the other orders are still
+/// cancelled.
 async fn read(client: &Client, id: &str, index: u64) -> Result<Option<OrderInfo>, ClientError> {
     let mut pauses = 0..LAGGING_READS;
     loop {

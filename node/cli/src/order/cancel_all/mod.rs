@@ -34,7 +34,7 @@ use crate::{history, output, sku};
 
 const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
 
-// All orders of a SKU, in place of one order.
+// The options for cancelling all orders of a SKU instead of one order.
 #[derive(Debug, Args)]
 pub(super) struct AllOrders {
     /// In place of an id: call the sale of this SKU off, and return its units from all confirmed and held orders, however old. Shows what it
@@ -44,7 +44,8 @@ pub(super) struct AllOrders {
     /// With --sku: make the changes.
     #[arg(long)]
     apply: bool,
-    /// With --sku: also return the units of other SKUs in confirmed orders. Default: these go on with them. Held orders are always released whole.
+    /// With --sku: cancel confirmed orders completely, including their other SKUs. Default: they keep those. Held orders are always
+    /// released whole.
     #[arg(long)]
     whole_orders: bool,
 }
@@ -56,7 +57,7 @@ impl AllOrders {
         let mut retired = if sku.kind == SkuKind::Sale { client.audit_info(&sku.sku).await?.skus } else { Vec::new() };
         retired.retain(|sku| sku.retired && sku.kind == SkuKind::Goods && sku.confirmed > 0);
         if self.apply {
-            // First, or the returned units would be sold again.
+            // End the sale first, or the returned units would be sold again.
             end_sale(client, &sku.sku, &goods).await?;
         }
         let job = Job {
@@ -95,7 +96,7 @@ async fn end_sale(client: &Client, name: &str, goods: &[SkuInfo]) -> Result<(), 
     Ok(())
 }
 
-/// A failure after the sale was closed. Its own sentence may say that nothing was done.
+/// Rewords a failure that came after the sale was closed. Its usual message might wrongly say that nothing was done.
 fn broken_off(sku: &str, failure: &Failure) -> Failure {
     Failure::Failed(format!("{}. The sale of {sku} is closed. {GO_ON}", failure.detail().trim_end_matches('.')))
 }
@@ -105,15 +106,16 @@ struct Job<'a> {
     sku: &'a str,
     /// The SKU itself, or the goods of the sale.
     goods: &'a [SkuInfo],
-    /// The retired goods of the sale, unless they are spared. Other SKUs may have their names.
+    /// The sale's retired goods whose orders are cancelled too. Their names may have been reused by other SKUs.
     retired: &'a [SkuUnits],
     whole_orders: bool,
-    /// Orders come newest first, so most of the rest are old too.
+    /// Set once an order has needed `any_age`. Orders come newest first, so most of the rest need it too.
     met_old_order: Cell<bool>,
 }
 
 impl Job<'_> {
-    /// Lists orders of all statuses: with one list for each, an order that is confirmed meanwhile could be in neither.
+    /// Finds the orders to cancel. It lists all statuses at once, because separate lists could both miss an order that is confirmed in
+    /// between.
     async fn plan(&self) -> Result<Report, Failure> {
         let progress = Progress::of_items("reading orders", None);
         let mut query = OrderQuery { sku: Some(self.sku.to_owned()), limit: Some(MAX_PAGE), ..OrderQuery::default() };
@@ -145,8 +147,8 @@ impl Job<'_> {
         Ok(entries)
     }
 
-    /// A basket may have a retired SKU of another sale with the name of one of ours. That shows only in that too many units would return,
-    /// so it cannot be ruled out from a part of the orders.
+    /// Refuses to return a retired SKU whose name may be ambiguous: an order may have another sale's retired SKU of the same name. That
+    /// shows only as more units than were sold, so it can be ruled out only if all orders were read.
     fn spare_namesakes(&self, report: &mut Report) {
         for name in self.retired.iter().map(|sku| &sku.sku).filter(|_| !self.whole_orders) {
             let sold: u64 = self.retired.iter().filter(|sku| sku.sku == *name).map(|sku| sku.confirmed).sum();
@@ -180,7 +182,7 @@ impl Job<'_> {
             OrderStatus::Confirmed => Action::Cancel,
             OrderStatus::Released | OrderStatus::Expired | OrderStatus::Cancelled => return false,
         };
-        // The buyer of a held basket may be paying for all of it. Only a refused confirm makes the shop refund.
+        // Release a held order completely. Its buyer may be paying for all of it, and the shop refunds only if the confirm is refused.
         let is_whole = self.whole_orders || status == OrderStatus::Held;
         (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| is_whole || is_ours(line));
         entry.retired = retired.to_vec();
@@ -205,7 +207,7 @@ impl Job<'_> {
     }
 
     /// Returns the units of all entries, and then those of the orders that have replaced some meanwhile. After a failure or a signal it
-    /// starts no further request but waits for those under way, so that the report is complete.
+    /// starts no further request but waits for those in flight, so that the report is complete.
     async fn return_all(&self, entries: &mut Vec<Entry>, stop: &CancellationToken) -> Result<(), ClientError> {
         let mut first = 0;
         for round in 1..=CANCEL_ATTEMPTS {
@@ -231,7 +233,7 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// A list may come from a node that is behind, or lack the orders of a gap in history. An audit counts them all.
+    /// Checks with an audit that no units remain in orders. The list alone may be stale, or miss orders in a gap of history.
     async fn check_nothing_is_left(&self) -> Result<(), Failure> {
         let audit = self.client.audit_info(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
         let spared = audit.skus.iter().filter(|sku| sku.retired && sku.kind == SkuKind::Goods && self.retired.is_empty());
@@ -239,7 +241,7 @@ impl Job<'_> {
             0 => return Ok(()),
             left => counted(left, "unit"),
         };
-        // A second list tells orders that a repetition finds from those that no list can have.
+        // List again, to tell whether another run would find the remaining orders, or their history is gone.
         let again = self.plan().await.map_err(|failure| broken_off(self.sku, &failure))?;
         let is_final = again.orders.is_empty() && audit.held == 0;
         let advice = "Look for their buyers in your shop's records";
@@ -253,8 +255,8 @@ impl Job<'_> {
         Err(Failure::Failed(format!("orders that were not listed still have {left}. {GO_ON}")))
     }
 
-    /// A refusal may mean that the order has changed since it was listed: then it is read and judged again. A partial return names all units
-    /// of the SKU, so a repetition is refused and needs no stable key.
+    /// Releases or cancels one order's units. After a refusal it rereads the order, which may have changed. A partial return needs no
+    /// stable idempotency key: it names all units of the SKU, so a duplicate is refused.
     async fn return_units(&self, entry: &mut Entry) -> Result<(), ClientError> {
         for _ in 0..CANCEL_ATTEMPTS {
             let units = entry.returns.iter().filter(|_| !entry.keeps.is_empty()).map(|line| LineInfo::new(line.sku.clone(), line.quantity));
@@ -316,7 +318,7 @@ impl Job<'_> {
     }
 }
 
-/// Other refusals, such as that of a key, would be the same for every order.
+/// Whether a refusal concerns only one order. Others, such as an invalid API key, would recur for every order.
 fn concerns_one_order(problem: &Problem) -> bool {
     use ProblemType::{HoldExpired, MoreThanLeft, OrderState, UnknownOrder};
     matches!(

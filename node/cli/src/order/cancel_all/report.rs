@@ -30,7 +30,7 @@ pub(super) struct Entry {
     /// Empty if the buyer was erased.
     pub(super) buyer: String,
     reference: Option<String>,
-    /// What the shop has to refund. If the order has no payment itself, that of the newest `earlier` order with one.
+    /// The payment to refund: the order's own, or else that of the newest `earlier` order that has one.
     pub(super) payment: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaces: Option<String>,
@@ -98,7 +98,7 @@ impl Entry {
         self.payment = own.or_else(|| self.earlier.iter().find_map(|earlier| earlier.payment.clone()));
     }
 
-    /// The buyer has the goods of the successor, so nothing of this order may look like a refund.
+    /// Marks the order as replaced, and clears its payments and units so that nobody refunds it.
     pub(super) fn end_as_replaced(&mut self, successor: String) {
         let entry = Self::new(self.order.clone(), self.buyer.clone(), self.reference.clone());
         *self = Self { replaces: self.replaces.take(), replaced_by: Some(successor), note: "do not refund it".into(), ..entry };

@@ -1,6 +1,7 @@
-//! What the user says about a file of orders, and which of its columns are read.
+//! The options that describe a file of orders, and the detection of its columns.
 //!
-//! No shop's export is known by name. A column is found by a usual heading or by an option, and if two could be meant, the user chooses.
+//! There is no special support for any shop's format. A column is found by a common heading or by an option. If two columns match, the user
+//! must choose.
 
 use clap::Args;
 use encoding_rs::Encoding;
@@ -78,7 +79,7 @@ pub(super) struct Hints {
     pub(super) encoding: Option<&'static Encoding>,
 }
 
-/// What a column has. The last four are only in Holdfast's own export.
+/// The meaning of a column. The last four occur only in Holdfast's own export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Id,
@@ -99,7 +100,7 @@ pub(super) enum Part {
     ReplacedBy,
 }
 
-/// For each [`Part`]: the word of its option, its heading in the own export, and its usual headings, all [`folded`].
+/// For each [`Part`]: the name in its `--…-column` option, its heading in Holdfast's export, and its common headings, all [`folded`].
 const PARTS: [(&str, &str, &str); 16] = [
     ("id", "order", "order orderid ordernumber orderno ordernr ordercode id bestellnummer"),
     ("status", "status", "status orderstatus paymentstatus financialstatus paid"),
@@ -118,16 +119,16 @@ const PARTS: [(&str, &str, &str); 16] = [
     ("", "replaces", ""),
     ("", "replacedby", ""),
 ];
-/// The export of every release has these.
+/// The headings that identify Holdfast's own export, of any release.
 const OWN_MARKS: [&str; 7] = ["order", "status", "buyer", "sku", "units", "createdat", "expiresat"];
-/// Headings with one of these may say that a paid order is void.
+/// A column whose heading contains one of these may mark a paid order as refunded.
 const REFUNDS: [&str; 4] = ["refund", "cancel", "storn", "erstatt"];
 
 #[derive(Debug)]
 pub(super) struct Header {
     pub(super) line: u64,
     pub(super) headings: Vec<String>,
-    /// The columns up to the last one with a heading.
+    /// The number of columns, up to the last one with a heading.
     pub(super) width: usize,
     pub(super) separator: u8,
     /// Whether `holdfast order export` or a restore has written the file.
@@ -235,7 +236,7 @@ impl Header {
         self.columns.into_iter().flatten()
     }
 
-    /// What is read from which column.
+    /// Describes which column each field is read from.
     pub(super) fn method(&self) -> String {
         let read =
             PARTS.iter().zip(self.columns).filter_map(|((word, ..), at)| Some(format!("{word} from {}", shown(&self.headings[at?]))));

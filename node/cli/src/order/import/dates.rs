@@ -9,9 +9,9 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::sku::import::cells::{is_digits, shown};
 
-/// The first letters, in English and German.
+/// The first letters of each month's name, in English and German.
 const MONTHS: [&str; 12] = ["jan", "feb", "mar mär mrz", "apr", "may mai", "jun", "jul", "aug", "sep", "oct okt", "nov", "dec dez"];
-/// The first letters of words in a date that say nothing.
+/// The first letters of words to ignore in a date.
 const FILLERS: &str = "mon tue wed thu fri sat sun st nd rd th t at of 年 月 日";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -35,14 +35,14 @@ pub(super) enum DateError {
 pub(super) struct Dates {
     zone: Option<TimeZone>,
     is_chosen: bool,
-    /// Those that fit all dates so far.
+    /// The sequences of day, month and year that fit all dates seen so far.
     orders: Vec<DateOrder>,
 }
 
 /// A date without its time of day.
 enum Day {
     Certain(Date),
-    /// By each order in which it is valid.
+    /// An ambiguous date: its value under each sequence of day, month and year that is valid.
     Readings(Vec<(DateOrder, Date)>),
 }
 
@@ -55,7 +55,8 @@ impl Dates {
         Self { zone, is_chosen: order.is_some(), orders: order.map_or_else(|| DateOrder::value_variants().to_vec(), |order| vec![order]) }
     }
 
-    /// Learns from a cell such as `25/03/2026`, before any is read. If cells contradict each other, no order is left.
+    /// Narrows down the column's date format from a cell such as `25/03/2026`. Call it for all cells first. Contradicting cells leave no
+    /// format.
     pub(super) fn survey(&mut self, cell: &str) {
         if !self.is_chosen
             && !cell.get(..4).is_some_and(is_digits)
@@ -107,7 +108,7 @@ impl Dates {
             ([year, month, day], []) if year.len() == 4 => date(year, month, day).map(Day::Certain),
             ([a, b, c], []) => {
                 let all = [(DateOrder::Dmy, date(c, b, a)), (DateOrder::Mdy, date(c, a, b)), (DateOrder::Ymd, date(a, b, c))];
-                // The countries that write full stops begin with the day.
+                // A date with full stops, such as `03.04.2026`, begins with the day.
                 let is_usual = |order| self.is_chosen || order == DateOrder::Dmy || !text.contains('.');
                 Some(Day::Readings(all.into_iter().filter_map(|(order, date)| Some((order, date.filter(|_| is_usual(order))?))).collect()))
             }
@@ -116,12 +117,12 @@ impl Dates {
     }
 }
 
-/// Without wide digits and unusual spaces.
+/// Normalizes full-width digits and unusual spaces to ASCII.
 fn plain(cell: &str) -> String {
     cell.nfkc().collect()
 }
 
-/// The date, and what follows from the hour on.
+/// Splits text into the date and the time of day.
 fn split(text: &str) -> (&str, &str) {
     text.split_at(text.find(':').map_or(text.len(), |colon| text[..colon].trim_end_matches(|c: char| c.is_ascii_digit()).len()))
 }
@@ -131,7 +132,7 @@ fn date(year: &str, month: &str, day: &str) -> Option<Date> {
     Date::new(century + year.parse::<i16>().ok()?, month.parse().ok()?, day.parse().ok()?).ok()
 }
 
-/// On a clock of 24 hours, with its offset if it has one.
+/// Converts a time of day to the 24-hour clock, and keeps its UTC offset.
 fn time_of_day(text: &str) -> Option<String> {
     let Some((hour, rest)) = text.split_once(':') else { return Some("00:00".to_owned()) };
     let (hour, rest) = (hour.parse::<u8>().ok()?, rest.to_uppercase());
@@ -141,7 +142,7 @@ fn time_of_day(text: &str) -> Option<String> {
         Some((hours, zone)) => ((1..=12).contains(&hour).then_some(hour % 12 + hours)?, zone),
         None => (hour, rest),
     };
-    // A name such as CST stands for several zones.
+    // Accept only offsets and UTC, because an abbreviation such as CST is ambiguous.
     let is_offset = matches!(zone.trim(), "" | "Z" | "UTC" | "GMT") || zone.trim().starts_with(['+', '-']);
     is_offset.then(|| format!("{hour:02}:{minutes} {}", zone.trim()))
 }

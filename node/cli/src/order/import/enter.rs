@@ -1,4 +1,5 @@
-//! Enters the orders of a plan, many at a time. The cluster checks each id, so every request and the whole import can be repeated.
+//! Sends the checked orders to the cluster concurrently. The cluster deduplicates them by id, so each request and the whole import can be
+//! repeated.
 
 use std::cell::{Cell, RefCell};
 
@@ -20,13 +21,13 @@ struct Job<'a> {
     source: &'a str,
     stock: Stock,
     repeats: Semaphore,
-    /// When the last order entered.
+    /// When an order was last imported successfully.
     progressed: Cell<Instant>,
     /// The first failure that is not about one order. No request begins after it.
     stop: RefCell<Option<(u64, ClientError)>>,
 }
 
-/// Reports every entry, also after a failure.
+/// Imports all orders, replacements first. Every order is added to the report, even after a failure.
 pub(super) async fn all(client: &Client, (source, stock): (&str, Stock), plan: Plan, report: &mut Report<'_>) -> Result<(), Failure> {
     let (repeats, progressed) = (Semaphore::new(REPEATS_AT_ONCE), Cell::new(Instant::now()));
     let (job, mut entries) = (Job { client, source, stock, repeats, progressed, stop: RefCell::default() }, plan.entries.entries()?);
@@ -61,7 +62,7 @@ impl Job<'_> {
         let (mut draft, mut turn, began) = (self.draft(entry), None, Instant::now());
         let error = loop {
             match self.client.place_info(&mut draft).await {
-                // A replay may answer this import's own first attempt, so it counts as entered.
+                // Count a replayed response as imported too: the original may be this run's own first attempt.
                 Ok(placed) => {
                     (entry.action, entry.order) = (Action::Entered, Some(placed.order.id));
                     self.progressed.set(Instant::now());

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Entry {
-    /// Of its first row.
+    /// The line number of the order's first row.
     pub(super) line: u64,
-    /// Its id in the file. Empty for a row that is no order.
+    /// Its id in the file. Empty for a row that is not an order.
     pub(super) id: String,
     pub(super) action: Action,
     /// Its id in this cluster.
@@ -32,7 +32,7 @@ pub(super) struct Entry {
     /// The order of this cluster that it replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaces: Option<String>,
-    /// The orders that it has replaced according to the file, the latest first. Empty once the cluster was asked for them.
+    /// The orders that it replaced according to the file, newest first. Emptied when they have been looked up in the cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) earlier: Vec<Earlier>,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -52,16 +52,16 @@ pub(super) enum Action {
     #[default]
     New,
     Entered,
-    /// The cluster has or had it.
+    /// The order was imported before, or is one of the cluster's own.
     Exists,
     Unpaid,
     Skipped,
     Wrong,
-    /// By the cluster, because something has changed since the check.
+    /// The cluster refused it, because something has changed since the check.
     Refused,
 }
 
-/// Entries that wait in a temporary file without a name, so that a file of any size is checked whole before the first change.
+/// Buffers entries in a temporary file, so that an input of any size can be checked completely before the first change.
 pub(super) struct Spool {
     file: BufWriter<File>,
     pub(super) count: u64,

@@ -1,4 +1,5 @@
-//! Makes one order of the rows that have its id. An order enters whole or not at all, because a second run could not add the rest.
+//! Combines the rows with the same id into one order. An order is imported completely or not at all, because a second run could not add the
+//! rest.
 
 use holdfast_api::LineInfo;
 use holdfast_api::limits::{MAX_LINES, MAX_QUANTITY};
@@ -7,13 +8,13 @@ use super::columns::{Header, Hints, Part};
 use super::entry::{Action, Earlier, Entry};
 use super::row::{Content, OrderRow};
 
-/// Begins the name that stands for an erased buyer. The order keeps its units and seats, and counts towards nobody's limit.
+/// Prefix of the placeholder name for an erased buyer. The order keeps its units and seats, and counts towards no real buyer's limit.
 const ERASED: &str = "erased-";
 
-/// The line of a fault, and the fault.
+/// A line number and an error message.
 type Fault = (u64, String);
 
-/// `rows` is not empty.
+/// Builds the entry of one order from its rows, which must not be empty.
 pub(super) fn entry(id: String, rows: Vec<OrderRow>, header: &Header, hints: &Hints) -> Entry {
     let line = rows[0].line;
     let mut entry = Entry { line, id, ..Entry::default() };
@@ -37,7 +38,7 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
         }
         [false, false, _] => return Err((entry.line, "the order has no status".into())),
         [true, true, true] => return Err((entry.line, "some of its rows are paid and some are not, so each needs a status".into())),
-        // The own export has a row for each partial return.
+        // No note for Holdfast's own export, where such rows are partial returns.
         [true, true, false] if !header.is_own => entry.add_note("its rows that are not paid are left out"),
         [true, ..] => {}
     }
@@ -46,7 +47,7 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
         let at = |fault: String| (line, fault);
         let Content { buyer: its_buyer, reference, payment, replaces: its_old, placed_at, metadata, item, note } = content.map_err(at)?;
         agree("buyer", &mut buyer, its_buyer).map_err(at)?;
-        // The id stands in for a missing reference, and its rows may spell it differently.
+        // Without a reference column, the id is the reference. Keep the first row's, because others may write the same id differently.
         let is_repeated_id = header.column(Part::Reference).is_none() && entry.reference.is_some();
         agree("reference", &mut entry.reference, reference.filter(|_| !is_repeated_id)).map_err(at)?;
         agree("payment", &mut entry.payment, payment).map_err(at)?;
@@ -73,7 +74,7 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
     Ok(())
 }
 
-/// What belongs to the whole order may be in one of its rows, or in each.
+/// Merges a field of the whole order, such as the buyer. Rows may omit or repeat it, but must not disagree.
 fn agree<T: PartialEq>(what: &str, known: &mut Option<T>, new: Option<T>) -> Result<(), String> {
     match (&*known, new) {
         (Some(known), Some(new)) if *known != new => return Err(format!("an earlier row with this id has another {what}")),

@@ -1,6 +1,7 @@
 //! Compares the orders of a file with the cluster: which it has already, which replace one of its orders, and which it would refuse.
 //!
-//! Replacements come first, in an order in which they succeed. A later buyer may have the seat or the unit that one of them gives up.
+//! Replacements are imported first, in a sequence in which each can succeed. Another order may need a seat or unit that a replacement
+//! frees.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -19,9 +20,9 @@ use crate::progress::Progress;
 
 /// What an import will do.
 pub(super) struct Plan {
-    /// In the order in which they enter.
+    /// The orders, in the sequence in which they are imported.
     pub(super) entries: Spool,
-    /// So many of the first entries replace an order.
+    /// The number of replacements at the start of `entries`.
     pub(super) replacements: usize,
     pub(super) new: u64,
     pub(super) wrong: u64,
@@ -33,15 +34,15 @@ pub(super) struct Judge<'a> {
     ledger: &'a mut Ledger,
     skips_wrong: bool,
     plan: Plan,
-    /// For the first new orders: whether the cluster has imported one just like it.
+    /// For a sample of new orders: whether the cluster already has an identical imported order.
     has_twin: Vec<bool>,
-    /// For the first orders that were imported: whether that order is of another buyer.
+    /// For a sample of already imported ids: whether the cluster's order has a different buyer.
     is_foreign: Vec<bool>,
     /// The orders of the cluster that the file replaces.
     replaced: HashSet<String>,
 }
 
-/// The orders of this cluster that these ids stand for.
+/// Maps each of the file's ids that the cluster knows to the cluster's order id.
 pub(super) async fn known(client: &Client, source: &str, ids: &[String]) -> Result<HashMap<String, String>, ClientError> {
     let mut known = HashMap::new();
     for ids in ids.chunks(MAX_LISTED_NAMES) {
@@ -85,7 +86,7 @@ impl<'a> Judge<'a> {
         self.check_source().map(|()| self.plan)
     }
 
-    /// The next entries, and what the cluster knows of the ids that they have or name.
+    /// Reads the next entries, and looks up their ids and their predecessors' ids in the cluster.
     async fn next_chunk(
         &self,
         entries: &mut impl Iterator<Item = io::Result<Entry>>,
@@ -97,7 +98,8 @@ impl<'a> Judge<'a> {
         Ok((!entries.is_empty()).then_some((entries, known)))
     }
 
-    /// The confirmed order of this cluster that the entry replaces. The entry takes over the payment of an order that the cluster lacks.
+    /// Finds the cluster's confirmed order that this entry replaces. An entry without a payment inherits that of a predecessor which the
+    /// cluster lacks.
     async fn replaced(&self, entry: &mut Entry, known: &HashMap<String, String>) -> Result<Option<OrderInfo>, Failure> {
         let chain = std::mem::take(&mut entry.earlier);
         let lacking = chain.iter().take_while(|earlier| !known.contains_key(&earlier.id));
@@ -117,7 +119,7 @@ impl<'a> Judge<'a> {
         Ok(None)
     }
 
-    /// Books each replacement as soon as it fits, the oldest first.
+    /// Adds the replacements to the ledger, oldest first. One that does not fit yet is tried again after the others.
     async fn replace(&mut self, mut waiting: Vec<(Entry, OrderInfo)>) -> Result<(), Failure> {
         waiting.sort_by_key(|(entry, _)| entry.placed_at);
         loop {
@@ -150,7 +152,7 @@ impl<'a> Judge<'a> {
             (query.buyer, query.reference) = (Some(entry.buyer.clone()), entry.reference.clone());
             let is_twin = |order: &OrderInfo| {
                 let has_texts = (&order.reference, &order.payment) == (&entry.reference, &entry.payment);
-                // Another --time-zone gives another time.
+                // Compare times only if there is no payment id, because an earlier import may have used another `--time-zone`.
                 let has_time = entry.payment.is_some() || order.placed_at == entry.placed_at;
                 let has_skus = order.lines.iter().all(|line| entry.lines.iter().any(|own| own.sku == line.sku));
                 has_texts && has_time && has_skus && order.channel == Some(Channel::Import) && order.retired.is_empty()
@@ -164,7 +166,7 @@ impl<'a> Judge<'a> {
         Ok(())
     }
 
-    /// An import changes no order, so the user must hear of one that the other shop has refunded since.
+    /// Marks an order as already imported. Adds a note if the file now shows it as unpaid, because an import never cancels an order.
     async fn mark_known(&mut self, entry: &mut Entry, order: &str) -> Result<(), Failure> {
         let (was, is_imported) = (entry.action, order != entry.id);
         entry.order = Some(order.to_owned());
@@ -197,7 +199,7 @@ impl<'a> Judge<'a> {
         self.plan.entries.push(&entry)
     }
 
-    /// A second name for one shop would enter its orders twice, and one name for two shops would leave orders out.
+    /// Detects a wrong `--source`. A second name for one shop would import its orders twice, and one name for two shops would skip orders.
     fn check_source(&self) -> Result<(), Failure> {
         let (most, source) = (|found: &[bool]| 2 * found.iter().filter(|is_so| **is_so).count() > found.len(), word(self.source));
         let fault = if most(&self.has_twin) {

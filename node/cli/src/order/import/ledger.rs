@@ -1,4 +1,4 @@
-//! Plays the orders of a file against the cluster's stock and seats, so that one which would be refused is found before the first change.
+//! Simulates an import against the cluster's stock and seats, to find orders that would be refused before anything changes.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -11,7 +11,7 @@ use serde::Serialize;
 use crate::output::word;
 use crate::sku::import::cells::shown;
 
-/// What the stock in the cluster stands for.
+/// Whether the cluster's stock includes the units of the imported orders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Stock {
     /// It includes the orders of the file.
@@ -24,16 +24,16 @@ pub(super) struct Ledger {
     stock: Stock,
     skus: HashMap<String, SkuInfo>,
     changes: BTreeMap<String, Change>,
-    /// By the SKU that has the plan.
+    /// The seat maps, by the name of the SKU that has the seating plan.
     maps: HashMap<String, Map>,
 }
 
-/// What an import does to a SKU. Of a train, or without a limit, only the units are known.
+/// How an import changes a SKU. For a train or an unlimited SKU, only `units` is set.
 #[derive(Debug, Serialize)]
 pub(super) struct Balance {
     pub(super) sku: String,
     pub(super) units: i64,
-    /// Before and after.
+    /// The stock before and after the import.
     pub(super) stock: Option<[u64; 2]>,
     pub(super) available: Option<[u64; 2]>,
 }
@@ -72,7 +72,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Books an order, or says why the cluster would refuse it. `old` are the lines of the order that it replaces.
+    /// Simulates one order, or says why the cluster would refuse it. `old` are the lines of the order that it replaces.
     pub(super) fn take(&mut self, lines: &[LineInfo], old: Option<&[LineInfo]>) -> Result<(), String> {
         let (mut changes, mut claims, mut freed) = (BTreeMap::<String, Change>::new(), Vec::new(), Vec::new());
         for line in old.unwrap_or_default() {
@@ -98,7 +98,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// The SKUs that the booked orders change. `after` are the SKUs after the import, once it is done.
+    /// How the simulated orders change each SKU. `after` has the real SKUs once the import is done.
     pub(super) fn balances(&self, after: Option<&[SkuInfo]>) -> Vec<Balance> {
         let after: HashMap<&String, &SkuInfo> = after.unwrap_or_default().iter().map(|sku| (&sku.sku, sku)).collect();
         let balance = |(name, change): (&String, &Change)| {
@@ -145,7 +145,7 @@ impl Ledger {
         line.seats.iter().map(|seat| Ok((seating.sku.clone(), *map.numbers.get(seat).ok_or_else(|| unknown(seat))?, legs))).collect()
     }
 
-    /// `earlier` are the order's other seats.
+    /// Checks that an order can take a seat. `earlier` are its other seats, and `freed` those of the order that it replaces.
     fn check_seat(&self, (sku, seat, legs): &Claim, earlier: &[Claim], freed: &[Claim]) -> Result<(), String> {
         let (map, party) = (&self.maps[sku], || earlier.iter().filter(|other| other.0 == *sku));
         let own = freed.iter().filter(|own| (&own.0, own.1) == (sku, *seat)).fold(0, |legs, own| legs | own.2);

@@ -6,7 +6,7 @@
 //! | step | files |
 //! |---|---|
 //! | a file to rows, with the readers of `sku import` | `sheet`, `columns` |
-//! | rows to orders, led by `read` | `row` and `dates` for one row; `group` for the rows of one order; `entry` |
+//! | rows to orders, starting in `read` | `row` and `dates` for one row; `group` for the rows of one order; `entry` |
 //! | orders against the cluster | `judge`, `ledger` |
 //! | the changes, and the result | `enter`, `report` |
 
@@ -46,7 +46,7 @@ use crate::progress::Progress;
 use crate::sku;
 use crate::spreadsheet::Target;
 
-/// The source of Holdfast's own exports. No two clusters give an order the same id.
+/// The default `--source` for Holdfast's own exports. One name is enough, because order ids are unique across clusters.
 const OWN_SOURCE: &str = "holdfast";
 const NO_SOURCE: &str = "name the shop that the file comes from, as in --source old-shop, and use that name for all its files: the cluster \
                          knows an imported order by that name and its id";
@@ -57,7 +57,7 @@ const NO_STOCK: &str = "say what the stock in Holdfast stands for: --stock left 
 pub(super) struct ImportArgs {
     /// The CSV or .xlsx file, or - for standard input.
     file: PathBuf,
-    /// Your name for the shop that the file comes from. Use the same one for all its files: an id enters once for each name. Required,
+    /// Your name for the shop that the file comes from. Use the same one for all its files: each id is imported once per name. Required,
     /// except for an export of Holdfast.
     #[arg(long, value_name = "NAME", value_parser = read_source)]
     source: Option<String>,
@@ -87,7 +87,7 @@ impl ImportArgs {
         let sheet = Sheet::open(&self.file, &self.hints).map_err(|error| refused(&error))?;
         let source = self.source.as_deref().or(sheet.header.is_own.then_some(OWN_SOURCE)).ok_or_else(|| Failure::usage(NO_SOURCE))?;
         let stock = self.stock.ok_or_else(|| Failure::usage(NO_STOCK))?;
-        // The times of an own export are cluster time, which this machine's clock may lag.
+        // Allow future times in Holdfast's own export: they are cluster time, and this machine's clock may be behind.
         let now = Time(Timestamp::now().as_millisecond().try_into().ok().filter(|_| !sheet.header.is_own).unwrap_or(u64::MAX));
         let orders = read::orders(&sheet, &self.hints, now).map_err(|error| refused(&error))?;
         drop(progress);
@@ -110,7 +110,8 @@ impl ImportArgs {
         fault.map_or(Ok(()), |fault| Err(Failure::Failed(format!("{} {fault}", self.file.display()))))
     }
 
-    /// In words that follow the name of the file. A restore that has left nothing out writes a file without orders.
+    /// Why the import failed, as a phrase that follows the file's name. An empty export of Holdfast is fine, because a restore may write
+    /// one.
     fn fault(&self, report: &Report<'_>, is_own: bool) -> Option<String> {
         let usable = [Action::New, Action::Entered, Action::Exists].into_iter().any(|action| report.count(action) > 0);
         match (report.count(Action::Wrong), report.count(Action::Refused)) {
@@ -126,7 +127,7 @@ impl ImportArgs {
     }
 }
 
-/// `Old-Shop` and `old-shop` are one source.
+/// Parses `--source`, which is case-insensitive.
 fn read_source(text: &str) -> Result<String, String> {
     let name = text.trim().to_lowercase();
     let is_valid = (1..=MAX_TEXT_CHARS).contains(&name.chars().count()) && !name.contains(char::is_control);

@@ -1,6 +1,7 @@
-//! From the rows of a sheet to its orders, in two passes. The first learns what depends on the whole file, and keeps a hash of each id.
+//! Turns a sheet's rows into orders in two passes. The first finds the date format, the chains of replacements, and orders with scattered
+//! rows.
 //!
-//! The rows of an order usually follow each other. In a sorted file they do not, and then they wait in memory for their last one.
+//! An order's rows are usually adjacent. If they are not, they are kept in memory until the last one is read.
 
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -22,7 +23,7 @@ use crate::sku::import::sums;
 
 /// The orders of a file.
 pub(super) struct Orders {
-    /// Those that have replaced another.
+    /// The orders that replace another order.
     pub(super) changes: Spool,
     pub(super) others: Spool,
 }
@@ -91,7 +92,7 @@ impl Survey {
                 survey.replaced.insert(id.clone(), (links.0.unwrap_or_default(), links.1.unwrap_or_default()));
             }
             let is_next = id != previous;
-            // Two ids with one hash do no harm: the second only waits for its own last row.
+            // A hash collision is harmless: it only makes an order count as scattered.
             if (is_next && !seen.insert(reader.hasher.hash_one(&id))) || survey.scattered.contains_key(&id) {
                 survey.scattered.insert(id.clone(), row.line);
             } else if is_next && payments.len() < SAMPLED_PAYMENTS && !reader.cell(row, Part::Payment).is_empty() {
@@ -104,7 +105,7 @@ impl Survey {
         check_payments(&payments, reader.header).map(|()| survey)
     }
 
-    /// Follows the orders that it has replaced, as far as the file has them.
+    /// Adds the entry's chain of predecessors, as far as the file has them.
     fn with_chain(&self, mut entry: Entry) -> Entry {
         while entry.earlier.len() < MAX_CHAIN_ORDERS
             && let Some(last) = entry.earlier.last_mut()
@@ -118,7 +119,8 @@ impl Survey {
     }
 }
 
-/// `None` for a row that is no order, such as a sum. An item without an id may belong to the order above, so it refuses the file.
+/// The order id of a row; `None` for a row such as a total. An item without an id fails the whole file, because it may belong to the order
+/// above.
 fn id_of(reader: &Reader<'_>, row: &Row<'_>) -> Result<Option<String>, String> {
     let is_blank = |part| Some(reader.cell(row, part)).is_some_and(|cell| cell.is_empty() || sums::is_label(cell));
     let is_sum = || is_blank(Part::Id) || row.cells.iter().skip(1).all(String::is_empty) && reader.header.column(Part::Id) == Some(0);
@@ -129,7 +131,7 @@ fn id_of(reader: &Reader<'_>, row: &Row<'_>) -> Result<Option<String>, String> {
     reader.id(row)?.ok_or_else(missing).map(Some)
 }
 
-/// A column named `Payment` often has the method, the status or the amount.
+/// Checks that the payment column contains ids. A column named `Payment` often has the method, status or amount instead.
 fn check_payments(payments: &[(u64, String)], header: &Header) -> Result<(), SheetError> {
     let distinct: HashSet<&String> = payments.iter().map(|(_, payment)| payment).collect();
     let is_id = |payment: &&String| payment.contains(|c: char| c.is_ascii_digit()) && !is_amount(payment);
@@ -145,7 +147,7 @@ fn is_amount(text: &str) -> bool {
     text.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.bytes().take_while(u8::is_ascii_digit).count() == 2 && text.len() < 12)
 }
 
-/// Refuses a row whose cells may not be under their headings. Returns a remark on one that can be trusted.
+/// Refuses a row whose cells may be shifted against the headings. May return a remark about an accepted row.
 fn check_shape(row: &Row<'_>, header: &Header) -> Result<Option<String>, String> {
     let is_heading = |part| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(header.heading(part)));
     if [Part::Id, Part::Buyer, Part::Sku].into_iter().all(is_heading) {

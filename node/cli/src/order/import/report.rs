@@ -21,7 +21,7 @@ pub(super) struct Report<'a> {
     is_json: bool,
     progress: Progress,
     counts: BTreeMap<Action, u64>,
-    /// Those without a note, those with one, and the wrong or refused ones. These come last, so that they stay on the screen.
+    /// The entries to print, in three groups: plain, with a note, and wrong or refused. Errors come last, so that they stay on the screen.
     shown: [Vec<Entry>; 3],
 }
 

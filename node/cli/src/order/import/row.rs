@@ -1,4 +1,4 @@
-//! What each row says by itself.
+//! Parses a single row of a file of orders.
 
 use std::hash::{BuildHasher as _, RandomState};
 
@@ -17,7 +17,7 @@ use crate::sku::import::file::encoding::{Guess, is_decoded_twice};
 use crate::sku::import::file::{Doubt, Row};
 use crate::sku::import::header::folded;
 
-// Statuses, folded. One such as `processing` is paid in one shop and not in another.
+// Known statuses, in lower case without spaces. Ambiguous ones such as `processing` are in neither list.
 const PAID: &str = "paid confirmed completed complete bezahlt";
 const UNPAID: &str = "held released expired cancelled canceled refunded pending pendingpayment unpaid notpaid failed voided draft \
                       storniert erstattet unbezahlt";
@@ -30,9 +30,9 @@ pub(super) struct OrderRow {
     pub(super) line: u64,
     /// `None` if the cell is empty.
     pub(super) is_paid: Result<Option<bool>, String>,
-    /// A fault counts only if the row is paid.
+    /// The parsed cells. An error is ignored if the row is unpaid.
     pub(super) content: Result<Content, String>,
-    /// Equal for rows with equal cells.
+    /// A hash of the cells, to detect duplicate rows.
     pub(super) digest: u64,
 }
 
@@ -58,13 +58,13 @@ pub(super) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The order's id as the cluster hashes it. A spreadsheet turns `00123` into `123` and a program into `123.0`, and a file that was saved
-    /// again must enter nothing twice.
+    /// The order's id, with numbers normalized. Programs turn `00123` into `123` or `123.0`, and a file that was saved again must not
+    /// import its orders twice.
     pub(super) fn id(&self, row: &Row<'_>) -> Result<Option<String>, String> {
         Ok(self.text(row, Part::Id)?.map(|id| plain_number(&id).filter(|_| !self.header.is_own).unwrap_or(id)))
     }
 
-    /// Fails if an option is missing, because that concerns the whole file.
+    /// Parses a row. Fails only if the dates need an option such as `--time-zone`. Other errors are stored in the result.
     pub(super) fn read(&self, row: &Row<'_>) -> Result<OrderRow, DateError> {
         let cell = [Part::Date, Part::Created].into_iter().map(|part| self.cell(row, part)).find(|cell| !cell.is_empty());
         let content = match cell.map(|cell| self.dates.read(cell)).transpose() {
@@ -149,7 +149,7 @@ impl Reader<'_> {
         parse_metadata(&text).ok().filter(fits).map(Some).ok_or_else(wrong)
     }
 
-    /// The id of a buyer or a payment.
+    /// Reads the id of a buyer or a payment, which must be visible ASCII.
     pub(super) fn visible(&self, row: &Row<'_>, part: Part, what: &str) -> Result<Option<String>, String> {
         let Some(text) = self.whole(row, part)? else { return Ok(None) };
         check_visible(&text).map_err(|error| format!("the {what} {} {error}: see --{what}-column", shown(&text)))?;
@@ -170,7 +170,7 @@ impl Reader<'_> {
         let (Some(column), cell @ [_, ..]) = (self.header.column(part), self.cell(row, part).as_bytes()) else { return Ok(None) };
         let (is_ascii, cell) = (cell.is_ascii(), row.cell(column));
         let damaged = |how: &str| Err(format!("{} under {} {how}", shown(cell), shown(self.header.heading(part))));
-        // An export quotes every cell, and a spreadsheet that saves it again does not.
+        // Holdfast's export quotes every cell, and spreadsheets do not. So a quoted row has not been altered by a spreadsheet.
         let is_verbatim = self.header.is_own && row.written.is_none_or(|written| written.text.starts_with('"'));
         match row.doubt(column) {
             _ if row.is_cut(column) => return damaged("is too long"),

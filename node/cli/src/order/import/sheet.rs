@@ -36,7 +36,7 @@ pub(super) enum SheetError {
     LargeWorkbook,
     #[error("several sheets have orders: choose one with --sheet. They are {}", shown_list(.names, "; "))]
     SeveralSheets { names: Vec<String> },
-    /// A fault that may hide a part of another order, or that an option cures.
+    /// An error that fails the whole file, because it may hide rows of another order, or because an option is missing.
     #[error("line {line}: {fault}")]
     Line { line: u64, fault: String },
 }
@@ -93,7 +93,7 @@ impl Sheet {
         Ok(Self { header, form: Form::Workbook { bytes, name, has_hidden_rows } })
     }
 
-    /// Visits the rows below the header. Sheets that were joined repeat the header.
+    /// Visits the rows below the header. Skips repeated headers, which concatenated files have.
     pub(super) fn each_row(&self, mut visit: impl FnMut(&Row<'_>) -> Result<(), SheetError>) -> Result<(), SheetError> {
         let header = &self.header;
         let mut visit = |row: Row<'_>| {
@@ -112,7 +112,7 @@ impl Sheet {
         if let Form::Text(stream) = &self.form { stream.guess } else { None }
     }
 
-    /// How the file is read.
+    /// Describes the file's format and the columns that are used.
     pub(super) fn method(&self) -> String {
         match &self.form {
             Form::Text(stream) => format!("CSV in {}: {}", stream.encoding.name(), self.header.method()),
@@ -120,7 +120,7 @@ impl Sheet {
         }
     }
 
-    /// What the user may not expect.
+    /// Notes for the user about unread columns, a guessed encoding and hidden rows.
     pub(super) fn remarks(&self) -> Vec<String> {
         let unread = self.header.unread();
         let of_form = match &self.form {
@@ -137,7 +137,7 @@ impl Sheet {
     }
 }
 
-/// A pipe can be read only once, so it is copied.
+/// Opens a file for several passes. A pipe is first copied to a temporary file.
 fn seekable(path: &Path) -> io::Result<File> {
     let mut pipe: Box<dyn io::Read> = if path == Path::new("-") {
         Box::new(io::stdin())

@@ -1,7 +1,7 @@
-//! Carries a plan out. An import that broke off can be repeated.
+//! Applies the changes of an import. An interrupted import can be repeated.
 //!
-//! Each change takes a round through the log. Changes that are under way together share their rounds, but reach the log in any order. So
-//! only a long sheet is imported that way, and never the new goods of a sale: buyers see those in the order of their creation.
+//! Concurrent changes are faster because they commit together, but their sequence is arbitrary. So only long sheets are imported
+//! concurrently. A sale's new goods never are, because buyers see them in the order of creation.
 
 use std::cell::RefCell;
 use std::future::ready;
@@ -16,13 +16,13 @@ use crate::progress::Progress;
 use crate::sku::create::{Terms, add_missing};
 use crate::sku::stock::Setter;
 
-/// Begins no change after a failure, and waits for those under way. The plan then shows what was done.
+/// Begins no change after a failure, and waits for those in flight. The plan then shows what was done.
 pub(super) async fn all(client: &Client, plan: &mut ImportPlan, terms: &Terms, sale: Option<&str>, setter: Setter) -> Result<(), Failure> {
     let changes = plan.count(Action::New) + plan.count(Action::Update);
     let keeps_order = changes <= MAX_CHANGES_IN_ORDER || (sale.is_some() && plan.count(Action::New) > 0);
     let job = Job { client, terms, sale, setter, progress: Progress::of_items("importing", Some(changes)) };
     let mut failed = job.run(plan, if keeps_order { 1 } else { CHANGES_AT_ONCE }).await;
-    // The node may allow fewer connections than that.
+    // Retry one at a time, in case the node refused that many connections.
     if !keeps_order && failed.iter().all(|failed| matches!(failed.failure, Failure::Client(ClientError::Unavailable { .. }))) {
         failed = job.run(plan, 1).await;
     }
@@ -52,7 +52,7 @@ struct Failed {
 }
 
 impl Job<'_> {
-    /// Begins the changes that are not done yet in the order of the sheet, until one fails.
+    /// Starts the pending changes in the sheet's sequence, and stops at the first failure.
     async fn run(&self, plan: &mut ImportPlan, at_once: usize) -> Vec<Failed> {
         let failed = &RefCell::new(Vec::new());
         let changes = plan.entries.iter_mut().filter(|entry| matches!(entry.action, Action::New | Action::Update));
@@ -80,7 +80,7 @@ impl Job<'_> {
             }
             (Action::Update, Some(from), Some(to)) => {
                 let set = self.setter.set(self.client, &entry.sku, from, to, "import of a sheet").await?;
-                // Orders have come and gone since the preview.
+                // Update the note: the held and sold units may have changed since the preview.
                 if set > to {
                     entry.note = format!("{set} are held or sold: closed, with that stock");
                 } else if entry.is_short {

@@ -1,4 +1,4 @@
-//! Reads single cells. What a spreadsheet has damaged, or what has two meanings, is refused.
+//! Parses single cells. Refuses values that are ambiguous, or that a spreadsheet has corrupted.
 
 use clap::ValueEnum;
 use holdfast_api::limits::{MAX_STOCK, MAX_TITLE_CHARS};
@@ -11,7 +11,7 @@ use super::limits::MAX_SHOWN_CHARS;
 
 pub(super) const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
 
-/// Why a cell is no name of a SKU.
+/// Why a cell is not a name of a SKU.
 #[derive(Debug, Error)]
 pub(crate) enum SkuError {
     #[error("{} is a number that the spreadsheet has rounded: format the column as text and enter it again", shown(.cell))]
@@ -32,7 +32,7 @@ pub(crate) enum SkuError {
     Uncalculated,
 }
 
-/// Why a cell is no number of units.
+/// Why a cell is not a number of units.
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(crate) enum QuantityError {
     #[error("{} looks like a change: write the total, with the units that are sold already", shown(.cell))]
@@ -55,8 +55,8 @@ pub(crate) enum DecimalMark {
 }
 
 impl DecimalMark {
-    /// The mark of a column in which a program wrote every number with three decimals, if one of them cannot be thousands: `0.000` or
-    /// `1500.000`. In a column that people typed, one number says nothing about another.
+    /// Detects a column's decimal mark if every number has three decimals, and one is unambiguous, such as `0.000` or `1500.000`. Other
+    /// columns may be typed by hand, so nothing is inferred from them.
     pub(super) fn of_column<'a>(cells: impl Iterator<Item = &'a str> + Clone) -> Option<Self> {
         let numbers = cells.map(|cell| unguarded(cell).trim_start_matches('-')).filter(|cell| is_number(cell));
         [Self::Point, Self::Comma].into_iter().find(|mark| {
@@ -71,7 +71,7 @@ impl DecimalMark {
     }
 }
 
-/// In English, German, French and Spanish.
+/// The error values of spreadsheet formulas in English, German, French and Spanish.
 pub(crate) const FORMULA_ERRORS: [&str; 16] = [
     "#N/A",
     "#REF!",
@@ -113,7 +113,7 @@ pub(super) fn title(cell: &str) -> Option<String> {
     (!words.is_empty()).then(|| words.join(" ").nfc().take(MAX_TITLE_CHARS).collect())
 }
 
-/// A whole number in any country's notation, unless two countries would read it differently and no `decimal_mark` decides.
+/// Parses a whole number in any locale's notation. Refuses an ambiguous one such as `1.200`, unless `decimal_mark` is given.
 pub(crate) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64, QuantityError> {
     let text = unguarded(cell);
     if text.starts_with('+') {
@@ -150,7 +150,7 @@ pub(crate) fn units(cell: &str, decimal_mark: Option<DecimalMark>) -> Result<i64
     units.map(|units| sign * units).ok_or_else(|| QuantityError::TooLarge { cell: cell.to_owned() })
 }
 
-/// A status or a switch in one spelling: in lower case, and `1` or `0` for yes and no. Programs write `1.0`, spreadsheets `WAHR`.
+/// Normalizes a status or boolean to lower case, with `1` and `0` for yes and no. Handles forms such as `1.0` and `WAHR`.
 pub(crate) fn flag(cell: &str) -> String {
     let word: String = unguarded(cell).nfkc().flat_map(char::to_lowercase).collect();
     let word =
@@ -188,13 +188,13 @@ pub(crate) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Exports write `'-5`, `'00123` or `="00123"`, so that a spreadsheet sees neither a formula nor a number.
+/// Removes the escaping in `'-5`, `'00123` or `="00123"`, with which exports make a spreadsheet treat a value as text.
 pub(crate) fn unguarded(cell: &str) -> &str {
     let after_apostrophe = cell.strip_prefix('\'').filter(|rest| rest.starts_with(['=', '+', '-', '@']) || is_digits(rest));
     after_apostrophe.or_else(|| cell.strip_prefix("=\"")?.strip_suffix('"')).unwrap_or(cell)
 }
 
-/// Whether it is like `4.01E+12`, which is all that a spreadsheet leaves of a barcode.
+/// Whether the text is in scientific notation such as `4.01E+12`, as when a spreadsheet has rounded a barcode.
 pub(crate) fn is_rounded(name: &str) -> bool {
     let parts = name.split_once("E+").or_else(|| name.split_once("e+"));
     parts.is_some_and(|(digits, exponent)| digits.splitn(2, ['.', ',']).all(is_digits) && is_digits(exponent))

@@ -1,4 +1,4 @@
-//! What each row says by itself. What depends on other rows is left to [`settle`](super::settle).
+//! Parses each row on its own. [`settle`](super::settle) then decides what depends on several rows.
 
 use std::collections::HashMap;
 
@@ -17,7 +17,7 @@ pub(super) struct Draft {
     pub(super) entry: Entry,
     /// The cell with the units.
     pub(super) units: String,
-    /// Tells equal names of an event series apart that begin at the same time.
+    /// The event's name, which distinguishes rows of an event series with the same name and start time.
     pub(super) event: String,
     /// The product that the row is a variant of.
     product: String,
@@ -30,7 +30,7 @@ pub(super) struct Drafts<'a> {
     all: Vec<Draft>,
     /// Title of the product that the current row belongs to.
     title: String,
-    /// The product that has this title. In a sorted file, a variant may follow the rows of another one.
+    /// The product that `title` belongs to. In a sorted file, a variant may follow the rows of another product.
     titled: String,
     /// Why a product is not for sale. Only one of its rows says so, which need not be the first after sorting.
     off_sale: HashMap<String, &'static str>,
@@ -42,7 +42,7 @@ impl<'a> Drafts<'a> {
         Self { header, hints, all: Vec::new(), title: String::new(), titled: String::new(), off_sale: HashMap::new(), text_bytes: 0 }
     }
 
-    /// Notes what the row says about other rows.
+    /// Records a product's title and status, which also apply to the rows of its variants.
     pub(super) fn note_product(&mut self, row: &Row<'_>) {
         let (title, product) = (row.cell(self.header.title), row.cell(self.header.product));
         if !title.is_empty() || self.header.options.is_empty() || (!product.is_empty() && product != self.titled) {
@@ -61,7 +61,7 @@ impl<'a> Drafts<'a> {
         self.push(Draft { entry, units: String::new(), event: String::new(), product: String::new() });
     }
 
-    /// Adds nothing for a row about something else, such as a further image.
+    /// Adds a row. Ignores rows that describe no item, such as an additional image.
     pub(super) fn add(&mut self, row: &Row<'_>, remark: Option<&str>) {
         let Header { stock, event, product, .. } = *self.header;
         if let Some(mut entry) = self.entry(row) {
@@ -126,7 +126,7 @@ impl<'a> Drafts<'a> {
         if let Some(reason) = self.reason(row, Effect::Repeats).filter(|_| units.is_empty()).or_else(|| self.reason_without_units(row)) {
             return entry.with(Action::Skipped, reason);
         }
-        // A product without units is marked as sold out. It may get units later.
+        // Ignore "sold out" on a product without units: it is imported, and may get stock later.
         let has_units = cells::units(units, None).map_or(true, |units| units > 0);
         if let Some(reason) = self.reason(row, Effect::OffSale).or_else(|| self.reason(row, Effect::SoldOut).filter(|_| has_units)) {
             entry.keep_off_sale(reason);

@@ -31,9 +31,9 @@ pub(super) const PARTS: [(&str, &str); 6] = [
     ("_rels/.rels", r#"<Relationships><Relationship Type="/relationships/officeDocument" Target="xl/workbook.xml"/></Relationships>"#),
 ];
 
-/// A sheet is refused, or its entries follow its lines, and the cluster accepts each new SKU once.
+/// Checks that a sheet is either refused, or gives entries in line order whose new SKUs are valid and distinct.
 ///
-/// Random changes break the checksums of an archive. So bytes that begin with `<` are the parts of a workbook, with a NUL between them.
+/// Mutations would break a ZIP archive's checksums. So input that begins with `<` is split at NULs, and packed as the files of a workbook.
 pub fn sheet(bytes: &[u8]) {
     let packed = bytes.starts_with(b"<").then(|| workbook(bytes.split(|byte| *byte == 0)));
     let list = Hints { form: Some(Form::default()), ..Hints::default() };

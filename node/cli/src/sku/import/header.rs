@@ -16,13 +16,13 @@ use super::source::{Effect, Headings, Rule, Source};
 pub(super) struct Header {
     pub(super) line: u64,
     pub(super) headings: Vec<String>,
-    /// The columns up to the last one with a heading.
+    /// The number of columns, up to the last one with a heading.
     pub(super) width: usize,
-    /// Of a text file.
+    /// The cell separator. `None` for a workbook.
     pub(super) separator: Option<u8>,
     pub(super) source: Source,
     pub(super) sku: usize,
-    /// A plain list has no SKUs, so that is the column of its titles.
+    /// Whether `sku` is really the title column, because the list has no SKU names.
     pub(super) is_named_by_title: bool,
     pub(super) stock: usize,
     pub(super) title: Option<usize>,
@@ -36,7 +36,7 @@ pub(super) struct Header {
     pub(super) rules: Vec<PlacedRule>,
 }
 
-/// A rule whose column the sheet has.
+/// A rule, with the positions of its columns in this sheet.
 #[derive(Clone, Debug)]
 pub(super) struct PlacedRule {
     pub(super) rule: &'static Rule,
@@ -48,22 +48,22 @@ pub(super) struct PlacedRule {
 #[derive(Debug, Error)]
 #[error("{reason}")]
 pub(crate) struct Mismatch {
-    /// Columns found, then cells. The user hears about the row that came closest.
+    /// The numbers of recognized columns and of cells. The error of the row that scores highest is reported.
     pub(crate) closeness: (usize, usize),
     pub(crate) reason: String,
 }
 
-/// Headings of settings contain one of these, [`folded`].
+/// A heading that contains one of these [`folded`] words looks like a SKU setting.
 const SETTINGS: [&str; 8] = ["opensat", "closesat", "opening", "closing", "limit", "holdtime", "holdttl", "presale"];
 /// A sheet with two of these headings, [`folded`], looks like a shop's export.
 const OF_SHOPS: &str = "published visible visibility active enabled parent parentid parentsku variant variantid variation1type handle slug \
                         productid itemtype producttype taxclass image1 imageurl";
-/// So does one with this many columns.
+/// A sheet with this many columns looks like a shop's export.
 const SHOP_COLUMNS: usize = 20;
 const TRANSLATED: &str = "It looks like an export of WooCommerce in another language: add --source woocommerce, or else --source own";
 
 impl Header {
-    /// What may be misread in an export that is not known, or not known in its language.
+    /// A warning if the sheet looks like the export of an unsupported shop, or is in an unsupported language.
     pub(super) fn warning(&self, hints: &Hints) -> Option<String> {
         let is_off_sale = |rule: &Rule| rule.effect == Effect::OffSale;
         if !self.source.is_shop() {
@@ -79,7 +79,7 @@ impl Header {
         })
     }
 
-    /// The headings of the columns that mean nothing here. A shop's export has dozens, so of those only the ones that look like settings.
+    /// The headings of unused columns. A shop's export has dozens, so there only those that look like settings are listed.
     pub(super) fn unread(&self) -> Vec<String> {
         let single = [Some(self.sku), Some(self.stock), self.title, self.date, self.event, self.location, self.product, self.backorders];
         let of_rules = self.rules.iter().flat_map(|rule| [Some(rule.column), rule.unless]);
@@ -90,12 +90,12 @@ impl Header {
         unread.map(|(_, heading)| heading.clone()).filter(|heading| is_worth_saying(heading)).collect()
     }
 
-    /// Sheets that were joined repeat the header.
+    /// Whether a row repeats the header, as in concatenated files.
     pub(super) fn is_repeated_in(&self, row: &Row<'_>) -> bool {
         (0..self.width).all(|column| row.cell(column).eq_ignore_ascii_case(&self.headings[column]))
     }
 
-    /// Whether a row that does not repeat the header has its headings of SKUs and units.
+    /// Whether a row is a second header with a different column layout.
     pub(super) fn is_rearranged_in(&self, row: &Row<'_>) -> bool {
         [self.sku, self.stock].iter().all(|column| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(&self.headings[*column])))
     }
@@ -114,7 +114,7 @@ pub(super) fn find<'a>(rows: impl Iterator<Item = Row<'a>>, hints: &Hints) -> Re
     Err(closest)
 }
 
-/// What has written a sheet with this header.
+/// Detects from the header which program exported the sheet.
 pub(super) fn source(row: &Row<'_>) -> Source {
     Columns::of(row).source().unwrap_or(Source::Own)
 }
@@ -148,12 +148,12 @@ impl Columns {
             .find(|source| self.first(source.layout().marks).is_some() || has_all(source.layout().joint_marks))
     }
 
-    /// That shop translates its headings, but begins with the id, and asks its questions in every language.
+    /// Detects a translated `WooCommerce` export: it begins with `ID`, and has several headings with question marks.
     fn is_like_woocommerce(&self, row: &Row<'_>) -> bool {
         self.0.first().is_some_and(|first| first == "id") && row.cells.iter().filter(|cell| cell.contains(['?', '？', '؟'])).count() > 1
     }
 
-    /// Where its export says what is published: behind the SKU, the barcode of newer versions, and the name.
+    /// The position of the column `Published` in a `WooCommerce` export. Newer versions have a barcode column before it.
     fn published_in_woocommerce(&self) -> usize {
         4 + usize::from(self.0.get(3).is_some_and(|heading| heading.contains("gtin")))
     }
@@ -244,7 +244,7 @@ fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
     })
 }
 
-/// Headings are equal whatever their case, blanks and punctuation.
+/// Normalizes a heading for comparison: lower case, without spaces and punctuation.
 pub(crate) fn folded(heading: &str) -> String {
     let letters: String = heading.nfc().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
     if letters.is_empty() { heading.to_owned() } else { letters }

@@ -1,4 +1,4 @@
-//! What the user says about a sheet.
+//! The options that say how to read a sheet.
 
 use clap::Args;
 use encoding_rs::Encoding;
@@ -41,7 +41,7 @@ pub(super) struct Hints {
     /// Also import what the shop marks as not for sale, such as drafts.
     #[arg(long)]
     pub(super) include_off_sale: bool,
-    /// Only of the console. With it the file may be a plain list.
+    /// Set only for the console, where the file may also be a plain list.
     #[arg(skip)]
     pub(super) form: Option<Form>,
 }

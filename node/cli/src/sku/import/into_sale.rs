@@ -1,4 +1,4 @@
-//! What an import into a sale checks and says, beyond any other import.
+//! The additional checks and notes for `sku import --sale`.
 
 use std::collections::HashMap;
 
@@ -9,7 +9,7 @@ use thiserror::Error;
 use super::plan::{Action, Entry, ImportPlan};
 use crate::output::{counted, word};
 
-/// Why the name in `--sale` is no sale.
+/// Why the name in `--sale` is not a sale.
 #[derive(Debug, Error)]
 pub(crate) enum TargetError {
     #[error("{name} is not a sale, but a SKU: `holdfast sale list` shows the sales")]
@@ -37,7 +37,7 @@ impl<'a> Target<'a> {
         }
     }
 
-    /// Notes the rows whose SKU exists outside the sale, where an import leaves it.
+    /// Adds a note to each row whose SKU already exists outside the sale. An import does not move it.
     pub(super) fn note(&self, plan: &mut ImportPlan) {
         let inside = self.under(self.sale);
         for entry in plan.entries.iter_mut().filter(|entry| is_outside(entry, &inside)) {
@@ -45,7 +45,7 @@ impl<'a> Target<'a> {
         }
     }
 
-    /// What the user may not expect.
+    /// Notes on whether the new SKUs sell at once, and on SKUs that stay outside the sale.
     pub(super) fn remarks(&self, plan: &ImportPlan) -> Vec<String> {
         let (name, inside) = (&self.sale.sku, self.under(self.sale));
         let outside = plan.entries.iter().filter(|entry| is_outside(entry, &inside)).count() as u64;
@@ -68,7 +68,7 @@ impl<'a> Target<'a> {
         format!("New SKUs go into the sale {}, which {when}.", self.sale.sku)
     }
 
-    /// Whether it may have a further sale with goods in it.
+    /// Whether the nesting limit allows another sale with goods inside this one.
     pub(crate) fn may_have_sales(&self) -> bool {
         self.path(self.sale).count() + 2 <= MAX_PATH
     }
@@ -82,7 +82,7 @@ impl<'a> Target<'a> {
         self.lack_of_room(plan.count(Action::New)).map(|reason| reason + "; nothing was changed")
     }
 
-    /// Why `new` SKUs do not fit, in words that follow the name of the file.
+    /// Why `new` more SKUs do not fit into the sale, as a phrase that follows the file's name.
     pub(crate) fn lack_of_room(&self, new: u64) -> Option<String> {
         let top = self.path(self.sale).last()?;
         let room = MAX_SALE_SKUS.saturating_sub(self.under(top).len()) as u64;

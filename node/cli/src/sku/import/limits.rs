@@ -4,7 +4,7 @@
 pub(crate) const MAX_SHEET_BYTES: usize = 64 << 20;
 /// A text file that is not read whole is read in blocks of this size. Its header must be in the first.
 pub(crate) const BLOCK_BYTES: usize = 256 << 10;
-/// Longest row of such a file.
+/// Longest row of a text file that is read in blocks.
 pub(super) const MAX_STREAMED_ROW_BYTES: usize = 4 << 20;
 /// Most rows below the header.
 pub(crate) const MAX_SHEET_ROWS: usize = 1_000_000;
@@ -21,12 +21,12 @@ pub(super) const MAX_SHOWN_CHARS: usize = 200;
 /// Most columns, sheets or locations that the console offers.
 pub(super) const MAX_OUTLINE_ENTRIES: usize = 256;
 
-/// Most characters of each of them.
+/// Most characters of a column, sheet or location that the console offers.
 pub(super) const MAX_OUTLINE_CHARS: usize = 200;
 
 /// Most bytes of all parts of a workbook when they are unpacked, and of the rows of its sheet.
 pub(super) const MAX_UNPACKED_BYTES: u64 = 256 << 20;
-/// Most parts of a workbook. Each picture is one.
+/// Most files in a workbook's ZIP archive. Each embedded picture is one.
 pub(super) const MAX_ARCHIVE_PARTS: usize = 20_000;
 /// Most bytes of a workbook's styles, and of its list of sheets and names.
 pub(super) const MAX_SETTINGS_BYTES: u64 = 16 << 20;
@@ -36,11 +36,11 @@ pub(super) const STYLE_BYTES: u64 = 512;
 pub(super) const MAX_WORKSHEETS: usize = 100;
 /// Most bytes from which an encoding is guessed.
 pub(super) const MAX_GUESSED_BYTES: usize = 256 << 10;
-/// A guessed encoding is trusted if different words have this many bytes that are not ASCII.
+/// A guessed encoding is trusted if the file's distinct words have at least this many non-ASCII bytes.
 pub(super) const SURE_GUESS_BYTES: usize = 40;
 /// Most characters of a title in the table of an import.
 pub(super) const MAX_SHOWN_TITLE_CHARS: usize = 40;
 /// An import of up to this many changes makes them one after the other, so that the SKUs are listed in the order of the sheet.
 pub(super) const MAX_CHANGES_IN_ORDER: u64 = 256;
-/// Changes that a longer import has under way. Each takes one of the node's `http.max_admin_connections`.
+/// Concurrent changes of a long import. Each takes one of the node's `http.max_admin_connections`.
 pub(super) const CHANGES_AT_ONCE: usize = 32;

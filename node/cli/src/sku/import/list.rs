@@ -12,7 +12,7 @@ use super::hints::Hints;
 use super::limits::HEADER_WITHIN_ROWS;
 use super::plan::Action;
 
-/// [`folded`], with a space between two.
+/// The headings of a SKU column, [`folded`] and separated by spaces.
 const SKUS: &str = "sku artikelnummer";
 const TITLES: &str = "title name itemname item size ticket kind titel größe";
 const UNITS: &str = "stock units quantity qty available bestand menge anzahl";
@@ -34,30 +34,30 @@ pub(super) enum ColumnsError {
     Header(#[from] Mismatch),
 }
 
-/// What the form around a list says.
+/// The fields of the console's form that affect how a list is read.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(super) struct Form {
-    /// Begins the SKU of an item that has only a title.
+    /// Prefix for the SKU names that are generated from titles.
     #[arg(long, default_value = "")]
     prefix: String,
-    /// The capacity of a sale bounds the items.
+    /// Items may lack units, because the sale's capacity limits them.
     #[arg(long)]
     pub(super) units_optional: bool,
 }
 
-/// The position of the row with the headings, among the first ones. A first row of words has no units, so it is one.
+/// Finds the header among the first rows. Without known headings, a first row without numbers counts as the header.
 pub(super) fn find_header(rows: &[Row<'_>], hints: &Hints) -> Option<usize> {
     let names_units = |cell: &String| has(UNITS, cell) || hints.stock_column.as_deref().is_some_and(|named| folded(named) == folded(cell));
     let is_known = |row: &Row<'_>| row.cells.len() > 1 && (row.cells.iter().any(names_units) || header::source(row).is_shop());
     let known = rows.iter().take(HEADER_WITHIN_ROWS).position(is_known);
     let top = &rows.first()?.cells;
-    // In `Price 2026` the digits follow a word. In `80 pairs` they do not.
+    // A heading starts with a letter: `Price 2026` is one, and `80 pairs` is not.
     let is_word = |cell: &String| cell.starts_with(char::is_alphabetic) && !may_have_price(std::slice::from_ref(cell), 1);
     let is_words = top.len() > 1 && top[1..].iter().all(|cell| !is_number(cell)) && top.last().is_some_and(is_word);
     known.or(is_words.then_some(0))
 }
 
-/// The header of a list with these rows, which `separator` has split unless they are a workbook's. `None` for an export of a shop.
+/// Finds the columns of a plain list. `separator` is `None` for a workbook. Returns `None` for a shop's export.
 pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> Option<Result<Header, ColumnsError>> {
     let (line, headings, usual) = match find_header(rows, hints).map(|at| &rows[at]) {
         Some(row) if header::source(row).is_shop() => return None,
@@ -81,7 +81,7 @@ pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> 
     Some(with_columns(Row { line, cells: headings, ..Row::default() }, usual, hints).map(|header| Header { separator, ..header }))
 }
 
-/// An option outranks the `usual` headings of SKUs, titles and units. An empty one means that there is no such column.
+/// Builds the header. Options override the detected headings, and an empty option means that there is no such column.
 fn with_columns(row: Row<'_>, [sku, title, units]: [Option<String>; 3], hints: &Hints) -> Result<Header, ColumnsError> {
     let chosen = |named: &Option<String>, usual| named.clone().or(usual).filter(|heading| !heading.is_empty());
     let (sku, title) = (chosen(&hints.sku_column, sku), chosen(&hints.title_column, title));
@@ -120,7 +120,7 @@ fn may_have_price(cells: &[String], width: usize) -> bool {
 }
 
 impl Form {
-    /// Makes the SKUs of entries that have their titles there.
+    /// Generates SKU names for entries whose field `sku` still holds the title.
     pub(super) fn name_by_title(&self, drafts: &mut [Draft]) {
         for Draft { entry, .. } in drafts.iter_mut().filter(|draft| draft.entry.action == Action::New) {
             let title = entry.sku.to_lowercase();
@@ -136,7 +136,7 @@ impl Form {
     }
 }
 
-/// Sizes differ by signs such as `.`, `+` and `½`.
+/// Whether a character stays in a generated SKU name. `.`, `+` and `½` stay, because they distinguish sizes.
 fn is_kept(c: char) -> bool {
     c.is_alphanumeric() || ".+".contains(c) || unicode_normalization::char::is_combining_mark(c)
 }

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | bytes to rows | `file` |
 //! | the columns, and the program that wrote them | `header`, `source`, `hints` |
-//! | rows to entries, led by `sheet` | `shape`, `draft` and `cells` for one row; `settle`, `sums` and `variants` across rows |
+//! | rows to entries, starting in `sheet` | `shape`, `draft` and `cells` for one row; `settle`, `sums` and `variants` across rows |
 //! | the same reading for the console, which also takes plain lists | `preview`, `list` |
 //! | entries to changes | `plan`, `into_sale`, `apply` |
 

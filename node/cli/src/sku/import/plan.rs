@@ -29,7 +29,7 @@ pub(super) struct ImportPlan {
     pub(super) stock_column: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) unread_columns: Vec<String>,
-    /// Why the file may not be understood.
+    /// A warning that the file's format may have been misread.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) warning: Option<String>,
     pub(super) entries: Vec<Entry>,
@@ -48,7 +48,7 @@ pub(super) struct Entry {
     /// The stock in the cluster, if the SKU existed.
     pub(super) stock_before: Option<u64>,
     pub(super) note: String,
-    /// Orders have more than the file's stock, so the import closes the SKU.
+    /// Whether more units are held or sold than the file's stock. The import then closes the SKU.
     #[serde(rename = "short", skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_short: bool,
     /// The shop marks the row as not for sale.
@@ -136,7 +136,7 @@ impl Entry {
 }
 
 impl ImportPlan {
-    /// Decides about the SKUs that exist already.
+    /// Chooses the action for each row whose SKU already exists.
     pub(super) fn compare(&mut self, existing: &[SkuInfo], update: bool, close_if_short: bool) {
         let spellings: HashMap<String, &str> = existing.iter().map(|sku| (spelling(&sku.sku), sku.sku.as_str())).collect();
         let existing: HashMap<&str, &SkuInfo> = existing.iter().map(|sku| (sku.sku.as_str(), sku)).collect();
@@ -204,14 +204,14 @@ impl ImportPlan {
         output::table(["LINE", "ACTION", "SKU", "STOCK", "TITLE", "NOTE"], &entries.into_iter().map(Entry::row).collect::<Vec<_>>())
     }
 
-    /// Skips the wrong lines whose fault is theirs alone.
+    /// Skips wrong lines, except those whose error may affect other rows.
     pub(super) fn skip_wrong(&mut self) {
         for entry in self.entries.iter_mut().filter(|entry| entry.action == Action::Wrong && !entry.spoils_other_rows) {
             (entry.action, entry.note) = (Action::Skipped, format!("wrong: {}", entry.note));
         }
     }
 
-    /// Why the plan cannot be carried out, in words that follow the name of the file.
+    /// Why the import cannot be applied, as a phrase that follows the file's name.
     pub(super) fn fault(&self) -> Option<String> {
         let (wrong, skipped) = (self.count(Action::Wrong), self.count(Action::Skipped));
         let has_usable_row = wrong + skipped < self.entries.len() as u64;
@@ -238,7 +238,7 @@ impl ImportPlan {
         (rows > 0).then(|| format!("--include-off-sale imports {} that the shop does not sell", counted(rows, "row")))
     }
 
-    /// What the user may not expect.
+    /// Notes for the user about effects of the import that may be surprising.
     pub(super) fn remarks(&self, terms: &Terms, has_sale: bool) -> Vec<String> {
         let old = self.entries.iter().filter(|entry| entry.stock_before.is_some()).count() as u64;
         let differing = if self.source.is_shop() { 0 } else { self.count(Action::Exists) };
@@ -289,7 +289,7 @@ impl ImportPlan {
     }
 }
 
-/// What names have in common that differ by a slip: in their case, or by the leading zeros of a number.
+/// Normalizes case and leading zeros, to find names that probably differ only by mistake.
 fn spelling(name: &str) -> String {
     if is_digits(name) { name.trim_start_matches('0').to_owned() } else { name.to_lowercase() }
 }

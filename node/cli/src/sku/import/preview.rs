@@ -1,4 +1,4 @@
-//! What the console shows of a list of items.
+//! The console's preview of an uploaded list of items.
 
 use clap::Args;
 use holdfast_api::limits::MAX_UPLOAD_ROWS;

@@ -47,7 +47,7 @@ fn with_units(Draft { mut entry, units, .. }: Draft, source: Source, mark: Optio
     entry
 }
 
-/// Only names that would be equal get their event: the others must stay what earlier imports made them.
+/// Appends the event's name to duplicate SKU names. Unique names stay unchanged, so that they match earlier imports.
 fn add_events(drafts: &mut [Draft]) {
     let of_events = drafts.iter().enumerate().filter(|(_, draft)| !draft.event.is_empty() && !draft.entry.sku.is_empty());
     for at in repeats(of_events.map(|(at, draft)| (at, draft.entry.sku.as_str()))).concat() {
@@ -71,8 +71,8 @@ fn repeats<'a>(names: impl Iterator<Item = (usize, &'a str)>) -> Vec<Vec<usize>>
     repeats.into_values().collect()
 }
 
-/// A shop may list one article under several products. In other sheets two rows may be two deliveries, so their sum could be meant. If rows
-/// disagree, all are wrong: skipping the later ones would choose a number.
+/// Handles rows with the same SKU. In a shop's export, equal rows count once, because an article may be listed under several products. In
+/// other sheets their sum could be meant. If the numbers differ, all rows are wrong, because keeping one would be a guess.
 fn settle_repeats(entries: &mut [Entry], rows: &[usize], source: Source) {
     let (first_line, second_line, stock) = (entries[rows[0]].line, entries[rows[1]].line, entries[rows[0]].stock);
     let other = rows.iter().map(|at| &entries[*at]).find(|entry| entry.stock != stock).map(|entry| entry.line);

@@ -1,4 +1,4 @@
-//! Refuses a row whose cells may not be under their headings.
+//! Refuses a row whose cells may be shifted against the headings.
 
 use super::cells;
 use super::file::Row;
@@ -6,7 +6,7 @@ use super::header::Header;
 use super::limits::MAX_COLUMNS;
 use super::plan::{Action, Entry};
 
-/// A remark on a row that can be trusted, or the entry of one that cannot.
+/// Checks a row's shape. Returns an optional remark, or the error entry for a malformed row.
 pub(super) fn check(row: &Row<'_>, header: &Header) -> Result<Option<String>, Box<Entry>> {
     let wrong =
         |reason: String, spoils_other_rows| Box::new(Entry { spoils_other_rows, ..Entry::new(row.line).with(Action::Wrong, reason) });
@@ -19,10 +19,10 @@ pub(super) fn check(row: &Row<'_>, header: &Header) -> Result<Option<String>, Bo
     shifted(row, header).map_or_else(|| Ok(remark.or_else(|| split_units(row, header))), |reason| Err(wrong(reason, false)))
 }
 
-/// In `tee,1,200` the last cell may be the rest of the units.
+/// A remark if a thousands separator may have split the units into two cells, as in `tee,1,200`.
 fn split_units(row: &Row<'_>, header: &Header) -> Option<String> {
     let (units, next) = (row.cell(header.stock), row.cell(header.stock + 1));
-    // A list without headings has its header in line 0.
+    // Line 0 means that the list has no header.
     let follows = header.separator == Some(b',') && (header.title == Some(header.stock + 1) || header.line == 0);
     (follows && cells::is_number(units) && next.len() == 3 && cells::is_digits(next))
         .then(|| format!("if you mean {units},{next} units, leave out the comma"))
@@ -32,7 +32,8 @@ fn split_units(row: &Row<'_>, header: &Header) -> Option<String> {
 fn is_row(line: &str, separator: char, header: &Header) -> bool {
     let cells: Vec<&str> = line.split(separator).take(MAX_COLUMNS).collect();
     let Some(surplus) = cells.len().checked_sub(header.width) else { return false };
-    // Quoted cells before the units may contain the separator. Prose has a space after it: `38, 39, 40`.
+    // Also try the position counted from the end, because earlier cells may contain separators. Ignore numbers after a space, as in
+    // `38, 39, 40`.
     [header.stock, header.stock + surplus].iter().any(|at| !cells[*at].starts_with(' ') && cells::is_number(cells[*at].trim_matches('"')))
 }
 
@@ -43,7 +44,7 @@ fn shifted(row: &Row<'_>, header: &Header) -> Option<String> {
     let separator = char::from(written.separator);
     let surplus = row.cells.get(header.headings.len()..).unwrap_or_default();
     let next_has_no_heading = header.headings.get(header.stock + 1).is_some_and(String::is_empty);
-    // `1,200` without quotes is two cells, and what it pushes beyond the last column may be empty.
+    // An unquoted `1,200` becomes two cells. Suspect that even if the surplus cell at the end is empty.
     let next = row.cell(header.stock + 1);
     let may_be_split = next.len() == 3 && cells::is_digits(next);
     if row.is_too_wide
@@ -58,6 +59,6 @@ fn shifted(row: &Row<'_>, header: &Header) -> Option<String> {
     if written.text.contains(&format!("{separator}\"{separator}\"{separator}")) {
         return Some("two quotation marks join their cells: write the values in place of ditto marks".into());
     }
-    // People leave out the last cells of a row, but a program does not.
+    // People omit a row's last cells, but programs do not. So a short last row of an export means a truncated file.
     (header.source.is_shop() && !written.text.ends_with('\n')).then(|| "the file ends in the middle of this row: export it again".into())
 }

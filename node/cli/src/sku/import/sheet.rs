@@ -1,4 +1,4 @@
-//! From a file to a plan. Every row with a SKU or a number gets an entry: none is dropped silently.
+//! Turns a file into the list of changes to import. Every row with a SKU or a number gets an entry, so none is dropped silently.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ pub(super) struct Found {
     pub(super) locations: BTreeSet<String>,
 }
 
-/// The plan for a cluster without SKUs. An error concerns the whole file.
+/// Reads a file as if the cluster had no SKUs yet. An error concerns the whole file.
 pub(super) fn read(bytes: &[u8], hints: &Hints) -> Result<ImportPlan, SheetError> {
     read_finding(bytes, hints, &mut Found::default())
 }
@@ -71,7 +71,7 @@ pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Re
 fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<ImportPlan, SheetError> {
     let decoded = encoding::decode(bytes, hints.encoding)?;
     let mut candidates = SEPARATORS.map(|separator| text::rows(&decoded.text, separator).take(HEADER_WITHIN_ROWS).peekable());
-    // In the order of their lines, and few at a time: each may be as large as the file.
+    // Merge the candidate rows of all separators by line number. Do it lazily, because one row may be as large as the file.
     let by_line = std::iter::from_fn(|| {
         let lines = candidates.iter_mut().filter_map(|rows| Some((rows.peek()?.line, rows)));
         lines.min_by_key(|(line, _)| *line)?.1.next()
@@ -155,7 +155,7 @@ fn plan<'a>(
             drafts.text_bytes += location.len();
         }
         match hints.location.as_deref().filter(|_| header.location.is_some()) {
-            // A merged cell has its text in its first row only.
+            // The location may be a merged cell, which has text only in its first row. So report the row instead of ignoring it.
             Some(_) if location.is_empty() && !row.cell(header.sku).is_empty() => {
                 let action = if header.source.is_shop() { Action::Skipped } else { Action::Wrong };
                 drafts.add_settled(Entry::new(row.line).with(action, "the row has no location"));

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::cells::{flag, is_digits};
 
-/// What wrote a sheet.
+/// The program that exported a sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Source {
@@ -22,28 +22,28 @@ pub(super) enum Source {
 /// The headings that a column has in different versions and languages.
 pub(super) type Headings = &'static [&'static str];
 
-/// The columns of a source. It has none where the list is empty.
+/// The headings of one program's export. An empty list means that it has no such column.
 pub(super) struct Layout {
     pub(super) name: &'static str,
     /// Any of these shows that a sheet is from this source.
     pub(super) marks: Headings,
-    /// So do all of these together. An own sheet may have some of them.
+    /// Headings that identify the source only if all are present. A hand-made sheet may have some of them.
     pub(super) joint_marks: Headings,
     pub(super) sku: Headings,
     pub(super) stock: Headings,
-    /// Each location has a column of units, whose heading is this and the location's name.
+    /// Set if each location has its own stock column. The heading is this prefix and the location's name.
     pub(super) stock_at: Option<&'static str>,
     pub(super) title: Headings,
     /// Columns that tell the variants of a product apart. Only a product's first row may have its title.
     pub(super) options: Headings,
-    /// Tells equal names of an event series apart.
+    /// The date column, which distinguishes equal names in an event series.
     pub(super) date: Headings,
-    /// The name of a date in an event series.
+    /// The column with the name of each event in a series.
     pub(super) event: Headings,
     pub(super) location: Headings,
     /// Names the product that a variant belongs to.
     pub(super) product: Headings,
-    /// In the row of a product: what its variants have in the column `product`.
+    /// The columns of a product's row with the values by which its variants refer to it in `product`.
     pub(super) variants: Headings,
     /// Whether the shop sells more than it has.
     pub(super) backorders: Headings,
@@ -56,7 +56,7 @@ pub(super) struct Rule {
     pub(super) column: Headings,
     /// The heading ends with the name of the location.
     pub(super) is_by_location: bool,
-    /// As [`flag`] gives them.
+    /// The values to match, normalized by [`flag`].
     values: &'static [&'static str],
     is_for_others: bool,
     /// The rule does not apply if this column says `1`.
@@ -67,7 +67,7 @@ pub(super) struct Rule {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// The row's number means nothing.
+    /// The shop does not track this row's stock, so its number is meaningless.
     Uncounted,
     /// The product is not for sale, and neither are its variants.
     OffSale,
@@ -103,7 +103,7 @@ const MARKED_SOLD_OUT: &str = "marked as sold out in the shop";
 
 /// What exports have in place of a number for a product that is not counted, in lower case.
 pub(super) const UNCOUNTED: Headings = &["", "infinite", "unendlich", "infinito", "illimité", "onbeperkt", "oneindig"];
-/// Values of [`Layout::backorders`] that allow them, as [`flag`] gives them.
+/// The values of [`Layout::backorders`] that allow backorders, normalized by [`flag`].
 pub(super) const BACKORDERS_ALLOWED: Headings = &["continue", "1", "2", "notify"];
 
 const OWN: Layout = Layout {
@@ -246,7 +246,7 @@ impl Source {
         }
     }
 
-    /// A shop exports what is left, and lists products that it does not count too.
+    /// Whether this is a shop's export. That has the remaining units instead of the total, and also lists products without stock tracking.
     pub(super) fn is_shop(self) -> bool {
         self != Self::Own
     }
@@ -269,9 +269,9 @@ impl Source {
     pub(super) fn products_in(self, cell: &str) -> Vec<String> {
         match self {
             _ if cell.is_empty() => Vec::new(),
-            // A variation names a parent that has no SKU by its id.
+            // A variation refers to a parent without a SKU as `id:123`.
             Self::Woocommerce if is_digits(&flag(cell)) => vec![cell.to_owned(), format!("id:{}", flag(cell))],
-            // `sku=tee-s,size=S|sku=tee-m,size=M`
+            // The cell looks like `sku=tee-s,size=S|sku=tee-m,size=M`.
             Self::MagentoProducts => cell.split(['|', ',']).filter_map(|pair| pair.strip_prefix("sku=")).map(str::to_owned).collect(),
             _ => vec![cell.to_owned()],
         }

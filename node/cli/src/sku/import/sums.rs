@@ -55,7 +55,8 @@ pub(crate) fn is_label(text: &str) -> bool {
     text.len() < 32 && LABELS.contains(&text.to_lowercase().trim_end_matches([':', ' ']))
 }
 
-/// A name such as `Total units` is a sum only if its number is one: `Total Recall` is a film. So is any name in a shop's export.
+/// Skips the rows of totals. A name that only contains a label, such as `Total Recall`, counts only if its number is the sum of the rows
+/// above. In a shop's export that is required of every name.
 pub(super) fn find(drafts: &mut [Draft], source: Source, mark: Option<DecimalMark>) {
     let (mut all, mut since_last, mut rows) = (0_i64, 0_i64, 0);
     let (last, has_titles) = (drafts.len().saturating_sub(1), drafts.iter().any(|draft| draft.entry.title.is_some()));

@@ -7,11 +7,11 @@ use super::plan::{Action, Entry};
 const LIST: &str = "this may be a list of variants: give each a row with its own units";
 const PARENT: &str = "this may be the total of its variants: delete the row, or its units are on sale twice";
 
-/// Notes each such row. If its SKU shows it, and `is_strict`, the row is not imported unless that SKU exists.
+/// Adds a note to each such row. With `is_strict`, a row recognized by its SKU name is refused unless that SKU already exists.
 pub(super) fn find(entries: &mut [Entry], is_strict: bool) {
     let counted = || entries.iter().enumerate().filter(|(_, entry)| entry.action == Action::New);
     let positions: HashMap<&str, usize> = counted().map(|(at, entry)| (entry.sku.as_str(), at)).collect();
-    // For each row, the number and the units of those whose SKUs continue its own.
+    // For each row, the count and total units of the rows whose SKU names have its name as a prefix.
     let mut variants = HashMap::<usize, (u64, u64)>::new();
     for (_, entry) in counted() {
         for parent in entry.sku.match_indices(['-', '_', '/', '.', ' ']).filter_map(|(end, _)| positions.get(&entry.sku[..end])) {
@@ -30,7 +30,7 @@ pub(super) fn find(entries: &mut [Entry], is_strict: bool) {
     }
 }
 
-/// `TEE-S,TEE-M` is one. `Frankfurt, Main` and `42,5` are not.
+/// Whether a name is a list of SKUs, such as `TEE-S,TEE-M`. `Frankfurt, Main` and `42,5` are not.
 fn is_list(sku: &str) -> bool {
     let is_code = |part: &str| {
         part.contains(char::is_alphabetic) && part.contains(|c: char| c.is_ascii_digit() || "-_".contains(c)) && !part.contains(' ')
@@ -38,7 +38,7 @@ fn is_list(sku: &str) -> bool {
     sku.contains([',', ';', '|']) && sku.split([',', ';', '|']).map(str::trim).all(is_code)
 }
 
-/// Whether the next rows continue its title, and their units add up to its own.
+/// Whether the following rows' titles start with this row's title, and their units add up to its units.
 fn leads_its_variants(entry: &Entry, rest: &[Entry]) -> bool {
     let Some(title) = entry.title.as_deref() else { return false };
     let continues = |next: &&Entry| next.title.as_deref().is_some_and(|its| its.len() > title.len() && its.starts_with(title));

@@ -1,4 +1,5 @@
-//! Bounds a workbook before calamine reads it. A workbook is a ZIP archive, which may unpack to a thousand times its size.
+//! Checks a workbook's size before the library calamine parses it. A workbook is a ZIP archive, which may unpack to a thousand times its
+//! size.
 
 use std::io::{self, Cursor, Read};
 
@@ -8,7 +9,7 @@ use zip::ZipArchive;
 use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_SETTINGS_BYTES, MAX_UNPACKED_BYTES, STYLE_BYTES};
 use super::workbook::WorkbookError;
 
-/// What calamine does not tell about a workbook.
+/// Facts about a workbook that the library calamine does not report.
 pub(super) struct Survey {
     /// A library wrote it and no spreadsheet has saved it since, so its formulas have no results.
     pub(super) is_uncalculated: bool,
@@ -39,14 +40,14 @@ pub(super) fn survey(bytes: &[u8]) -> Result<Survey, WorkbookError> {
     survey.ok_or(WorkbookError::OtherArchive)
 }
 
-/// A part that calamine keeps in memory, in many times its size.
+/// Reads a metadata file of the archive with a stricter limit, because calamine needs many times its size in memory.
 fn settings(part: impl Read) -> Result<Vec<u8>, WorkbookError> {
     let mut bytes = Vec::new();
     part.take(MAX_SETTINGS_BYTES + 1).read_to_end(&mut bytes).map_err(damaged)?;
     if bytes.len() as u64 > MAX_SETTINGS_BYTES { Err(WorkbookError::TooManyStyles) } else { Ok(bytes) }
 }
 
-/// Each style gets a copy of the names of its font and its number format.
+/// Limits the memory for styles. calamine copies the font name and number format into each style.
 fn check_styles(xml: &[u8]) -> Result<(), WorkbookError> {
     let mut reader = quick_xml::Reader::from_reader(xml);
     reader.config_mut().check_end_names = false;

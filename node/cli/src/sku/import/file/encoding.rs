@@ -13,7 +13,7 @@ use super::super::cells::shown;
 use super::super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
 
 const WAY_OUT: &str = "name its encoding with --encoding, or save the sheet as .xlsx or as \"CSV UTF-8\"";
-/// Signs that Western names have, and that are not letters in a neighboring encoding.
+/// Symbols that are common in Western names, and whose bytes are not letters in similar encodings.
 const WESTERN_SIGNS: &str = "€–—’×°®™©·½²\u{a0}";
 
 /// The value of `--encoding` names no encoding.
@@ -37,7 +37,7 @@ pub(crate) enum EncodingError {
 
 /// The text of a file.
 pub(crate) struct Decoded {
-    /// With `\n` at the end of each line.
+    /// The text, with line ends normalized to `\n`.
     pub(crate) text: String,
     pub(crate) encoding: &'static Encoding,
     pub(crate) guess: Option<Guess>,
@@ -53,7 +53,7 @@ pub(crate) struct Guess {
 /// What the lines of a file say about its encoding.
 #[derive(Default)]
 pub(super) struct Evidence {
-    /// The first line that is not ASCII, but UTF-8.
+    /// The first line with non-ASCII bytes that is valid UTF-8.
     utf8: Option<u64>,
     /// The first line that is not UTF-8.
     other: Option<u64>,
@@ -74,7 +74,7 @@ pub(crate) fn named(label: &str) -> Result<&'static Encoding, UnknownEncoding> {
     Encoding::for_label_no_replacement(label.as_bytes()).ok_or(UnknownEncoding)
 }
 
-/// With a `named` encoding, bytes that it does not have become U+FFFD, which no name may contain.
+/// Decodes a file. With an explicit encoding, invalid bytes become U+FFFD, which is later refused in names.
 pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<Decoded, EncodingError> {
     let known = Encoding::for_bom(bytes).map(|(encoding, _)| encoding).or(named).or_else(|| str::from_utf8(bytes).ok().map(|_| UTF_8));
     let mut evidence = Evidence::default();
@@ -86,7 +86,7 @@ pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<D
     Ok(Decoded { text, encoding, guess })
 }
 
-/// Refuses decoded text with a NUL, or whose bytes were `damaged` in that encoding. It follows `lines_before` lines.
+/// Refuses text with a NUL, or with bytes that were invalid in the encoding `damaged`. `lines_before` offsets the line number in the error.
 pub(super) fn check_text(text: &str, lines_before: usize, damaged: Option<&'static Encoding>) -> Result<(), EncodingError> {
     let line_with = |c: char| lines_before + text.lines().position(|line| line.contains(c)).unwrap_or(0) + 1;
     if text.contains('\0') {
@@ -97,7 +97,7 @@ pub(super) fn check_text(text: &str, lines_before: usize, damaged: Option<&'stat
 }
 
 impl Evidence {
-    /// Reads only lines that are not ASCII: the others say nothing.
+    /// Adds a line to the evidence. ASCII lines are ignored, because they fit every encoding.
     pub(super) fn add(&mut self, number: u64, line: &[u8]) {
         if !line.is_ascii() {
             if str::from_utf8(line).is_ok() { &mut self.utf8 } else { &mut self.other }.get_or_insert(number);
@@ -125,8 +125,8 @@ impl Guess {
         self.encoding
     }
 
-    /// Refuses a name that may be garbled. With little text only Western names pass, which are read as in Windows-1252. If their bytes
-    /// also spell a word of a neighboring encoding, as `crème` and `crčme` do, it returns a note with those readings.
+    /// Refuses a name that a wrong guess may have garbled. With little evidence, only Western names in Windows-1252 pass. Returns a note if
+    /// the bytes also form a word in a similar encoding, as with `crème` and `crčme`.
     pub(crate) fn check(self, line: u64, name: &str) -> Result<Option<String>, EncodingError> {
         if name.is_ascii() || (self.has_much_text && !looks_garbled(name)) {
             return Ok(None);
@@ -145,20 +145,20 @@ impl Guess {
     }
 }
 
-/// The lines of a file whose encoding agrees with ASCII about their ends.
+/// Splits bytes into lines. The encoding must use ASCII line ends.
 fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     let end = if bytes.contains(&b'\n') { b'\n' } else { b'\r' };
     bytes.split(move |byte| *byte == end)
 }
 
-/// Western words have few accents. Other scripts, read as Windows-1252, have nothing else.
+/// Whether a name has only occasional accented letters. Other scripts, decoded as Windows-1252, give long runs of them.
 fn looks_western(name: &str) -> bool {
     let is_letter = |c: char| (('À'..='ÿ').contains(&c) && !"ÐðÝýÞþ÷".contains(c)) || "Œœ".contains(c);
     let mut runs = name.split(|c: char| c.is_ascii());
     runs.all(|run| run.chars().count() <= 2 && run.chars().all(|c| is_letter(c) || WESTERN_SIGNS.contains(c)))
 }
 
-/// Whether a Latin word has what a wrong encoding leaves: `mŸtze`, `Gr§e`, `m殳ze`.
+/// Whether a Latin word shows signs of a wrong encoding, as in `mŸtze`, `Gr§e` or `m殳ze`.
 fn looks_garbled(name: &str) -> bool {
     let is_small_latin = |c: char| c.is_lowercase() && c < '\u{250}';
     let is_foreign = |c: char| !(c.is_ascii() || WESTERN_SIGNS.contains(c) || is_small_latin(c));
@@ -189,6 +189,6 @@ pub(super) fn with_line_feeds(text: String) -> String {
         }
         !is_second
     });
-    // Only ASCII has changed.
+    // This cannot fail, because only ASCII bytes have changed.
     String::from_utf8(bytes).unwrap_or_default()
 }

@@ -11,7 +11,8 @@ use super::super::limits::MAX_SHEET_ROWS;
 
 type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
-/// The numbers of the hidden rows, in a workbook that is [bounded](super::archive::survey). `None` if its parts have unusual names.
+/// The numbers of the hidden rows. The workbook's size must have been [checked](super::archive::survey). `None` if the archive has an
+/// unusual layout.
 pub(super) fn rows(workbook: &[u8], worksheet: &str) -> Option<HashSet<u64>> {
     let mut archive = ZipArchive::new(Cursor::new(workbook)).ok()?;
     let id = look_up(&mut archive, "xl/workbook.xml", "name", worksheet, "id")?;

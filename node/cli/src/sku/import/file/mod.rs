@@ -5,7 +5,7 @@
 //! | `encoding`, `text` | decodes a text file, and splits it |
 //! | `stream` | the same for a text file of any size, a block at a time |
 //! | `sample` | the first rows of any file |
-//! | `quotes` | tells a cell of several lines from rows that quotation marks have joined |
+//! | `quotes` | distinguishes multi-line cells from rows merged by stray quotation marks |
 //! | `archive`, `workbook`, `hidden` | bounds an `.xlsx` file, reads its cells, and finds its hidden rows |
 
 mod archive;
@@ -25,11 +25,11 @@ use super::limits::MAX_CELL_BYTES;
 pub(crate) struct Row<'a> {
     /// The line of the file on which it begins, or its number in a worksheet.
     pub(crate) line: u64,
-    /// Without blanks around them.
+    /// The cells, trimmed.
     pub(crate) cells: Vec<String>,
     /// It has text beyond [`MAX_COLUMNS`](super::limits::MAX_COLUMNS), which `cells` lacks.
     pub(crate) is_too_wide: bool,
-    /// How it is written in a text file.
+    /// The row's raw text. `None` in a workbook.
     pub(crate) written: Option<Written<'a>>,
     /// The cells of a worksheet whose value may not be what somebody entered, by column.
     pub(crate) doubts: Vec<(usize, Doubt)>,
@@ -38,19 +38,19 @@ pub(crate) struct Row<'a> {
 /// A row in a text file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Written<'a> {
-    /// With its line feed, if it has one.
+    /// The raw text, including the line feed.
     pub(crate) text: &'a str,
     pub(crate) separator: u8,
-    /// The worst of its cells.
+    /// The most suspicious quoting among the row's cells.
     quotes: Quotes,
 }
 
 /// What is suspect about the value of a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Doubt {
-    /// A spreadsheet turns `3-12` and `MAR1` into dates.
+    /// A date, which may have been typed as a name or range: spreadsheets convert `3-12` and `MAR1`.
     Date,
-    /// A number that lost digits, or is shown with more than its digits.
+    /// A number that is unsafe as a name: it has lost digits, or its display format adds characters.
     NumberAsName,
     /// The error of a formula.
     Error,
@@ -64,7 +64,7 @@ impl Row<'_> {
         column.into().and_then(|column| self.cells.get(column)).map_or("", String::as_str)
     }
 
-    /// Whether only the start of the cell is [`kept`].
+    /// Whether the cell was truncated: see [`kept`].
     pub(crate) fn is_cut(&self, column: usize) -> bool {
         self.cell(column).ends_with('\0')
     }
@@ -78,12 +78,12 @@ impl Row<'_> {
     }
 }
 
-/// What is kept of a cell. One that was cut ends with a NUL, so that it is no name and no number.
+/// Appends a NUL to a truncated cell, so that it cannot parse as a name or a number.
 fn kept(start: &str, length: usize) -> String {
     [start, if length > MAX_CELL_BYTES { "\0" } else { "" }].concat()
 }
 
-/// Pasted text brings invisible spaces along.
+/// Trims whitespace, including the zero-width characters that pasted text often has.
 fn trimmed(cell: &str) -> &str {
     cell.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{200b}' | '\u{feff}'))
 }

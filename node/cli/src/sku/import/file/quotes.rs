@@ -1,13 +1,13 @@
-//! Tells a cell of several lines from rows that stray quotation marks have joined. The parser accepts both.
+//! Distinguishes multi-line cells from rows that stray quotation marks have merged. The CSV parser accepts both.
 //!
-//! Two stray marks can make valid CSV, and the lines of a note can look like rows. So a well-formed cell in a column that is not read is
-//! believed, with a remark. The console has the same rules, in `sheet/read.js`.
+//! Two stray marks can make valid CSV, and the lines of a note can look like rows. So a well-formed cell in an unused column is accepted
+//! with a remark. The console has the same rules, in `sheet/read.js`.
 
 use thiserror::Error;
 
 use super::Row;
 
-/// How quotation marks have damaged a row. `last` is the last line that they take in.
+/// How quotation marks have corrupted a row. `last` is the last line that was merged into it.
 #[derive(Debug, Error)]
 pub(crate) enum QuotesError {
     #[error("a quotation mark is not closed; is the file cut off?")]
@@ -24,7 +24,7 @@ pub(crate) enum QuotesError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Quotes {
     Sound,
-    /// It has several lines, and each of its two marks could be a cell by itself.
+    /// The cell spans several lines, and both of its quotation marks could be ditto marks.
     Ditto,
     /// It has several lines, and text follows its closing mark.
     Stray,
@@ -33,7 +33,7 @@ pub(super) enum Quotes {
 }
 
 impl Quotes {
-    /// Judges a cell as it is written, with the empty lines before it and the separator after it.
+    /// Classifies the quoting of a raw cell, which includes preceding empty lines and its separator.
     pub(super) fn of(cell: &str, separator: char) -> Self {
         let Some(rest) = cell.trim_start_matches('\n').strip_prefix('"') else { return Self::Sound };
         let mut marks = rest.match_indices('"').map(|(at, _)| at).peekable();
@@ -56,8 +56,8 @@ impl Quotes {
 }
 
 impl Row<'_> {
-    /// Refuses a row that has swallowed others, and gives a remark if it may have. `read` are the columns that are used, and `is_row` says
-    /// whether a line with this separator could be a row by itself.
+    /// Refuses a row into which stray quotation marks have merged others, and returns a remark if that is only possible. `read` are the
+    /// columns in use. `is_row` says whether a line could be a row by itself.
     pub(crate) fn check_quotes(
         &self,
         read: impl IntoIterator<Item = usize>,

@@ -1,4 +1,4 @@
-//! The first rows of a file, whatever they mean. From them the console offers the columns and sheets of a file that is refused.
+//! The first rows of a file, uninterpreted. If the file is refused, the console uses them to let the user choose columns and sheets.
 
 use encoding_rs::Encoding;
 use holdfast_api::FileOutline;
@@ -7,7 +7,7 @@ use super::super::limits::{HEADER_WITHIN_ROWS, MAX_OUTLINE_CHARS, MAX_OUTLINE_EN
 use super::workbook::Workbook;
 use super::{Row, encoding, text};
 
-/// In the order of preference: a comma is the likeliest to be part of a cell.
+/// The candidate separators in order of preference. The comma is last, because it most often occurs inside a cell.
 const SEPARATORS: [u8; 4] = *b"\t;|,";
 
 #[derive(Default)]
@@ -17,7 +17,7 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    /// Empty where the file cannot be read, and for JSON.
+    /// Reads the first rows. The sample is empty for JSON and for unreadable files.
     pub(crate) fn of(bytes: &[u8], encoding: Option<&'static Encoding>, sheet: Option<&str>) -> Self {
         match Workbook::open(bytes) {
             Ok(Some(mut workbook)) => {
@@ -35,7 +35,7 @@ impl Sample {
         }
     }
 
-    /// `header` is the position of the row with the headings, if one has them.
+    /// The headings, example cells and sheet names for the console. `header` is the index of the header row, if there is one.
     pub(crate) fn outline(&self, header: Option<usize>) -> FileOutline {
         let cells = |at: usize| self.rows.get(at).into_iter().flat_map(|row| &row.cells);
         let mut outline = FileOutline::default();
@@ -55,7 +55,7 @@ pub(crate) fn numbered(count: usize) -> Vec<String> {
     (1..=count).map(|number| format!("Column {number}")).collect()
 }
 
-/// That which splits most of the first rows.
+/// Guesses the separator: the one that splits the most of the first rows.
 pub(crate) fn separator(text: &str) -> u8 {
     let split = |separator: &u8| text::rows(text, *separator).take(HEADER_WITHIN_ROWS).filter(|row| row.cells.len() > 1).count();
     SEPARATORS.into_iter().rev().max_by_key(split).unwrap_or(b',')

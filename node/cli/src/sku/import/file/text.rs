@@ -14,20 +14,20 @@ pub(crate) fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row<'_>> {
     all_rows(text, separator).filter(|row| !row.is_empty())
 }
 
-/// With the rows that have only empty cells.
+/// Like [`rows`], but includes rows whose cells are all empty.
 pub(super) fn all_rows(text: &str, separator: u8) -> impl Iterator<Item = Row<'_>> {
     let parser = csv_core::ReaderBuilder::new().delimiter(separator).build();
     let mut reader = Reader { parser, text, separator, at: 0, buffer: vec![0; 2 * MAX_CELL_BYTES] };
     std::iter::from_fn(move || reader.row())
 }
 
-/// Reads cell by cell. A reader of whole rows takes memory for each separator.
+/// Reads CSV cell by cell. Reading whole rows would let a line of separators use unbounded memory.
 struct Reader<'a> {
     parser: csv_core::Reader,
     text: &'a str,
     separator: u8,
     at: usize,
-    /// The first half takes the start of a cell, the second what is dropped.
+    /// The first half holds the start of a cell. The second half is scratch space for the rest, which is discarded.
     buffer: Vec<u8>,
 }
 
@@ -64,7 +64,7 @@ impl<'a> Reader<'a> {
             match result {
                 ReadFieldResult::Field { record_end } => break record_end,
                 ReadFieldResult::End => return None,
-                // The next turn has no input, which tells the parser that the text has ended.
+                // Loop again. An empty input then tells the parser that the text has ended.
                 ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => {}
             }
         };
@@ -73,7 +73,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// After a blank, as in `a, "b"`, the parser takes quotation marks for text.
+/// Trims a cell, and removes quotation marks that the parser has kept because a space precedes them, as in `a, "b"`.
 fn unquoted(cell: &str) -> &str {
     let bare = trimmed(cell);
     let inside = bare.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));

@@ -11,7 +11,7 @@ use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_CELL_BYTES, MAX_COLUMNS, MAX_S
 use super::archive::{self, damaged};
 use super::{Doubt, Row, hidden, kept, trimmed};
 
-/// A spreadsheet keeps 15 digits of a number.
+/// Numbers from here on are rounded, because a spreadsheet keeps only 15 digits.
 const FIRST_ROUNDED: f64 = 1e15;
 
 const OLD_START: &[u8] = b"\xd0\xcf\x11\xe0";
@@ -50,12 +50,12 @@ pub(crate) struct Workbook<'a> {
 }
 
 impl<'a> Workbook<'a> {
-    /// Whether a file that begins with these four bytes is for [`open`](Self::open).
+    /// Whether these first four bytes of a file are those of a workbook.
     pub(crate) fn may_begin_with(start: &[u8]) -> bool {
         [OLD_START, ZIP_START].contains(&start)
     }
 
-    /// `None` for a file that is no workbook.
+    /// `None` for a file that is not a workbook.
     pub(crate) fn open(bytes: &'a [u8]) -> Result<Option<Self>, WorkbookError> {
         if bytes.starts_with(OLD_START) {
             return Err(WorkbookError::OldFormat);
@@ -98,7 +98,7 @@ impl<'a> Workbook<'a> {
         hidden::rows(self.bytes, worksheet).unwrap_or_default()
     }
 
-    /// Libraries write 0, or nothing, for the result of a formula.
+    /// Finds formulas that may never have been calculated. Libraries write 0 or nothing as their result.
     fn formulas_without_result(&mut self, worksheet: &str) -> Result<HashSet<Position>, WorkbookError> {
         let (mut cells, mut found) = (self.book.worksheet_cells_reader(worksheet).map_err(damaged)?, HashSet::new());
         while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(damaged)? {
@@ -119,7 +119,7 @@ struct Reader<'a, 'b> {
     /// The row of the `last` cell.
     row: Row<'static>,
     last: Option<Position>,
-    /// The size of the rows as CSV. Millions of cells may share one long text, or stand in the last column.
+    /// The size of the rows so far as CSV. It is limited, because shared strings and sparse rows let a small file expand hugely.
     bytes: u64,
     has_ended: bool,
 }
@@ -192,15 +192,15 @@ fn value(value: &DataRef<'_>, format: &str) -> (String, Option<Doubt>) {
 }
 
 fn number(number: f64, format: &str) -> (String, Option<Doubt>) {
-    // As a spreadsheet shows it: 1.1 × 100 is 110, not 110.00000000000001.
+    // Round to 15 digits, as a spreadsheet does: 1.1 × 100 is 110, not 110.00000000000001.
     let number = format!("{number:.14e}").parse().unwrap_or(number);
     let digits = number.to_string();
     if number.abs() >= FIRST_ROUNDED || !digits.trim_start_matches('-').bytes().all(|digit| digit.is_ascii_digit()) {
-        // A fourth decimal, so that no rule for text takes 1.234 for 1234.
+        // Append a fourth decimal, so that 1.234 is not later parsed as 1234.
         let has_three_decimals = digits.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3);
         return (if has_three_decimals { digits + "0" } else { digits }, Some(Doubt::NumberAsName));
     }
-    // The format `00000` is how people keep the zeros of 00417.
+    // Apply a format such as `00000`, which people use to keep the leading zeros of 00417.
     if is_digits(&digits) && format.len() <= 32 && format.bytes().all(|sign| sign == b'0') {
         return (format!("{digits:0>width$}", width = format.len()), None);
     }
