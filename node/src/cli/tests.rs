@@ -1,7 +1,5 @@
 //! Documented command lines are accepted; wrong ones are refused with exit code 2.
 
-use clap::CommandFactory;
-
 use super::*;
 
 fn parse(line: &str) -> Result<Cli, clap::Error> {
