@@ -246,6 +246,8 @@ pub const LIST_SCAN_MARKS: usize = 512;
 /// history then searches the pages for the earlier change: at most this many from each end. This is the number of full pages in the largest
 /// write.
 pub const ORDER_HISTORY_SCAN: usize = ORDER_UNWRITTEN_BYTES / (4 << 10);
+/// Most decoded pages that are cached while the history of one order is read.
+pub const ORDER_HISTORY_PAGES: usize = 8;
 
 /// Most orders that one listing call returns.
 pub const LIST_MAX: usize = 1_000;

@@ -15,7 +15,7 @@ use holdfast_inventory::{AuditEntry, EventKind, Lines, OrderOptions, OrderRef, S
 
 use super::later::LaterReader;
 use super::status_reader::each_of;
-use crate::limits::ORDER_HISTORY_SCAN;
+use crate::limits::{ORDER_HISTORY_PAGES, ORDER_HISTORY_SCAN};
 use crate::orders::format::keys::{Later, page_key};
 use crate::orders::format::log_position::{END, LogPosition, after};
 use crate::orders::format::pages::Page;
@@ -65,20 +65,21 @@ pub enum OrderChange {
 
 impl OrderCore {
     pub(crate) fn order_history(&self, order: OrderRef) -> io::Result<Option<StoredOrderHistory>> {
-        let accepted = (order.index, order.position);
-        let Some((_, EventKind::Accepted { order: content, status })) = self.event(accepted)? else { return Ok(None) };
+        let (accepted, mut recent) = ((order.index, order.position), Vec::new());
+        let Some((_, EventKind::Accepted { order: content, status })) = self.event(accepted, &mut recent)? else { return Ok(None) };
         let mut log_positions = self.status_places(order)?;
-        let is_complete = self.add_overwritten(order, (accepted, status), &mut log_positions)?;
+        let is_complete = self.add_overwritten(order, (accepted, status), &mut log_positions, &mut recent)?;
         log_positions.insert(accepted);
         for kind in [Later::Reduction, Later::Options] {
             log_positions.extend(LaterReader::new(kind).log_positions(self, order, END)?);
         }
         let (mut events, mut lines, mut seats) = (Vec::new(), content.lines, Seats::default());
         for log_position in log_positions {
-            let Some((stamp, kind)) = self.event(log_position)? else { continue };
-            let next = self.event(after(log_position))?.map(|(_, next)| next);
+            let Some((stamp, kind)) = self.event(log_position, &mut recent)? else { continue };
+            let next = self.event(after(log_position), &mut recent)?.map(|(_, next)| next);
             let annotation = next.as_ref().map(EventKind::annotation).unwrap_or_default();
-            let next = if annotation.is_empty() { next } else { self.event(after(after(log_position)))?.map(|(_, next)| next) };
+            let next =
+                if annotation.is_empty() { next } else { self.event(after(after(log_position)), &mut recent)?.map(|(_, next)| next) };
             let (change, lines, options) = match kind {
                 EventKind::Changed { status: Status::Held { .. }, .. } => continue,
                 EventKind::Accepted { status, .. } | EventKind::Changed { status, .. } => {
@@ -101,9 +102,18 @@ impl OrderCore {
         Ok(Some(StoredOrderHistory { events, is_complete }))
     }
 
-    fn event(&self, at: LogPosition) -> io::Result<Option<(Stamp, EventKind)>> {
-        let Some(Page { stamp, events, .. }) = self.page_of(at)? else { return Ok(None) };
-        Ok(events.into_iter().find(|event| event.position == at.1).map(|event| (stamp, event.kind)))
+    /// `recent` has the pages that were decoded last, newest first. A history needs each page about four times, and a list of refunds or an
+    /// export reads the history of every order.
+    fn event(&self, at: LogPosition, recent: &mut Vec<Page>) -> io::Result<Option<(Stamp, EventKind)>> {
+        let event_in = |page: &Page| page.events.iter().find(|event| event.position == at.1).map(|event| (page.stamp, event.kind.clone()));
+        if let Some(found) = recent.iter().filter(|page| page.first.0 == at.0).find_map(event_in) {
+            return Ok(Some(found));
+        }
+        let Some(page) = self.page_of(at)? else { return Ok(None) };
+        let found = event_in(&page);
+        recent.insert(0, page);
+        recent.truncate(ORDER_HISTORY_PAGES);
+        Ok(found)
     }
 
     /// The log positions of all stored status changes of an order. Reads the memtable first, because the writer removes an item from the
@@ -123,10 +133,11 @@ impl OrderCore {
         order: OrderRef,
         mut last: (LogPosition, Status),
         log_positions: &mut BTreeSet<LogPosition>,
+        recent: &mut Vec<Page>,
     ) -> io::Result<bool> {
         let (mut is_complete, mut backwards, mut forwards) = (true, ORDER_HISTORY_SCAN, ORDER_HISTORY_SCAN);
         while let Some(&log_position) = log_positions.range(after(last.0)..).next() {
-            let Some((stamp, EventKind::Changed { status, .. })) = self.event(log_position)? else { return Ok(false) };
+            let Some((stamp, EventKind::Changed { status, .. })) = self.event(log_position, recent)? else { return Ok(false) };
             if !follows(last.1, status, stamp) {
                 let between = (after(last.0), log_position);
                 let found = match self.last_change_in(order, between, &mut backwards)? {
