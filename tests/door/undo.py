@@ -16,13 +16,17 @@ from harness import NODES, Checks, Cluster, arguments, blocks, call, running, un
 class Shop:
     def __init__(self, cluster: Cluster, key: str) -> None:
         self.url, self.key = f"{cluster.url(1)}/v1/orders", key
+        # The log index of the newest order. A backup does not copy the idle entries after it.
+        self.last_index = 0
 
     def step(self, order: str, step: str, body: object) -> Any:
         return call(f"{self.url}/{order}/{step}", body, credential=self.key)
 
     def hold(self, buyer: str, sku: str, **more: object) -> str:
         order = {"buyer": buyer, "reference": f"web-{buyer}", "lines": [{"sku": sku, "quantity": 2}]}
-        return str(call(self.url, order | more, credential=self.key)["id"])
+        placed = call(self.url, order | more, credential=self.key)
+        self.last_index = placed["index"]
+        return str(placed["id"])
 
     def buy(self, buyer: str, sku: str) -> str:
         order = self.hold(buyer, sku)
@@ -99,10 +103,10 @@ def main() -> None:
         settings = [f"{name}={value}" for name, value in old.environment().items()]
         old.start("backup", "env", *settings, args.holdfast, "backup", "--follow", folder, "--every=1s")
         until("the first base", lambda: list(folder.glob("base-*")))
-        sell_after_mistake(old, Shop(old, key), args.purchases)
-        expected, stock, last = paid(old), left(old), old.ask("sku", "audit", "hall")["index"]
+        sell_after_mistake(old, shop := Shop(old, key), args.purchases)
+        expected, stock = paid(old), left(old)
         mistake = next(act["index"] for act in old.ask("audit", "log")["acts"] if act["act"].startswith("sku adjust"))
-        until("the backup", lambda: old.ask("restore", "--check", folder)["index"] >= last)
+        until("the backup", lambda: old.ask("restore", "--check", folder)["index"] >= shop.last_index)
         old.kill_all()
 
         new.configure(f'[access]\nsecret_file = "{old.dir}/access.secret"')

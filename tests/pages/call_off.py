@@ -18,11 +18,13 @@ from typing import Any
 from harness import PATIENCE_SECONDS, call, until
 from office import act, console, downloaded, says
 from playwright.sync_api import Page, expect
-from stage import Stage, serving, staged
+from stage import PATIENCE_MS, Stage, serving, staged
 from trade import key_of
 
 ORDERS = int(os.environ.get("HOLDFAST_ORDERS", "1500"))
 BATCH = 250
+# A list of refunds takes time in proportion to the orders.
+LIST_PATIENCE_MS = PATIENCE_MS * max(1, ORDERS // 3000)
 HALL = "zone,row,seats,category\nStalls,A..B,1..8,Front\n"
 MARKUP = "<img src=x onerror=alert(1)>"
 # An order, whether the call-off has cancelled its units, its payments, a SKU, and the units and their seats.
@@ -82,7 +84,9 @@ def sold(stage: Stage) -> int:
 
 
 def tab(stage: Stage, node: int) -> Page:
-    return console(stage, "sales/gala/call-off", key_of(stage, "merchant"), node)
+    page = console(stage, "sales/gala/call-off", key_of(stage, "merchant"), node)
+    page.set_default_timeout(LIST_PATIENCE_MS)
+    return page
 
 
 def command(stage: Stage, *words: str) -> subprocess.Popen[str]:
@@ -199,6 +203,7 @@ def reopening_does_what_it_warns_of(stage: Stage) -> None:
 
 if __name__ == "__main__":
     with staged(__doc__) as running:
+        expect.set_options(timeout=LIST_PATIENCE_MS)
         running.ask_for_keys()
         set_up(running)
         running.play(a_call_off_that_breaks_off_three_times_has_one_list, reopening_does_what_it_warns_of)
