@@ -65,6 +65,8 @@ pub const MAX_PATCH_TRIES: u32 = 5;
 pub const MAX_LOG_READS: u32 = 4;
 /// Most replaced orders that one request for refunds reads to find their payments.
 pub const MAX_REFUND_LINKS: usize = 1_000;
+/// Most orders in a page of refunds. Each needs its history, and a busy node must still respond within a client's timeout of 2 s.
+pub const MAX_REFUND_ORDERS: u32 = 200;
 /// Attempts of a step whose order is changed concurrently, for example by a partial return.
 pub const MAX_STEP_TRIES: u32 = 5;
 /// Attempts of a cancel with `any_age`. An attempt fails if any order in the same cancel slot is cancelled concurrently.

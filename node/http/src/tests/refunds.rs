@@ -9,7 +9,7 @@ use super::any_age::{DAY, ONE_UNIT, WHOLE, age, bought, cancel};
 use super::chains::pay;
 use super::sales::{basket, create, fields, patch, rows};
 use super::{Shop, json};
-use crate::limits::MAX_REFUND_LINKS;
+use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::port::Port;
 
 fn shop() -> Shop {
@@ -147,6 +147,17 @@ async fn an_order_whose_cancel_is_lost_is_listed_as_unknown() {
 }
 
 #[tokio::test]
+async fn a_page_reads_a_bounded_number_of_orders() {
+    let (shop, mut orders) = (shop(), Vec::new());
+    for number in 0..=MAX_REFUND_ORDERS {
+        let id = paid(&shop, &format!("b{number}"), &[("tee", 1)]).await;
+        assert_eq!(cancel(&shop, &id, "", WHOLE).await.status, 200);
+        orders.insert(0, value!([id, [format!("pay-b{number}")]]));
+    }
+    assert_second_page_has_only_the_last(&shop, orders).await;
+}
+
+#[tokio::test]
 async fn long_chains_end_a_page_early_and_the_next_one_has_the_rest() {
     let (shop, mut orders) = (shop(), Vec::new());
     for number in 0..MAX_REFUND_LINKS / (MAX_CHAIN_ORDERS - 1) + 2 {
@@ -157,7 +168,11 @@ async fn long_chains_end_a_page_early_and_the_next_one_has_the_rest() {
         assert_eq!(cancel(&shop, &last, "", WHOLE).await.status, 200);
         orders.insert(0, value!([last, [format!("pay-b{number}")]]));
     }
-    let first = page(&shop, "tee").await;
+    assert_second_page_has_only_the_last(&shop, orders).await;
+}
+
+async fn assert_second_page_has_only_the_last(shop: &Shop, mut orders: Vec<Value>) {
+    let first = page(shop, "tee").await;
     let second = shop.get(&format!("/v1/skus/tee/refunds?cursor={}", first["next"].as_str().unwrap())).await.body;
     let last = orders.pop();
     assert_eq!(rows(&first["refunds"], "order payments"), value!(orders));

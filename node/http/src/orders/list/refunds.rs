@@ -9,7 +9,6 @@ use std::iter::successors;
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{Halt, HaltKind, OrderSearch, Refund, RefundPage, RefundQuery, Time};
 use holdfast_inventory::{Inventory, Line, MAX_PATH, Seated, SkuId, Status};
 use holdfast_storage::{OrderChange, OrderEvent};
@@ -18,7 +17,7 @@ use http::StatusCode;
 use super::{Row, current_page, query};
 use crate::app::App;
 use crate::gate::Caller;
-use crate::limits::MAX_REFUND_LINKS;
+use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::orders::chain::Side;
 use crate::orders::order_json::lines_to_api;
 use crate::orders::{find, reply};
@@ -38,7 +37,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     caller.admit_list()?;
     let sku = command::known(caller, name, pointer).await?;
     let mut asked = OrderSearch::default();
-    (asked.cursor, asked.limit) = (cursor, Some(MAX_PAGE));
+    (asked.cursor, asked.limit) = (cursor, Some(MAX_REFUND_ORDERS));
     let mut query = query(caller, &asked).await?;
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     // Read the progress before the orders. If it shows no units left, the orders then include every cancel.
