@@ -278,6 +278,12 @@ def below_the_level_the_page_names_the_operators_step(stage: Stage) -> None:
     page.unroute_all(behavior="wait")
 
 
+def chart_ends_with(page: Page, units: int) -> None:
+    """If the earlier scenes took over a minute, the chart leaves them out, and a sentence below it has the units."""
+    whole = page.get_by_role("img", name=re.compile(f"Units sold from .*: {units} in the end"))
+    expect(whole.or_(page.get_by_text(f"long after the peak. Sold now: {units} unit")).first).to_be_visible()
+
+
 def the_report_is_read_and_exported(stage: Stage) -> None:
     page = merchant(stage, "sales/hamlet")
     waiting: list[Route] = []
@@ -288,11 +294,11 @@ def the_report_is_read_and_exported(stage: Stage) -> None:
     until("the next call", lambda: waiting, lambda seconds: page.wait_for_timeout(1000 * seconds))
     waiting[0].continue_()
     expect(page.locator("#report .figures b")).to_have_text(["7", "2", "1", "67 %"])
-    expect(page.get_by_role("img", name=re.compile("Units sold from .*: 7 in the end"))).to_be_visible()
+    chart_ends_with(page, 7)
     says(page, f"Press {MARKUP}")
     stage.look(page, "after-report")
     enter(page, {"Show": "Front, Child"})
-    expect(page.get_by_role("img", name=re.compile(": 1 in the end"))).to_be_visible()
+    chart_ends_with(page, 1)
     cells = [cell for row in exported(page) for cell in row.values()]
     assert any(f"Press {MARKUP}" in cell for cell in cells), cells
     expect(page.locator("img[src=x]")).to_have_count(0)
