@@ -258,11 +258,12 @@ spec:
                 echo "no node runs while the ConfigMap holdfast-pause exists"
                 sleep infinity & wait
               fi
-              joins() { grep -q -e --join "$POD"; }
+              # Only once: a pod that waits must not use up a new id just before its volume is deleted.
+              options=`cat "$POD"`
+              joins() { echo "$options" | grep -q -e --join; }
               may_start() { [ -d /var/lib/holdfast/node ] || [ -e bootstrap ] || joins; }
               may_start || echo "the volume is empty, and no new cluster is permitted: replace this member, or restore a backup"
               until may_start; do sleep 1; done
-              options=`cat "$POD"`
               joins || [ ! -e bootstrap ] || options="$options --bootstrap"
               exec holdfast serve $options --data /var/lib/holdfast/node --stay-down
           env:

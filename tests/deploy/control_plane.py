@@ -4,10 +4,11 @@ import json
 import os
 import secrets
 import ssl
-import urllib.request
+import threading
+from http.client import HTTPSConnection
 from typing import Any
 
-from harness import Site, run, until
+from harness import Refused, Site, run, until
 
 SERVER = "https://127.0.0.1:6443"
 # Where pods reach the API server.
@@ -28,8 +29,9 @@ class ControlPlane:
         key, certificate = site.dir / "server.key", site.dir / "server.crt"
         names = ["-subj", "/CN=kubernetes", "-addext", f"subjectAltName=IP:127.0.0.1,IP:{BRIDGE}", "-addext", "basicConstraints=CA:FALSE"]
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-keyout", key, "-out", certificate, *names)
-        trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=certificate))
-        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), trust)
+        # One for all threads: a handshake for each call would take more processor time than the nodes.
+        self.connection = HTTPSConnection(SERVER.removeprefix("https://"), timeout=30, context=ssl.create_default_context(cafile=certificate))
+        self.lock = threading.Lock()
         config = os.environ["KUBECONFIG"] = str(site.dir / "kubeconfig")
         run("kubectl", "config", "set-cluster", "test", f"--server={SERVER}", f"--certificate-authority={certificate}")
         run("kubectl", "config", "set-credentials", "admin", f"--token={self.token}")
@@ -54,7 +56,7 @@ class ControlPlane:
             "--disable-admission-plugins=TaintNodesByCondition",
         )
         # The controller manager gives up on a server that answers but is not ready.
-        until("the API server", lambda: self.opener.open(f"{SERVER}/readyz", timeout=30).read() and self.call("GET", OBJECTS))
+        until("the API server", lambda: self.send("GET", "/readyz") and self.call("GET", OBJECTS))
         common = [f"--kubeconfig={config}", "--leader-elect=false", "--secure-port=0"]
         options = [f"--controllers={CONTROLLERS}", "--pvclaimbinder-sync-period=1s", f"--root-ca-file={certificate}"]
         run("kubectl", "label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
@@ -62,11 +64,22 @@ class ControlPlane:
         site.start("scheduler", "kube-scheduler", *common)
 
     def call(self, method: str, path: str, body: object = None) -> Any:
+        return json.loads(self.send(method, path, None if body is None else json.dumps(body)))
+
+    def send(self, method: str, path: str, body: str | None = None) -> str:
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": kind}
-        request = urllib.request.Request(SERVER + path, None if body is None else json.dumps(body).encode(), headers, method=method)
-        with self.opener.open(request, timeout=30) as answer:
-            return json.load(answer)
+        with self.lock:
+            try:
+                self.connection.request(method, path, body, headers)
+                answer = self.connection.getresponse()
+                text = answer.read().decode()
+            except OSError:
+                self.connection.close()
+                raise
+        if answer.status // 100 != 2:
+            raise Refused(f"{method} {path}: {text}")
+        return text
 
     def all(self, kind: str) -> dict[str, Any]:
         """The objects of a kind, by name."""

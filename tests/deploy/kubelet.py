@@ -18,17 +18,19 @@ import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
-from urllib.error import HTTPError
 
 from control_plane import BRIDGE, OBJECTS, ControlPlane
-from harness import Site, run
+from harness import Refused, Site, run
 
+# A container that keeps exiting starts this often.
+RESTART_SECONDS = 5
 # The API server would pass `exec` on to a kubelet.
 KUBECTL = """#!/bin/sh
 [ "$1" = exec ] || exec {real} "$@"
 shift
 if [ "$1" = -i ]; then shift; else exec </dev/null; fi
 pod=$1
+[ "$pod" != statefulset/holdfast ] || pod=holdfast-1
 shift 2
 exec {folder}/"$pod" "$@"
 """
@@ -67,6 +69,7 @@ class Pod:
         self.report()
 
     def start(self) -> subprocess.Popen[bytes]:
+        self.started_at = time.monotonic()
         words = [*self.container["command"], *self.container.get("args", [])]
         expanded = [re.sub(r"\$\((\w+)\)", lambda found: self.variables.get(found[1], found[0]), word) for word in words]
         return self.site.start(f"{self.name}-{self.number}", "setsid", self.entry, *expanded)
@@ -109,13 +112,13 @@ class Pod:
         return {path: data[key] for key, path in paths.items() if key in data}
 
     def project(self) -> None:
-        """Brings the files of ConfigMaps and Secrets up to date. Each pod's options come last, because it may wait for them."""
+        """Brings the files of ConfigMaps and Secrets up to date."""
         for volume in (one for one in self.spec["volumes"] if "projected" in one):
             sources = [item for source in volume["projected"]["sources"] for item in source.items()]
             files = {path: content for kind, wanted in sources for path, content in self.files(kind, wanted).items()}
             folder, group = self.volume(volume["name"]), self.spec["securityContext"]["fsGroup"]
-            for path in sorted(files, key=lambda path: path in (self.name, "bootstrap")):
-                replace(folder / path, files[path], volume["projected"]["defaultMode"], group)
+            for path, content in files.items():
+                replace(folder / path, content, volume["projected"]["defaultMode"], group)
             for file in folder.iterdir():
                 if file.name not in files:
                     file.unlink()
@@ -264,7 +267,7 @@ class Kubelet:
                 spec = {"capacity": wanted["resources"]["requests"], "accessModes": wanted["accessModes"], "hostPath": {"path": "/unused"}}
                 spec["claimRef"] = {"namespace": "default", "name": name, "uid": uid}
                 # It may exist already.
-                with suppress(HTTPError):
+                with suppress(Refused):
                     self.plane.call("POST", "/api/v1/persistentvolumes", {"metadata": {"name": f"volume-{uid}"}, "spec": spec})
 
     def sync(self, name: str, pod: Any) -> None:
@@ -276,7 +279,7 @@ class Kubelet:
                 if pod["spec"]["restartPolicy"] == "Never":
                     running.complete()
                 self.pods.pop(name).remove()
-            with suppress(HTTPError):
+            with suppress(Refused):
                 self.plane.call("DELETE", f"{OBJECTS}/pods/{name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": pod["metadata"]["uid"]}})
         elif running and running.process.poll() is None:
             running.probe()
@@ -285,7 +288,8 @@ class Kubelet:
                 running.complete()
         elif running:
             assert not re.fullmatch(r"holdfast-\d", name), f"{name} exited with {running.process.returncode}"
-            running.process = running.start()
+            if time.monotonic() >= running.started_at + RESTART_SECONDS:
+                running.process = running.start()
         elif pod["spec"].get("nodeName"):
             with suppress(Missing):
                 self.pods[name] = Pod(self.site, self.plane, pod, 2 + self.started)

@@ -32,6 +32,7 @@ PAGE = "docs/operating/kubernetes.md"
 PROXY_LAG_SECONDS = 5
 STEP_SECONDS = 600
 RELEASE_0_5_0 = "c5c77d5"
+LOSE_A_VOLUME = "kubectl delete pvc/data-holdfast-2 pod/holdfast-2"
 # Added to the manual's values.
 VALUES = f"""
 preStopSeconds: {PROXY_LAG_SECONDS + 2}
@@ -159,8 +160,7 @@ def one_command_gives_keys_tls_and_a_backup(it: Installation) -> str:
     return it.order(address)
 
 
-def the_shop_page_and_the_webhooks_work(it: Installation, order: str) -> None:
-    bodies = receiver()
+def the_shop_page_and_the_webhooks_work(it: Installation, order: str, bodies: list[str]) -> None:
     ((_, shop),) = it.plane.endpoints("holdfast-shop")
 
     def get(path: str) -> tuple[int, str]:
@@ -172,7 +172,6 @@ def the_shop_page_and_the_webhooks_work(it: Installation, order: str) -> None:
     assert json.loads(get("/shop/page/settings.json")[1]) == {"colour": "teal"}
     statuses = [get(path)[0] for path in ("/shop/tee", "/v1/skus/tee/availability", "/v1/cluster")]
     assert statuses == [200, 200, 404], statuses
-    it.type("kubectl delete pod holdfast-webhook-shop-0")
     until("the order's webhook", lambda: any(order in body for body in bodies))
     print("ok: nginx serves the shop page and refuses other calls; the sender posts the order")
 
@@ -209,7 +208,7 @@ def a_typo_stops_no_pod(it: Installation) -> None:
 
 
 def nothing_restarts_while_a_pod_is_down(it: Installation) -> None:
-    it.type(blocks(PAGE, "Replace a lost volume")[0].splitlines()[0])
+    it.type(LOSE_A_VOLUME)
     until("the pod with an empty volume to wait", lambda: "the volume is empty" in it.kubelet.log("holdfast-2"))
     before = it.uids()
     assert it.attempt(f"{it.upgrade.strip()} --set image.tag=newest,patience=5s --timeout 20s").returncode == 1
@@ -242,14 +241,15 @@ def a_fourth_pod_comes_and_goes(it: Installation) -> None:
 
 
 def lost_volumes_found_no_cluster_and_are_restored(it: Installation, first: str) -> None:
-    order = it.order(it.serving(3)[0])
-    index = json.loads(it.type("hf status --json"))["cluster"]["applied"]
+    address = it.serving(3)[0]
+    order = it.order(address)
+    created = it.call(address, f"/v1/orders/{order}")[1]["created_at"]
     check = "kubectl exec holdfast-backup-0 -- holdfast restore --check backups --json"
-    until("the backup", lambda: json.loads(it.type(check))["index"] >= index)
+    until("the backup", lambda: json.loads(it.type(check))["as_of"] >= created)
     it.type("kubectl delete pvc/data-holdfast-{1,2,3} pod/holdfast-{1,2,3}")
     until("the founders to wait", lambda: all("the volume is empty" in it.kubelet.log(f"holdfast-{pod}") for pod in (1, 3)))
     pause, *restore, reopen = blocks(PAGE, "Restore")
-    it.type(pause, *blocks(PAGE, "Back up"), *restore)
+    it.type(pause, *blocks(PAGE, "Back up"), "mv backups-*.tar backups.tar\n", *restore)
     assert not it.plane.endpoints("holdfast"), "buyers came back too early"
     until("the backup's pod", lambda: it.attempt("kubectl exec holdfast-backup-0 -- test -d backups").returncode == 0)
     it.type(reopen)
@@ -259,6 +259,26 @@ def lost_volumes_found_no_cluster_and_are_restored(it: Installation, first: str)
         it.order(address)
     until("a new backup", lambda: it.attempt(check).returncode == 0)
     print("ok: empty volumes found no cluster; the restored pods have the orders, sell with the old key, and are backed up")
+
+
+def the_sender_continues_after_a_restore(it: Installation, bodies: list[str]) -> None:
+    sender, order = "holdfast-webhook-shop-0", it.order(it.serving(3)[0])
+    advised: list[str] = []
+    until("the sender's advice", lambda: advised.extend(re.findall(r"--from (\d+)", it.kubelet.log(sender))) or advised)
+    it.edit('--from, "0"', f'--from, "{advised[0]}"')
+    it.type(it.upgrade.partition(" --wait")[0], f"; kubectl delete --ignore-not-found pvc/data-{sender} pod/{sender}")
+    until("the order's webhook", lambda: any(order in body for body in bodies))
+    print("ok: with the --from of its log, the sender posts an order of the restored cluster")
+
+
+def a_replacement_is_replaced(it: Installation) -> None:
+    """This pod has --join already, so it does not wait with an empty volume."""
+    it.type(LOSE_A_VOLUME)
+    until("the pod to start under its old id", lambda: it.attempt("kubectl exec holdfast-2 -- test -d /var/lib/holdfast/node").returncode == 0)
+    it.edit("id: 4, options: --join --replace 2", "id: 6, options: --join --replace 4")
+    it.type(*blocks(PAGE, "Replace a lost volume")[0].splitlines(keepends=True)[1:])
+    assert it.voters() == {1, 3, 6}
+    print("ok: the same pod loses a second volume, and returns")
 
 
 def the_manifest_of_0_5_0_moves_to_the_chart(it: Installation) -> None:
@@ -301,8 +321,9 @@ def main() -> None:
             if args.released:
                 the_manifest_of_0_5_0_moves_to_the_chart(it)
                 return the_plain_manifest_founds_only_with_permission(it)
+            bodies = receiver()
             order = one_command_gives_keys_tls_and_a_backup(it)
-            the_shop_page_and_the_webhooks_work(it, order)
+            the_shop_page_and_the_webhooks_work(it, order, bodies)
             a_typo_stops_no_pod(it)
             it.edit("registry.example/holdfast", "registry.example/newer")
             refuses_no_connection(it, it.upgrade)
@@ -310,6 +331,8 @@ def main() -> None:
             a_replacement_is_ready_only_when_it_votes(it, order)
             a_fourth_pod_comes_and_goes(it)
             lost_volumes_found_no_cluster_and_are_restored(it, order)
+            the_sender_continues_after_a_restore(it, bodies)
+            a_replacement_is_replaced(it)
 
 
 if __name__ == "__main__":
