@@ -15,7 +15,9 @@ pub(super) fn translated(fix: &str, members: &[Member]) -> String {
         ["systemctl", "restart", name] => format!("kubectl delete pod {}", unit(name)),
         ["systemctl", "set-property", ..] => format!("helm upgrade {release} CHART --reuse-values --set resources.requests.memory=SIZE"),
         ["holdfast", "enroll", "--renew", _] => format!("helm upgrade {release} CHART --reuse-values"),
-        ["holdfast", "enroll" | "setup", ..] => format!("helm upgrade {release} CHART --reuse-values --set members.NUMBER.id=ID"),
+        // No single command does these.
+        ["holdfast", "serve", "--join", "--replace", _] => "docs/operating/kubernetes.md#replace-a-lost-volume".to_owned(),
+        ["holdfast", "enroll" | "setup", ..] => "docs/operating/kubernetes.md#add-or-remove-a-pod".to_owned(),
         _ => text.to_owned(),
     };
     fix.replace("` on its machine", "`").split('`').map(command).collect::<Vec<_>>().join("`")
@@ -44,6 +46,9 @@ mod tests {
             translated(fix, &at("stock-2.stock-nodes:7111")),
             "`kubectl describe pod stock-2`. Read `kubectl logs POD` or `kubectl logs stock-backup-0`"
         );
+        for change in ["`holdfast serve --join --replace ID`", "`holdfast setup --join --vote HOST`"] {
+            assert!(translated(change, &at("stock-2.stock-nodes:7111")).starts_with("`docs/operating/kubernetes.md#"));
+        }
         for admin in ["10.0.0.1:7111", "stock-2.example:7111", ""] {
             assert_eq!(translated(fix, &at(admin)), fix);
         }
