@@ -267,6 +267,7 @@ def a_called_off_show_invites_nobody(stage: Stage) -> None:
     page = merchant(stage, "sales/show/line")
     reads(page, "called off")
     office.says(page, "Nobody can order, join a line or pay a hold.")
+    office.says(page, "Nobody is served now.")
     expect(page.get_by_role("button", name="Pause sale").or_(page.get_by_role("button", name="Put off"))).to_have_count(0)
     stage.look(page, "off-sale")
     office.visit(page, "orders", ids["bob"])

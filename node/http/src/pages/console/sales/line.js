@@ -77,7 +77,8 @@ export async function lineTab(row, sku) {
 /** @param {Board} board */
 function factsOf(board) {
   const { draw } = board;
-  if (!draw) return h("p", {}, "Buyers are served in the order in which they joined.");
+  const served = board.halt ? "Nobody is served now. Buyers keep" : "Buyers are served in";
+  if (!draw) return h("p", {}, `${served} the order in which they joined.`);
   const open = board.halt?.kind === "called_off" ? "the sale is called off, so nobody can join" : "buyers can join";
   const state = draw.seed ? "drawn" : typeof draw.drawn === "number" ? "the list is frozen, and waits for the number" : open;
   return facts(
