@@ -74,7 +74,7 @@ jobs:
         run: |
           buildah login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
           buildah manifest create both
-          for archive in files/holdfast-*-image-*.tar.gz; do
+          for archive in files/holdfast-*-image-*.tar; do
             buildah manifest add both "docker-archive:$archive"
           done
           buildah manifest push --all both "docker://ghcr.io/${GITHUB_REPOSITORY,,}:${TAG#v}"

@@ -71,8 +71,9 @@ step_program() {
         --tag "$image" "$stage/build" >&2
     buildah push --quiet "$image" "docker-archive:$stage/image.tar:$image"
     buildah rmi "$image" >/dev/null
-    gzip -n <"$stage/image.tar" >"$out/holdfast-$version-image-$architecture.tar.gz"
-    made "holdfast-$version-$(uname -m)-linux.tar.gz" "holdfast_${version}_$architecture.deb" "holdfast-$version-image-$architecture.tar.gz"
+    # Not compressed: podman and buildah of Debian 12 refuse such an archive with "invalid tar header".
+    mv "$stage/image.tar" "$out/holdfast-$version-image-$architecture.tar"
+    made "holdfast-$version-$(uname -m)-linux.tar.gz" "holdfast_${version}_$architecture.deb" "holdfast-$version-image-$architecture.tar"
 }
 
 step_libraries() {

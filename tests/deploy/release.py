@@ -55,12 +55,13 @@ def sells_with_the_old_glibc(site: Site, files: Path) -> None:
 
 def the_libraries_install(site: Site, files: Path) -> None:
     site.dev()
+    api, admin = site.url(1), site.url(1, "admin")
     run(sys.executable, "-m", "pip", "install", "--no-deps", "--target", site.dir / "python", one(files, "*.whl"))
-    python = f"import holdfast; print(holdfast.__file__, holdfast.Holdfast('{site.url(1)}').skus.get('demo').stock)"
+    python = f"import holdfast; print(holdfast.__file__, holdfast.Holdfast('{api}', admin='{admin}').skus.get('demo').stock)"
     assert run(sys.executable, "-c", python, cwd=site.dir / "python").endswith(f"{site.dir}/python/holdfast/__init__.py 10000")
     packages = [one(files, "holdfast-sdk-*.tgz"), one(files, "holdfast-vendure-*.tgz")]
     run("npm", "install", "--prefix", site.dir, "--no-audit", "--legacy-peer-deps", *packages)
-    script = f"new (require('holdfast-sdk').Holdfast)({{api: '{site.url(1)}'}}).skus.get('demo').then((sku) => console.log(sku.stock))"
+    script = f"new (require('holdfast-sdk').Holdfast)({{api: '{api}', admin: '{admin}'}}).skus.get('demo').then((sku) => console.log(sku.stock))"
     assert run("node", "-e", f"require.resolve('holdfast-vendure'); {script}", cwd=site.dir) == "10000"
     chart = one(files, "holdfast-[0-9]*.tgz")
     with tarfile.open(chart) as archive:
