@@ -269,6 +269,21 @@ pub const MISSING_RANGES: usize = 64;
 /// is enough for one segment of the Raft log and some batches of the order log.
 pub const SNAPSHOT_SPARE_BYTES: u64 = LOG_SEGMENT_BYTES + (8 << 20);
 
+/// Bytes of a removed file that are freed at once.
+pub const REMOVAL_STEP_BYTES: u64 = 8 << 20;
+
+/// Pause between two such steps, in which the logs have the disk to themselves.
+pub const REMOVAL_PAUSE_MS: u64 = 20;
+
+/// Longest wait for the readers of a removed file.
+pub const REMOVAL_READERS_MS: u64 = 10_000;
+
+/// Most removed files that wait to be freed in steps. Further ones are freed at once.
+pub const REMOVAL_QUEUE_FILES: usize = 64;
+
+/// A file is freed at once unless the disk has room for another of its size, and this much more.
+pub const REMOVAL_SPARE_BYTES: u64 = 4 << 30;
+
 /// Snapshots kept on disk.
 pub const SNAPSHOTS_KEPT: usize = 2;
 

@@ -9,6 +9,7 @@ use std::io::{self, Read, Write};
 use std::path::Path;
 
 use crate::disk::files::{self, File};
+use crate::disk::removal::kept_whole;
 use crate::limits::{DIRECT_BLOCK_BYTES, DIRECT_BUFFER_BYTES, DIRECT_SYNC_BYTES, SNAPSHOT_SYNC_BYTES};
 use crate::platform::is_not_direct;
 
@@ -125,7 +126,7 @@ impl DirectReader {
     /// Opens a file.
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let (file, is_direct) = files::open_direct(path)?;
-        Ok(Self { from: DirectFile { file, is_direct }, buffer: Buffer::new(), taken: 0 })
+        Ok(Self { from: DirectFile { file: kept_whole(file)?, is_direct }, buffer: Buffer::new(), taken: 0 })
     }
 
     fn refill(&mut self) -> io::Result<()> {

@@ -14,6 +14,7 @@ use crate::disk::abort;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files;
 use crate::disk::frame::is_damage;
+use crate::disk::removal::remove_in_steps;
 use crate::limits::{SNAPSHOT_SPARE_BYTES, SNAPSHOTS_KEPT};
 use crate::planted::{self, Planted};
 
@@ -153,7 +154,7 @@ impl Snapshots {
         }
         let replaced = self.state().add(info.clone());
         for old in replaced {
-            files::remove_file(&old.path)?;
+            remove_in_steps(&old.path)?;
         }
         Ok(info)
     }

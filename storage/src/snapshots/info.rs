@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use bytes::Bytes;
 
 use crate::disk::files::File;
+use crate::disk::removal::kept_whole;
 
 pub(crate) const MAGIC: [u8; 4] = *b"HFSN";
 pub(crate) const VERSION: u8 = 1;
@@ -28,7 +29,7 @@ pub struct SnapshotInfo {
 impl SnapshotInfo {
     /// Opens the file to send its raw bytes to a peer. The handle stays readable when newer snapshots replace the file.
     pub fn open_raw(&self) -> io::Result<File> {
-        File::open(&self.path)
+        kept_whole(File::open(&self.path)?)
     }
 }
 

@@ -31,6 +31,7 @@ use super::log_position::{LogPosition, Span};
 use super::metadata::{Notes, Reach};
 use crate::disk::files::{File, OpenOptions};
 use crate::disk::frame::{FRAME_BYTES, close, damaged, is_damage, seal, unseal};
+use crate::disk::removal::kept_whole;
 use crate::limits::{JOURNAL_SEARCH_BYTES, MAX_FRAMED_BYTES};
 
 /// A checkpoint with the most missing ranges takes half of this.
@@ -75,12 +76,12 @@ pub(crate) struct JournalFile {
 
 impl JournalFile {
     pub(crate) fn create(path: &Path, number: u64) -> io::Result<Self> {
-        let file = OpenOptions::new().create(true).read(true).write(true).truncate(true).mode(0o600).open(path)?;
+        let file = kept_whole(OpenOptions::new().create(true).read(true).write(true).truncate(true).mode(0o600).open(path)?)?;
         file.write_all_at(&[0; 2 * SLOT_BYTES], 0).map(|()| Self { number, file })
     }
 
     pub(crate) fn open(path: &Path, number: u64) -> io::Result<Self> {
-        Ok(Self { number, file: OpenOptions::new().read(true).write(true).open(path)? })
+        Ok(Self { number, file: kept_whole(OpenOptions::new().read(true).write(true).open(path)?)? })
     }
 
     pub(crate) fn bytes(&self) -> io::Result<u64> {

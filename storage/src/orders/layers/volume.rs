@@ -28,6 +28,7 @@ use serde::{Deserialize, Serialize};
 use super::health::Health;
 use crate::disk::files::{self, File};
 use crate::disk::frame::{damaged, unseal};
+use crate::disk::removal::kept_whole;
 use crate::orders::engine::Slice;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::form::Owner;
@@ -77,7 +78,7 @@ impl Volume {
     /// Opens a volume, and loads its table of packs and its Bloom filter. Fails with `InvalidData` if they are damaged, or belong to a
     /// volume of another number. Without a label, the span reaches from the first page to the last.
     pub(crate) fn open(path: &Path, number: u64) -> io::Result<Self> {
-        let file = File::open(path)?;
+        let file = kept_whole(File::open(path)?)?;
         let bytes = file.metadata()?.len();
         let before = |end: u64, length: usize| {
             let start = end.checked_sub(length as u64).ok_or_else(|| damaged("a volume is too short"))?;

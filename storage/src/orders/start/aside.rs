@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use super::segments::{self, Damage, SEGMENT_BYTES};
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{self, DirBuilder, free_bytes};
+use crate::disk::removal::remove_in_steps;
 use crate::limits::{ASIDE_COPY_BYTES, SNAPSHOT_SPARE_BYTES};
 use crate::orders::format::catalog::Catalog;
 use crate::orders::format::names::{LayerId, database_path, layer_files};
@@ -159,7 +160,7 @@ pub(crate) fn remove_others(catalog: &Catalog, dir: &Path, is_leftover: impl Fn(
         }
     }
     for (_, path) in unnamed()?.filter(|(layer, _)| is_leftover(*layer)) {
-        if files::is_file(&path) { files::remove_file(&path) } else { files::remove_dir_all(&path) }?;
+        remove_in_steps(&path)?;
     }
     sync_dir(dir)
 }
