@@ -88,6 +88,11 @@ pub fn encode_event_onto(event: &Event, bytes: &mut Vec<u8>) {
     plain_event::write(event, bytes);
 }
 
+/// Like [`decode`], but faster.
+pub fn decode_event(bytes: &[u8]) -> Result<Event, CodecError> {
+    plain_event::read(bytes).map_or_else(|| decode(bytes), Ok)
+}
+
 /// Encodes `value` at the start of the buffer `room`, and returns the number of bytes written.
 ///
 /// # Panics

@@ -92,7 +92,7 @@ impl Level {
     ///
     /// A sale can be [paused or called off](crate::Halt), and [put off](crate::OperatorCommand::Postpone). Buyers can be
     /// [barred](crate::OperatorCommand::Bar) from a line, and a removed buyer cannot join the same draw again. Staff can
-    /// [enter](crate::Entered) orders that pass rules of a sale.
+    /// [enter](crate::Entered) orders that pass rules of a sale. The record of an order has its payment.
     pub const L13_JOURNALS: Self = Self(13);
 
     /// The newest level that this build knows.

@@ -1,8 +1,10 @@
-//! A hand-written encoder for the most frequent events: an order's acceptance, its options and its status changes. It produces the same
-//! bytes as serde, several times faster. It also encodes the outcomes of a batch.
+//! A hand-written codec for the most frequent events: an order's acceptance, its options and its status changes. It has the same results
+//! as serde, several times faster. It also encodes the outcomes of a batch.
 
-use crate::plain::Onto;
-use crate::{BatchOutcomes, Event, EventKind, Outcome, Status, Transitioned, codec};
+use std::sync::Arc;
+
+use crate::plain::{Onto, Rest};
+use crate::{BatchOutcomes, Event, EventKind, Outcome, Stamp, Status, Transitioned, codec};
 
 /// Upper bound of the encoded size of an acceptance event, without the buyer's name and the order lines.
 const MOST_BYTES: usize = 96;
@@ -49,6 +51,29 @@ pub(crate) fn write_kind(kind: &EventKind, bytes: &mut Vec<u8>) {
     }
 }
 
+/// Reads an event. `None` if it is of another kind or malformed: the caller then falls back to serde.
+#[inline]
+pub(crate) fn read(bytes: &[u8]) -> Option<Event> {
+    let mut rest = Rest(bytes);
+    let position = rest.narrow()?;
+    let kind = match rest.chunk()? {
+        [0] => EventKind::Accepted { order: rest.order()?, status: rest.status()? },
+        [1] => EventKind::Changed {
+            order: rest.place()?,
+            status: rest.status()?,
+            content: if rest.flag()? { Some(Arc::new(rest.order()?)) } else { None },
+        },
+        [6] => EventKind::Noted {
+            order: rest.place()?,
+            reference: if rest.flag()? { Some(rest.text()?.into()) } else { None },
+            metadata: if rest.flag()? { Some(rest.text()?.into()) } else { None },
+        },
+        [11] => EventKind::Annotated { order: rest.place()?, options: rest.options()? },
+        _ => return None,
+    };
+    rest.0.is_empty().then_some(Event { position, kind })
+}
+
 /// Appends the outcomes of a batch, for the digest.
 pub(crate) fn write_outcomes(BatchOutcomes { index, stamp, outcomes }: &BatchOutcomes, bytes: &mut Vec<u8>) {
     let mut onto = Onto(bytes);
@@ -90,16 +115,27 @@ impl Onto<'_> {
     }
 }
 
+impl Rest<'_> {
+    #[inline]
+    fn status(&mut self) -> Option<Status> {
+        Some(match self.chunk()? {
+            [0] => Status::Held { until: Stamp(self.number()?), extended: self.flag()? },
+            [1] => Status::Confirmed,
+            [2] => Status::Released,
+            [3] => Status::Expired,
+            [4] => Status::Cancelled,
+            _ => return None,
+        })
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use proptest::prelude::*;
 
     use super::*;
-    use crate::plain::Rest;
     use crate::plain::testing::{number, order, place};
-    use crate::{LogIndex, OrderOption, OrderOptions, SkuId, Stamp};
+    use crate::{LogIndex, OrderOption, OrderOptions, SkuId};
 
     fn status() -> impl Strategy<Value = Status> {
         prop_oneof![
@@ -150,6 +186,15 @@ mod tests {
             let mut bytes = b"before".to_vec();
             write(&event, &mut bytes);
             prop_assert_eq!(&bytes[6..], codec::encode(&event));
+        }
+
+        #[test]
+        fn it_reads_what_the_general_reader_reads(position in any::<u16>(), kind in kind(), at: prop::sample::Index, byte: u8) {
+            let event = Event { position, kind };
+            let mut bytes = codec::encode(&event);
+            prop_assert_eq!(read(&bytes), Some(event).filter(|event| !matches!(event.kind, EventKind::SoldOut { .. })));
+            *at.get_mut(&mut bytes) = byte;
+            prop_assert_eq!(codec::decode_event(&bytes).ok(), codec::decode::<Event>(&bytes).ok());
         }
 
         #[test]

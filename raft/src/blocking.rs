@@ -2,6 +2,10 @@
 
 use std::io;
 
+use tokio::sync::Semaphore;
+
+use crate::limits::REQUEST_THREADS;
+
 /// Runs `work` on a blocking thread. Fails only if it panics. If the future is dropped, the work continues.
 #[cfg(not(feature = "simulation"))]
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
@@ -13,4 +17,42 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     tokio::task::yield_now().await;
     Ok(work())
+}
+
+/// Like [`blocking`], for work that a client has asked for. A burst of it queues for a bounded number of threads, and consensus does not
+/// wait behind it.
+pub async fn blocking_for_request<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+    static THREADS: Semaphore = Semaphore::const_new(REQUEST_THREADS);
+    // Simulated nodes share one process, and must not influence each other.
+    let permit = if cfg!(feature = "simulation") { None } else { Some(THREADS.acquire().await) };
+    blocking(move || {
+        let _permit = permit;
+        work()
+    })
+    .await
+}
+
+#[cfg(all(test, not(feature = "simulation")))]
+mod tests {
+    use std::sync::Arc;
+
+    use futures_util::FutureExt;
+    use tokio::sync::RwLock;
+    use tokio::task::unconstrained;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn requests_that_give_up_on_a_hanging_disk_leave_a_bounded_number_of_threads() {
+        let disk = Arc::new(RwLock::new(()));
+        let hanging = disk.write().await;
+        for _ in 0..1_000 {
+            let disk = Arc::clone(&disk);
+            assert!(unconstrained(blocking_for_request(move || drop(disk.blocking_read()))).now_or_never().is_none());
+        }
+        assert_eq!(Arc::strong_count(&disk), 1 + REQUEST_THREADS);
+        blocking(|| ()).await.unwrap();
+        drop(hanging);
+        blocking_for_request(|| ()).await.unwrap();
+    }
 }

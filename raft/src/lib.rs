@@ -31,12 +31,13 @@
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
 //! | `replay`, `scrub`, `readmit` | checks a stopped node's directory; removes erased texts from its order log; overrules its refusal |
 //! | `backup` | backup files and log files, and the directories of a new cluster from them |
-//! | `retention`, `machine`, `ahead` | how much log is kept; applying entries; hashing their orders before that |
+//! | `retention`, `machine` | how much log is kept; applying entries |
 //! | `elections` | when a node starts an election, and why there is no leader |
 //! | `network` | the client side of peer connections |
 //! | `pings` | measuring the links; replacing a leader with bad ones; refusing an older image of a disk |
 //! | `server` | the server side of peer connections |
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
+//! | `hold_notes` | reading back what a snapshot leaves out of holds |
 //! | `tenure` | how long this node has led |
 //! | `node`, `weak_node`, `watcher` | the [`RaftNode`] handle; the weak handle for its tasks; the leader and the first command |
 //! | `diagnosis` | what the handle tells operators about links, disk and elections |
@@ -46,7 +47,6 @@
 //!
 //! **openraft 0.10** has the group commit, pipelined appends and pre-vote that 0.9 lacks. Its own test suite runs on our storage (`suite`).
 
-mod ahead;
 mod alarm;
 mod backfill;
 pub mod backup;
@@ -64,6 +64,7 @@ mod error;
 mod format_tests;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
+mod hold_notes;
 pub mod limits;
 mod links;
 mod log;
@@ -107,12 +108,12 @@ mod watcher;
 mod weak_node;
 mod wire;
 
-pub use ahead::HASH_TIME;
-pub use blocking::blocking;
+pub use blocking::{blocking, blocking_for_request};
 pub use chance::draw_secret;
 pub use cleanliness::{Cleaned, Cleanliness};
 pub use config::*;
 pub use error::*;
+pub use hold_notes::read_hold_notes;
 pub use holdfast_storage::ScrubStep;
 pub use links::{BadLink, LinkFault};
 pub use machine::APPLY_TIME;

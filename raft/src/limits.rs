@@ -14,6 +14,25 @@ pub const SNAPSHOT_TAIL_PART: u64 = 8;
 /// A snapshot below this size is cheap. So the next snapshot follows after `SNAPSHOT_EVERY_ENTRIES` entries, however few bytes they have.
 pub const SNAPSHOT_SMALL_BYTES: u64 = 64 << 20;
 
+/// From this many remembered orders and places in lines on, the members take turns with their snapshots.
+pub const SNAPSHOT_TURN_LEAST_RECORDS: u64 = if cfg!(feature = "simulation") { 100 } else { 100_000 };
+
+/// The length of a member's turn, for each [`SNAPSHOT_TURN_RECORDS`]. A snapshot begins in the first half of a turn, which must be longer
+/// than [`TRIM_EVERY_MS`].
+pub const SNAPSHOT_TURN_MS: u64 = 3_000;
+
+/// How many records a busy node writes into a snapshot in half of [`SNAPSHOT_TURN_MS`].
+pub const SNAPSHOT_TURN_RECORDS: u64 = 2_000_000;
+
+/// Holds whose notes are read from the order log in one step, after a snapshot was loaded.
+pub const NOTES_AT_ONCE: usize = 1_024;
+
+/// Pause before notes are looked for again that were in a missing part of the order log.
+pub const NOTES_RETRY_MS: u64 = 5_000;
+
+/// Most threads that do blocking work for requests at a time. Further requests wait for them.
+pub const REQUEST_THREADS: usize = 32;
+
 /// Most bytes of log that are kept once a snapshot holds the older entries.
 pub const LOG_KEEP_BYTES: u64 = 4 << 30;
 
@@ -63,16 +82,6 @@ pub const APPLY_CHUNK: usize = 64;
 /// Bytes of entries, with `APPLY_EVENT_BYTES` for each event, that are applied before the thread yields to other work. The entry that
 /// reaches this size is applied whole. An entry of 2,048 orders is larger.
 pub const APPLY_BYTES: usize = 128 << 10;
-
-/// Smallest entry whose orders another thread hashes before it is applied: some 300 orders. With fewer orders, waking the thread costs much
-/// of the time that it saves. The bound is lower in a simulation, whose batches are small.
-pub const AHEAD_BYTES: usize = if cfg!(feature = "simulation") { 128 } else { 16 << 10 };
-
-/// Most entries whose orders are hashed in advance and that are not applied yet. The hashes of an order take 48 bytes.
-pub const AHEAD_ENTRIES: usize = 16;
-
-/// How many committed entries after the current one are hashed ahead, during a replay or a backlog.
-pub const AHEAD_COMMITTED: usize = 3;
 
 /// Bytes that each event counts for in `APPLY_BYTES`: a tick of a few bytes may end 2,048 holds.
 pub const APPLY_EVENT_BYTES: usize = 64;

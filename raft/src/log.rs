@@ -18,7 +18,6 @@ use openraft::{LogState, OptionalSend};
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
-use crate::ahead::Ahead;
 use crate::blocking::blocking;
 use crate::entry_ages::EntryAges;
 use crate::limits;
@@ -35,7 +34,6 @@ pub(crate) struct Log {
     begin: Arc<AtomicU64>,
     pub(crate) syncs: SyncTimes,
     pub(crate) ages: EntryAges,
-    pub(crate) ahead: Ahead,
 }
 
 /// The head of a Raft log record: the term and the leader that wrote the entry, and the entry's kind.
@@ -60,7 +58,7 @@ impl Log {
     }
 
     pub(crate) fn new(store: LogStore) -> Self {
-        Self { store, begin: Arc::default(), syncs: SyncTimes::default(), ages: EntryAges::default(), ahead: Ahead::default() }
+        Self { store, begin: Arc::default(), syncs: SyncTimes::default(), ages: EntryAges::default() }
     }
 
     /// First index that is not purged.
@@ -180,7 +178,7 @@ impl RaftLogStorage<TypeConfig> for Log {
         I: IntoIterator<Item = LogEntry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let records: Vec<LogRecord> = entries.into_iter().inspect(|entry| self.ahead.start(entry)).map(|entry| to_record(&entry)).collect();
+        let records: Vec<LogRecord> = entries.into_iter().map(|entry| to_record(&entry)).collect();
         if !self.store.has_room() {
             let store = self.store.clone();
             blocking(move || store.wait_for_room()).await?;

@@ -4,7 +4,8 @@
 //! order log's memory, the observer, and the proposers. None of these updates is durable by itself. After a crash, the newest snapshot and
 //! the Raft log produce the same results again, and the order log skips what it already has.
 //!
-//! The orders of a large entry are hashed before it gets here: see `ahead`.
+//! One thread does all of it. A stage before apply would have to decode the entry again, which costs more than the hashing that it could
+//! take over. A stage after apply could not run beside the next entry, because answering a batch reads the state.
 //!
 //! The order log learns which orders are erased while the state is still locked, and before a snapshot's state is installed. So no reader
 //! finds an order erased in the state and then its texts in the order log.
@@ -55,6 +56,7 @@ type Chunk = std::vec::IntoIter<io::Result<EntryResponder<TypeConfig>>>;
 /// Raft's state machine: applies committed entries and installs snapshots.
 pub(crate) struct Machine {
     pub(crate) replica: Replica,
+    own: NodeId,
     last: Option<LogId>,
     membership: StoredMembership,
     level: Level,
@@ -70,10 +72,11 @@ pub(crate) struct Machine {
 
 impl Machine {
     /// Starts with an empty state. `loaded` saves reading the newest snapshot again when openraft installs it.
-    pub(crate) fn new(replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
+    pub(crate) fn new(own: NodeId, replica: Replica, loaded: Option<Box<Loaded<Inventory>>>) -> Self {
         let (membership, records) = (StoredMembership::default(), Arc::default());
         Self {
             replica,
+            own,
             last: None,
             membership,
             level: Level::L0_FIRST_RELEASE,
@@ -95,13 +98,9 @@ impl Machine {
         let index = log_index(&entry.log_id);
         let fault = |error: &dyn std::fmt::Display| self.fault(&format!("cannot apply log entry {index}"), error);
         let change = to_state_entry(entry).map_err(|error| fault(&error))?;
-        let hashed = self.replica.log.ahead.take(entry.log_id);
         let apply = || {
             let mut inventory = self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner);
-            let applied = inventory.apply_hashed(index, &change, hashed);
-            if matches!(change, Entry::Command(_, Command::Bootstrap(_))) {
-                self.replica.log.ahead.follow(&inventory);
-            }
+            let applied = inventory.apply(index, &change);
             self.replica.trail.push(index, inventory.digest(), is_idle(&change, &applied));
             let erased = inventory.erased().version();
             if erased != self.erased {
@@ -142,11 +141,8 @@ impl Machine {
         let _timed = APPLY_TIME.start();
         let mut batch = Vec::with_capacity(chunk.len());
         let mut responses = Vec::new();
-        while let Some(item) = chunk.next() {
+        for item in chunk {
             let (entry, responder) = item?;
-            for (next, _) in chunk.as_slice().iter().take(limits::AHEAD_COMMITTED).flatten() {
-                self.replica.log.ahead.start(next);
-            }
             abort::point(abort::Point::Apply);
             let applied = self.apply_entry(&entry)?;
             self.applied_bytes += payload_bytes(&entry) + limits::APPLY_EVENT_BYTES * applied.events.len();
@@ -218,7 +214,6 @@ impl Machine {
         })
         .await??;
         self.erased = inventory.erased().version();
-        self.replica.log.ahead.follow(&inventory);
         self.note_level(inventory.level());
         let records = Arc::clone(inventory.member_records());
         self.replica.trail.load(inventory.last_index(), inventory.digest());
@@ -231,9 +226,18 @@ impl Machine {
         if is_received {
             tracing::info!(index = index.unwrap_or_default().0, "snapshot installed: this node had fallen behind the leader's log");
         }
+        self.replica.snapshot_loaded.notify_one();
         self.replica.observer.installed();
         self.replica.progress.send_replace(index.unwrap_or_default());
         Ok(())
+    }
+
+    /// Whether it is this member's turn to begin a snapshot.
+    fn has_turn(&self) -> bool {
+        let state = self.replica.inventory.read().unwrap_or_else(PoisonError::into_inner);
+        let others = || self.membership.membership().nodes().map(|(id, _)| *id).filter(|id| *id != self.own.0);
+        let (rank, gauges) = (others().filter(|id| *id < self.own.0).count(), state.gauges());
+        retention::is_turn(rank as u64, others().count() as u64 + 1, gauges.orders + gauges.places, state.clock())
     }
 
     fn snapshot_builder(&self) -> SnapshotBuilder {
@@ -291,8 +295,11 @@ impl RaftStateMachine<TypeConfig> for Machine {
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<SnapshotBuilder> {
         let is_needed = force || self.replica.cleaning.wants_snapshot.load(Ordering::Relaxed);
-        let is_early = !is_needed && retention::is_early(self.replica.log.store(), &self.replica.snapshots, self.replica.policy);
-        (!is_early).then(|| self.snapshot_builder())
+        let (log, snapshots, policy) = (self.replica.log.store(), &self.replica.snapshots, self.replica.policy);
+        let is_due = is_needed || !retention::is_early(log, snapshots, policy);
+        let may_begin = is_needed || self.has_turn() || retention::is_overdue(log, snapshots, policy);
+        self.replica.awaits_turn.store(is_due && !may_begin, Ordering::Relaxed);
+        (is_due && may_begin).then(|| self.snapshot_builder())
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {

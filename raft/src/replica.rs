@@ -1,5 +1,6 @@
 //! This node's copy of the state, with the stores that persist it and the observers of its changes.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, RwLock};
 
 use holdfast_inventory::{Inventory, LogIndex};
@@ -27,6 +28,10 @@ pub(crate) struct Replica {
     pub(crate) progress: watch::Sender<LogIndex>,
     /// Notified when this node has made a snapshot.
     pub(crate) snapshot_made: Arc<Notify>,
+    /// Whether a snapshot is due, and waits for this member's turn.
+    pub(crate) awaits_turn: Arc<AtomicBool>,
+    /// Notified when the state was loaded from a snapshot.
+    pub(crate) snapshot_loaded: Arc<Notify>,
     pub(crate) cleaning: Arc<Cleaning>,
     pub(crate) levels: Arc<Levels>,
     pub(crate) roll: Arc<Roll>,
@@ -53,6 +58,8 @@ impl Replica {
             observer,
             progress: watch::Sender::new(LogIndex(0)),
             snapshot_made: Arc::default(),
+            awaits_turn: Arc::default(),
+            snapshot_loaded: Arc::default(),
             cleaning: Arc::default(),
             levels,
             roll,

@@ -1,5 +1,6 @@
-//! How much log is kept, and when a snapshot is worth its cost.
+//! How much log is kept, when a snapshot is worth its cost, and whose turn it is to make one.
 
+use holdfast_inventory::Stamp;
 use holdfast_storage::{LogStore, Snapshots};
 
 use crate::config::SnapshotPolicy;
@@ -35,6 +36,26 @@ pub(crate) fn is_early(log: &LogStore, snapshots: &Snapshots, policy: SnapshotPo
     let Some(newest) = snapshots.newest().filter(|newest| newest.file_bytes >= limits::SNAPSHOT_SMALL_BYTES) else { return false };
     let needed = part_of(newest.file_bytes).min(policy.keep_bytes / limits::SNAPSHOTS_IN_LOG);
     log.purge_keeping(needed).is_none_or(|upto| upto <= newest.index)
+}
+
+/// Whether the member at `rank` among `members` may begin a snapshot of so many `records` at the cluster time `now`.
+///
+/// All members have the same log, so their snapshots fall due together, and no majority would be free to commit. So they take turns. That
+/// needs no message, because all arguments are replicated.
+pub(crate) fn is_turn(rank: u64, members: u64, records: u64, now: Stamp) -> bool {
+    let turn_ms = limits::SNAPSHOT_TURN_MS * records.div_ceil(limits::SNAPSHOT_TURN_RECORDS);
+    members < 2 || records < limits::SNAPSHOT_TURN_LEAST_RECORDS || now.0 / (turn_ms / 2) % (2 * members) == 2 * rank
+}
+
+/// Whether the log has grown so far that a snapshot cannot wait for its member's turn.
+pub(crate) fn is_overdue(log: &LogStore, snapshots: &Snapshots, policy: SnapshotPolicy) -> bool {
+    let (newest, bytes) = snapshots.newest().map_or((0, 0), |newest| (newest.index, newest.file_bytes));
+    log.purge_keeping(longest_tail_bytes(bytes, policy)).is_some_and(|last| last >= newest)
+}
+
+fn longest_tail_bytes(newest: u64, policy: SnapshotPolicy) -> u64 {
+    let due = tail_bytes(newest, policy);
+    (due + due / 2).min(policy.keep_bytes / limits::SNAPSHOTS_IN_LOG)
 }
 
 /// How many bytes may be logged after a snapshot of `snapshot_bytes` before another snapshot is worth its cost.
@@ -86,10 +107,25 @@ mod tests {
         for snapshot in [0, 1 << 30, 3 << 30, 1 << 40] {
             for keep_bytes in [1 << 20, 100 << 20, limits::LOG_KEEP_BYTES] {
                 let policy = SnapshotPolicy { keep_bytes, ..SnapshotPolicy::default() };
-                let (tail, kept) = (tail_bytes(snapshot, policy), super::keep_bytes(snapshot, false, policy));
+                let (tail, kept) = (longest_tail_bytes(snapshot, policy), super::keep_bytes(snapshot, false, policy));
                 assert!(2 * tail < kept, "{tail} bytes between two snapshots of {snapshot} bytes, in a log of {kept}");
             }
         }
+    }
+
+    #[test]
+    fn each_member_gets_a_turn_of_its_own() {
+        for (members, records, turn_ms) in [(2, 100_000, 3_000), (3, 1_200_000, 3_000), (5, 10_000_000, 15_000)] {
+            let whose = |now| (0..members).filter(move |rank| is_turn(*rank, members, records, Stamp(now))).map(move |rank| (now, rank));
+            for first in [0, 499, 1_798_000_000_999] {
+                let checks = (0..members * turn_ms / limits::TRIM_EVERY_MS).map(|check| first + check * limits::TRIM_EVERY_MS);
+                let turns: Vec<_> = checks.flat_map(whose).collect();
+                assert!((0..members).all(|rank| turns.iter().any(|turn| turn.1 == rank)), "{turns:?}");
+                assert!(turns.windows(2).all(|pair| pair[0].1 == pair[1].1 || pair[1].0 - pair[0].0 > turn_ms / 2), "{turns:?}");
+            }
+        }
+        assert!(is_turn(0, 1, 1_000_000, Stamp(2_000)), "a single member waits for nobody");
+        assert!(is_turn(2, 3, 0, Stamp(0)), "a small snapshot delays nobody");
     }
 
     #[test]
@@ -120,5 +156,12 @@ mod tests {
         assert!(!is_early(SnapshotPolicy { keep_bytes: 2 << 20, ..SnapshotPolicy::default() }), "the log would exceed its size");
         append(&log, part + 10..=part + 15);
         assert!(!is_early(SnapshotPolicy::default()));
+
+        let is_overdue =
+            |tail_bytes, keep_bytes| is_overdue(&log, &snapshots, SnapshotPolicy { tail_bytes, keep_bytes, ..SnapshotPolicy::default() });
+        assert!(!is_overdue(10 << 20, 1 << 30), "it is due, and may wait for its turn");
+        assert!(is_overdue(10 << 20, 24 << 20), "the log would exceed its size");
+        append(&log, part + 16..=part + 23);
+        assert!(is_overdue(10 << 20, 1 << 30));
     }
 }

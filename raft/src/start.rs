@@ -39,7 +39,9 @@ use crate::stores::Stores;
 use crate::tenure::Tenure;
 use crate::trim::Trimmer;
 use crate::wire::{Admitted, BootstrapInfo, Tls};
-use crate::{Fatal, LeaderView, Observer, PeerNode, RaftConfig, Service, StampSource, StartError, backfill, elections, limits, watcher};
+use crate::{
+    Fatal, LeaderView, Observer, PeerNode, RaftConfig, Service, StampSource, StartError, backfill, elections, hold_notes, limits, watcher,
+};
 
 impl RaftNode {
     /// Resumes from the data directory, or founds a new cluster with the other members. Returns when consensus runs. With `bootstrap` that
@@ -90,7 +92,7 @@ async fn start(
     unless_refused(&alarm).inspect_err(|_| drop(data.forget_start(&identity)))?;
     let levels = Arc::clone(host.gate.levels());
     let replica = Replica::new(&stores, observer, Arc::clone(&levels), Arc::clone(&roll), alarm.clone(), config.snapshots);
-    let machine = Machine::new(replica.clone(), stores.loaded.take());
+    let machine = Machine::new(config.node, replica.clone(), stores.loaded.take());
     let (transfers, waiting, spares) = (Transfers::default(), Waiting::default(), Spares::new(dialer.clone()));
     let network = Network {
         spares: spares.clone(),
@@ -338,6 +340,7 @@ fn spawn_tasks(
     let tasks = [
         tokio::spawn(watcher::follow(consensus.clone(), config.node.0, publish, replica.alarm.clone())),
         tokio::spawn(backfill::run(replica.orders.clone(), Arc::clone(calls), dialer.clone(), leader.clone(), replica.alarm.clone())),
+        tokio::spawn(hold_notes::refill(replica.clone())),
         tokio::spawn(spares.keep(consensus.clone(), config.node.0)),
         tokio::spawn(elections::run(consensus.clone(), syncs, dialer, pings.links.clone(), starvation, config.timing)),
         tokio::spawn(Arc::clone(pings).run()),

@@ -42,7 +42,7 @@ impl StoreBuilder<TypeConfig, Log, Machine, tempfile::TempDir> for Builder {
             Stores { log: data.log().unwrap(), orders: data.orders().unwrap(), snapshots: data.snapshots().unwrap(), loaded: None };
         let levels = Arc::new(Levels::new(Level::L0_FIRST_RELEASE));
         let replica = Replica::new(&stores, Arc::new(NoObserver), levels, Arc::default(), Alarm::new(), SnapshotPolicy::default());
-        Ok((root, replica.log.clone(), Machine::new(replica, None)))
+        Ok((root, replica.log.clone(), Machine::new(NodeId(1), replica, None)))
     }
 }
 

@@ -3,7 +3,8 @@
 //! openraft would decide by the number of entries, whose sizes differ a thousandfold, and would purge log that is still needed. So openraft
 //! is configured to purge only when it installs a snapshot, and this task does three things:
 //!
-//! * A start applies all entries after the newest snapshot. If they exceed a size, the task triggers a snapshot.
+//! * A start applies all entries after the newest snapshot. If they exceed a size, the task triggers a snapshot. It repeats that
+//!   while the snapshot waits for this member's turn.
 //! * Entries that neither a start nor another node needs are purged: `retention` says which. A start needs those after the older of the two
 //!   snapshots, because it uses that one if the newest is damaged.
 //! * If the whole log exceeds a size, older entries are purged even if they are needed, as far as the newest snapshot holds them.
@@ -16,6 +17,7 @@
 //! A snapshot counts only once the order log is durable up to it, so the order log never lacks the events of a purged entry.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
@@ -94,7 +96,7 @@ impl Trimmer {
                 triggered_after = Some(now.newest);
                 tracing::info!(log_bytes = log.log_bytes(), limit_bytes = kept, "too much of the log is in no snapshot: making one");
                 self.consensus.trigger().snapshot().await
-            } else if need == Some(Need::Snapshot) {
+            } else if need == Some(Need::Snapshot) || self.replica.awaits_turn.load(Ordering::Relaxed) {
                 self.consensus.trigger().snapshot().await
             } else {
                 Ok(())

@@ -9,6 +9,7 @@
 
 mod change;
 mod entered;
+mod list;
 mod order;
 mod plain;
 mod sku;
@@ -17,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 pub use change::*;
 pub use entered::*;
+use list::List;
 pub use order::*;
 pub use sku::*;
 
@@ -36,7 +38,7 @@ pub trait Optional: Clone {
 
 /// A list of optional fields. It has at most one option of each variant, in the order of the variants. The serialized layout is frozen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Options<T>(Vec<T>);
+pub struct Options<T>(List<T>);
 
 impl<T> Default for Options<T> {
     fn default() -> Self {
@@ -46,7 +48,7 @@ impl<T> Default for Options<T> {
 
 impl<T> Options<T> {
     /// The empty list.
-    pub const NONE: Self = Self(Vec::new());
+    pub const NONE: Self = Self(List::Any(Vec::new()));
 
     /// Whether the list has no options.
     pub fn is_empty(&self) -> bool {
@@ -74,7 +76,7 @@ impl<T: Optional> Options<T> {
     /// Returns a copy with only the options for which `wanted` is true.
     #[must_use]
     pub fn only(&self, wanted: impl Fn(&T) -> bool) -> Self {
-        Self(self.iter().filter(|option| wanted(option)).cloned().collect())
+        Self(List::Any(self.iter().filter(|option| wanted(option)).cloned().collect()))
     }
 
     /// The highest level that any of the options needs.
@@ -104,7 +106,7 @@ impl<T: Optional> FromIterator<T> for Options<T> {
 
 impl<T> From<T> for Options<T> {
     fn from(option: T) -> Self {
-        Self(vec![option])
+        Self(List::One(option))
     }
 }
 
@@ -118,10 +120,10 @@ mod tests {
         let [short, long] = [1, 2].map(|ttl| OrderOption::HoldTtl(Millis(ttl)));
         let reference = OrderOption::Reference("A-1".into());
         let list: OrderOptions = [reference.clone(), short.clone(), long.clone()].into_iter().collect();
-        assert_eq!(list, Options(vec![long.clone(), reference.clone()]));
+        assert_eq!(list, Options(List::Any(vec![long.clone(), reference.clone()])));
         assert!(list.is_well_formed());
         for malformed in [vec![reference, long.clone()], vec![short, long], vec![OrderOption::Payment("".into())]] {
-            assert!(!Options(malformed).is_well_formed());
+            assert!(!Options(List::Any(malformed)).is_well_formed());
         }
     }
 

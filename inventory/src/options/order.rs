@@ -228,12 +228,11 @@ impl OrderOption {
 impl OrderOptions {
     /// Builds a list from the three options that [`Level::L1_SHOPS`] serialized as fields.
     pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
-        let mut options =
-            Vec::with_capacity(usize::from(hold_ttl.is_some()) + usize::from(reference.is_some()) + usize::from(metadata.is_some()));
+        let mut options = Self::NONE;
         options.extend(hold_ttl.map(OrderOption::HoldTtl));
         options.extend(reference.map(|text| OrderOption::Reference(text.into())));
         options.extend(metadata.map(|text| OrderOption::Metadata(text.into())));
-        Self(options)
+        options
     }
 
     /// See [`OrderOption::HoldTtl`].

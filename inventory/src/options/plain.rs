@@ -5,9 +5,6 @@ use super::{Optional, Options};
 use crate::plain::{Onto, Rest};
 use crate::{OrderOption, OrderOptions, codec};
 
-/// At most this many options are pre-allocated, because the announced count is untrusted.
-const USUAL_OPTIONS: u64 = 4;
-
 impl OrderOption {
     /// The option's text if it is a `Reference`, `Metadata` or `Payment`. `None` for all other options.
     #[inline]
@@ -41,7 +38,7 @@ impl Rest<'_> {
     pub(crate) fn options(&mut self) -> Option<OrderOptions> {
         const PAYMENT: u8 = 3;
         let count = self.number()?;
-        let mut options = Vec::with_capacity(usize::try_from(count.min(USUAL_OPTIONS)).ok()?);
+        let mut options = Options::NONE;
         for _ in 0..count {
             let option;
             if let [PAYMENT, rest @ ..] = self.0 {
@@ -50,8 +47,8 @@ impl Rest<'_> {
             } else {
                 (option, self.0) = codec::decode_first(self.0).ok()?;
             }
-            options.push(option);
+            options.0.push(option);
         }
-        Some(Options(options))
+        Some(options)
     }
 }

@@ -3,9 +3,9 @@
 //!
 //! `Inventory::run` dispatches the commands that nodes propose. Operator commands go to the dispatcher in `commands`.
 
+use super::Inventory;
 use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
-use super::{BatchHashes, Inventory};
 use crate::planted::{self, Planted};
 use crate::state::tables::sku::Sku;
 use crate::{
@@ -18,22 +18,13 @@ impl Inventory {
     /// # Panics
     /// If `index` is not above the last applied index, or if a SKU's units no longer add up to its stock: continuing would oversell.
     pub fn apply(&mut self, index: LogIndex, entry: &Entry<'_>) -> Applied {
-        self.apply_hashed(index, entry, None)
-    }
-
-    /// Like [`apply`](Self::apply), with the same result, but saves time by using `hashed`, the precomputed hashes of the orders in the
-    /// entry. They must have been computed for **this** entry.
-    ///
-    /// # Panics
-    /// Like [`apply`](Self::apply).
-    pub fn apply_hashed(&mut self, index: LogIndex, entry: &Entry<'_>, hashed: Option<BatchHashes>) -> Applied {
         assert!(index > self.last_index, "entries are applied in order: {index} after {}", self.last_index);
         let stamp = match entry {
             Entry::Command(stamp, _) => *stamp,
             Entry::Blank | Entry::Members(_) | Entry::Membership(_) => self.clock,
         };
         self.clock = self.clock.max(stamp);
-        let mut cx = EntryContext { hashed, ..EntryContext::new(index, self.clock) };
+        let mut cx = EntryContext::new(index, self.clock);
         let outcome = match entry {
             Entry::Blank => CommandOutcome::Done,
             Entry::Members(members) => self.set_members(&mut cx, Membership::of_voters(members)),

@@ -1,14 +1,7 @@
-//! The hashes of a batch's orders. They need no state, so another thread can compute them while the entry is not yet committed.
+//! The hashes of a batch's orders. They are computed first, so that the records of later orders can be prefetched.
 
 use super::Hashes;
-use crate::{BuyerHash, Command, Fingerprint, KeyHash, Request, Secret};
-
-/// The hashes of the orders in one entry, for [`Inventory::apply_hashed`](super::Inventory::apply_hashed).
-#[derive(Debug)]
-pub struct BatchHashes {
-    secret: Secret,
-    of_requests: Vec<RequestHashes>,
-}
+use crate::{BuyerHash, Fingerprint, KeyHash, Request, Secret};
 
 /// The hashes used to look up an order request and to recognize its retries: those of its idempotency key, of its buyer's name and of what
 /// it asks for. All are zero for other kinds of request.
@@ -19,21 +12,7 @@ pub(super) struct RequestHashes {
     pub(super) fingerprint: Fingerprint,
 }
 
-impl BatchHashes {
-    /// Hashes the orders of a batch. None for any other command.
-    pub fn of(secret: Secret, command: &Command<'_>) -> Option<Self> {
-        let Command::Batch(batch) = command else { return None };
-        Some(Self { secret, of_requests: hash_all(secret, &batch.requests) })
-    }
-
-    /// Returns the hashes of `requests`. Reuses the precomputed ones in `ahead` if they have the same secret and cover all requests.
-    pub(super) fn or_new(ahead: Option<Self>, secret: Secret, requests: &[Request<'_>]) -> Vec<RequestHashes> {
-        let fitting = ahead.filter(|ahead| ahead.secret == secret && ahead.of_requests.len() >= requests.len());
-        fitting.map_or_else(|| hash_all(secret, requests), |ahead| ahead.of_requests)
-    }
-}
-
-fn hash_all(secret: Secret, requests: &[Request<'_>]) -> Vec<RequestHashes> {
+pub(super) fn hash_all(secret: Secret, requests: &[Request<'_>]) -> Vec<RequestHashes> {
     let hashes = Hashes::new(secret);
     let of_request = |request: &Request<'_>| match request.bare() {
         Request::Order(order_request) => RequestHashes {

@@ -1,7 +1,7 @@
 //! What is collected while one log entry is applied: its events, and the SKUs that it *touches* (changes).
 
+use super::Sku;
 use super::prefetch::prefetch_ahead;
-use super::{BatchHashes, Sku};
 use crate::planted::{self, Planted};
 use crate::{Event, EventKind, LogIndex, MAX_CHANGES, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
 
@@ -18,8 +18,6 @@ pub(super) struct EntryContext {
     /// How many requests of this entry so far were [changes](OrderOptions::is_change): requests that replace an order, take house seats or
     /// keep returned units off sale.
     pub(super) changes: usize,
-    /// The hashes of the entry's batch, if they were precomputed.
-    pub(super) hashed: Option<BatchHashes>,
 }
 
 /// A SKU that this entry changed.
@@ -31,7 +29,7 @@ pub(super) struct Touched {
 
 impl EntryContext {
     pub(super) fn new(index: LogIndex, clock: Stamp) -> Self {
-        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, changes: 0, hashed: None }
+        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, changes: 0 }
     }
 
     /// Marks a SKU as touched by this entry. Call it before changing the SKU, because it records the units that were available before.

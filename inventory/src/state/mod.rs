@@ -21,6 +21,7 @@
 //! | `sales` | SKUs above others: paths, the rules of changes, presales, availability |
 //! | `lines` | the lines of SKUs: places, draw, serving |
 //! | `maps` | plans, and the maps of seats: search, parties, steps |
+//! | `holds`, `payments` | reading many holds at once; where an order's payment is kept |
 //! | `pauses` | how pauses move the deadlines of holds |
 //! | `imports` | the ids of imported orders |
 //! | `sweep` | expiry of holds, keys and other records |
@@ -28,7 +29,7 @@
 //! | `snapshot` | writing and reading snapshots |
 //! | `restore` | the first state of a cluster that is made from a backup |
 //! | `hashes`, `hashing`, `sip`, `digest` | keyed hashes; the digest by which replicas are compared |
-//! | `batch_hashes` | the hashes of a batch, which may be computed ahead |
+//! | `batch_hashes` | the hashes of a batch |
 //! | `read`, `fills` | read access; how full the bounded tables are |
 
 mod apply;
@@ -39,11 +40,13 @@ mod entry;
 mod fills;
 mod hashes;
 mod hashing;
+mod holds;
 mod imports;
 mod limits;
 mod lines;
 mod maps;
 mod pauses;
+mod payments;
 mod prefetch;
 mod read;
 mod requests;
@@ -56,9 +59,9 @@ mod tables;
 
 use std::sync::Arc;
 
-pub use batch_hashes::BatchHashes;
 pub use fills::{Fill, Fills};
 pub use hashes::{Hashes, reference_hash};
+pub use holds::LiveHold;
 pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
@@ -66,7 +69,7 @@ pub use sales::StoppedGoods;
 pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;
-pub use tables::records::HoldNotes;
+pub use tables::records::{HoldNotes, MissingNotes};
 pub use tables::session::Session;
 pub use tables::sku::{Sku, Slice};
 
@@ -112,8 +115,7 @@ pub struct Inventory {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<Hold>,
-    /// The fingerprint (a hash) of the payment id of each remembered order that has one. For an expired order it belongs to the late
-    /// payment that was refused. Empty below [`Level::L6_SAFEGUARDS`].
+    /// The payments from before [`Level::L13_JOURNALS`]. Empty below [`Level::L6_SAFEGUARDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,

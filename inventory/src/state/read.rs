@@ -21,8 +21,8 @@ pub struct OrderNow<'a> {
     pub content: Option<&'a Arc<Order>>,
     /// The order's seats. Empty once `content` is `None`.
     pub seats: &'a [Seated],
-    /// The order's reference text, and the id of the order that it replaced. `None` once `content` is `None`, or if the hold was loaded
-    /// from a snapshot.
+    /// The order's reference text, and the id of the order that it replaced. `None` once `content` is `None`, or while they are
+    /// [missing](crate::MissingNotes).
     pub notes: Option<&'a HoldNotes>,
 }
 
@@ -239,7 +239,7 @@ impl Inventory {
 
     fn payment_of(&self, order: OrderRef) -> Option<Fingerprint> {
         let at = Packed::try_new(order)?;
-        self.payments.get(at).copied().filter(|_| self.orders.get(at).is_some_and(|record| record.phase != Phase::Expired))
+        self.kept_payment(at, self.orders.get(at).filter(|record| record.phase != Phase::Expired)?)
     }
 
     /// An order's current status. None if it never existed, or is forgotten; then the order log has its last status.
@@ -253,7 +253,7 @@ impl Inventory {
                 status => StatusAt { status, since: record.since },
             };
             let seats = self.maps.holds.get(at).map_or(&[][..], |seats| seats);
-            return Some(OrderNow { status: now, content: Some(&held.order), seats, notes: held.notes.as_ref() });
+            return Some(OrderNow { status: now, content: Some(&held.order), seats, notes: held.notes.get() });
         };
         Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[], notes: None })
     }

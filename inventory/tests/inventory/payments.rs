@@ -57,6 +57,22 @@ fn an_order_keeps_its_first_payment_however_it_was_confirmed() {
 }
 
 #[test]
+fn payments_from_before_and_after_level_13_are_kept_alike() {
+    let (mut world, tee) = world_at(Level::L12_CHAINS);
+    let [before, unnamed, after] = [(); 3].map(|()| hold(&mut world, "ann", tee, 1));
+    pay(&mut world, before, Some("a"));
+    pay(&mut world, unnamed, None);
+    world.raise(Level::L13_JOURNALS);
+    assert_eq!(pay(&mut world, unnamed, Some("a")), confirmed(unnamed, false));
+    assert_eq!(pay(&mut world, after, Some("a")), confirmed(after, true));
+    world.state = through_bytes(&world.state);
+    for order in [before, unnamed, after] {
+        assert_eq!(pay(&mut world, order, Some("b")), Outcome::Refused(Refusal::OtherPayment));
+        assert_eq!(["a", "b"].map(|id| world.state.is_paid_by(order, id)), [Some(true), Some(false)]);
+    }
+}
+
+#[test]
 fn a_late_payment_that_was_refunded_never_buys_the_order() {
     let (mut world, tee) = world_at(Level::L6_SAFEGUARDS);
     let [refunded, unnamed] = [(); 2].map(|()| hold(&mut world, "ann", tee, 1));

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{AdjustStock, AuditAction, Command, LogIndex, Mode, NodeId, SetPolicy, SkuId, Who, codec};
+use holdfast_inventory::*;
 use holdfast_raft::{SnapshotPolicy, StartError};
 
 use crate::harness::{self, Cluster, eventually};
@@ -190,4 +190,37 @@ async fn pages_that_a_snapshot_skipped_are_fetched_from_a_peer_with_the_acts_of_
     assert_eq!(audit_entries(3).iter().map(|stored| stored.audit_entry.who.as_str()).collect::<Vec<_>>(), ["anna.1", "anyone"]);
     assert_eq!(audit_entries(3), audit_entries(leader.0));
     assert_eq!(cluster.node(3).inventory().read().unwrap().policy().version, 1);
+}
+
+/// Node 2 loads its own snapshot. Node 3 gets the leader's, and has to fetch the pages first.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn holds_from_a_snapshot_get_their_notes_back() {
+    const HOLDS: usize = holdfast_raft::limits::NOTES_AT_ONCE + 9;
+    let mut cluster = started(3).await;
+    cluster.propose(codec::encode(&cluster.node(cluster.leader().await.0).raising(Level::NEWEST)).into()).await;
+    cluster.stop(NodeId(3)).await;
+    let propose = async |command: Command<'_>| cluster.propose(codec::encode(&command).into()).await.0;
+    propose(Command::CreateSku(CreateSku { name: SkuName::new("tee").unwrap(), stock: 9_999, settings: SettingsPatch::default() })).await;
+    let session = propose(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(1), attempt: Attempt(1) })).await;
+    let reference = |number: usize| (!number.is_multiple_of(3)).then(|| OrderOption::Reference(format!("WEB-{number}").into()));
+    let hold = |number: usize| {
+        let (lines, buyer) = ([Line { sku: SkuId(0), units: 1 }].into_iter().collect(), number.to_string().into());
+        let order = OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: false, apply_before: Stamp(u64::MAX) };
+        Request::Order(order).with(reference(number).into_iter().collect())
+    };
+    propose(Command::Batch(Batch { session: SessionId(session.0), seq: Seq(1), requests: (0..HOLDS).map(hold).collect() })).await;
+    let last = create_skus(&cluster, 0..4 * EVERY).await;
+    for id in [1, 2] {
+        settled(&cluster, id, last).await;
+    }
+    cluster.stop(NodeId(2)).await;
+    for id in [2, 3] {
+        cluster.try_start(NodeId(id), false).await.unwrap();
+        cluster.everyone_has(last).await;
+        let notes = eventually("the notes of all holds", || {
+            let state = cluster.node(id).inventory().read().unwrap();
+            state.orders().map(|order| Some(state.order(order)?.notes?.options().next())).collect::<Option<Vec<_>>>()
+        });
+        assert_eq!(notes.await, (0..HOLDS).map(reference).collect::<Vec<_>>());
+    }
 }

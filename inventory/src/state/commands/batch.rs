@@ -7,13 +7,13 @@ use smallvec::SmallVec;
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
-use crate::state::batch_hashes::{BatchHashes, RequestHashes};
+use crate::state::batch_hashes::{RequestHashes, hash_all};
 use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD, STEPS_AHEAD};
 use crate::state::prefetch::prefetch_all;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Hold, Phase};
-use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, NodeId, Outcome, Refusal, Request, SessionId};
+use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, Level, NodeId, Outcome, Refusal, Request, SessionId};
 
 /// The session and node that propose a request.
 #[derive(Clone, Copy, Debug)]
@@ -53,8 +53,9 @@ impl Inventory {
         let most = if self.maps.is_empty() { MAX_JUDGED } else { MAX_JUDGED_WITH_SEATS };
         let most = most.min(self.params().max_batch_requests as usize).min(batch.requests.len());
         let mut outcomes: Vec<Outcome> = Vec::with_capacity(batch.requests.len());
-        cx.events.reserve(most);
-        let hashes = BatchHashes::or_new(cx.hashed.take(), *self.secret(), &batch.requests[..most]);
+        // A request with options usually has a second event, its annotation.
+        cx.events.reserve(most + batch.requests[..most].iter().filter(|request| !request.options().is_empty()).count());
+        let hashes = hash_all(*self.secret(), &batch.requests[..most]);
         let hashed_requests = batch.requests[..most].iter().zip(&hashes);
         let mut ahead = hashed_requests.clone();
         for (request, hashes) in ahead.by_ref().take(READ_AHEAD) {
@@ -98,11 +99,13 @@ impl Inventory {
         if orders.len() < 2 {
             return;
         }
-        // A confirm removes a hold and inserts a payment. Both operations shift the records that follow in the same page of their table, so
-        // prefetch those records too.
+        // A confirm removes a hold and below level 13 inserts a payment. Both shift the records that follow in the same page of their
+        // table, so prefetch those records too.
         let holds: SmallVec<[&Hold; STEPS_AHEAD]> =
             self.held.fetch(&orders).inspect(|rest| prefetch_all(rest)).map(|rest| &rest[0].1).collect();
-        self.payments.fetch(&orders).for_each(prefetch_all);
+        if self.level < Level::L13_JOURNALS {
+            self.payments.fetch(&orders).for_each(prefetch_all);
+        }
         self.orders.fetch(&orders).for_each(|rest| prefetch_all(&rest[..1]));
         for hold in holds {
             hold.prefetch();

@@ -97,6 +97,7 @@ impl Inventory {
             self.orders.update(at, |record| record.content = content.0);
             if planted::is(Planted::EraseForgetsPayment) {
                 self.payments.remove(at);
+                self.orders.update(at, |record| record.payment = None);
             }
         }
         if self.has_counts(*buyer) && !planted::is(Planted::ErasedStaysCounted) {

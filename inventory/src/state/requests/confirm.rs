@@ -58,17 +58,17 @@ impl Inventory {
         let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id)).or_else(|| options.payment_hash());
         match found.record.phase {
             Phase::Held => self.confirm_hold(cx, &found)?,
-            Phase::Expired if self.payments.get(found.at).is_some() => return Err(EXPIRED),
+            Phase::Expired if self.kept_payment(found.at, &found.record).is_some() => return Err(EXPIRED),
             Phase::Expired => self.confirm_late(cx, proposer, step, &found, options.seats()).inspect_err(|refusal| {
                 if let Some(refunded) = payment.filter(|_| *refusal == EXPIRED) {
-                    self.payments.insert(found.at, refunded);
+                    self.keep_payment(found.at, refunded);
                 }
             })?,
             Phase::Cancelled if found.record.replaced => return Err(self.pay_replaced(cx, &found, payment, options)),
             Phase::Released | Phase::Cancelled => return Err(self.wrong_state(&found)),
             Phase::Confirmed => {
-                match (payment, self.payments.get(found.at)) {
-                    (Some(new), Some(kept)) if new != *kept && !planted::is(Planted::KeepBothPayments) => {
+                match (payment, self.kept_payment(found.at, &found.record)) {
+                    (Some(new), Some(kept)) if new != kept && !planted::is(Planted::KeepBothPayments) => {
                         return Err(Refusal::OtherPayment);
                     }
                     (Some(first), None) => self.amend(cx, found.at, first, Status::Confirmed, options),
@@ -78,7 +78,7 @@ impl Inventory {
             }
         }
         if let Some(payment) = payment {
-            self.payments.insert(found.at, payment);
+            self.keep_payment(found.at, payment);
         }
         cx.annotate(step.order, options);
         Ok(true)
@@ -107,7 +107,7 @@ impl Inventory {
     /// Cancelling the newest order of a chain of replacements refunds all payments that the chain has at that time. So the chain accepts no
     /// payment after that cancel.
     fn pay_replaced(&mut self, cx: &mut EntryContext, found: &Found, payment: Option<Fingerprint>, options: &OrderOptions) -> Refusal {
-        let first = payment.filter(|_| self.payments.get(found.at).is_none());
+        let first = payment.filter(|_| self.kept_payment(found.at, &found.record).is_none());
         let newest = options.newest_order().and_then(|newest| self.orders.get(Packed::try_new(newest)?));
         match first.zip(newest) {
             Some((_, newest)) if newest.replaced => return Refusal::OrderChanged,
@@ -119,7 +119,7 @@ impl Inventory {
 
     /// Records the first payment of an order that was confirmed without one.
     fn amend(&mut self, cx: &mut EntryContext, at: Packed, payment: Fingerprint, status: Status, options: &OrderOptions) {
-        self.payments.insert(at, payment);
+        self.keep_payment(at, payment);
         if !self.erased.contains(at.order()) {
             cx.record(EventKind::Amended { order: at.order(), status, options: options.kept_of_request().cloned().collect() });
         }

@@ -46,7 +46,7 @@ impl Inventory {
     ) {
         let Some(entered) = options.entered() else { return };
         if let Some(id) = options.payment() {
-            self.payments.insert(packed(order), Hashes::new(*self.secret()).payment(id));
+            self.keep_payment(packed(order), Hashes::new(*self.secret()).payment(id));
         }
         if let Some(id) = entered.import {
             self.note_import(id, packed(order), lines);

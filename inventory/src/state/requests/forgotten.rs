@@ -96,7 +96,7 @@ impl Inventory {
         let content = hashing::content_fingerprint(self.secret(), content, seats);
         Ok(Found {
             at,
-            record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false, replaced: false },
+            record: OrderRecord { since: cx.clock, content, key_until_minute: 0, phase, keyed: false, replaced: false, payment: None },
             held: None,
             seats: None,
         })

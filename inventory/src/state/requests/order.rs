@@ -270,9 +270,10 @@ impl Inventory {
         let at = packed(order.at);
         let phase = if decision.hold.is_some() { Phase::Held } else { Phase::Confirmed };
         let content = hashing::order_fingerprint(self.secret(), order, decision.seats.as_deref().unwrap_or_default());
-        let mut record = OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false };
+        let mut record =
+            OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false, payment: None };
         let status = if let Some(ttl) = decision.hold {
-            let notes = Some(HoldNotes::of(decision.options));
+            let notes = HoldNotes::of(decision.options).into();
             let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: decision.extended, notes };
             // The allocator usually places the next orders right after this one, so prefetch that memory.
             prefetch_ahead(&held.order.created, size_of::<Order>());

@@ -168,6 +168,11 @@ impl<V: Clone + StateHash> Pages<V> {
         self.by_first.iter().flat_map(|(_, page)| page.iter().map(|(_, value)| value))
     }
 
+    /// The records from the order `from` on, ascending.
+    pub(in crate::state) fn records_from(&self, from: Packed) -> impl Iterator<Item = &(Packed, V)> {
+        self.by_first.range(self.number_of(from).unwrap_or(0)..).flat_map(|(_, page)| page.iter()).skip_while(move |(at, _)| *at < from)
+    }
+
     /// The key of each page, by which `page` finds it: an order id that is not above the first id in that page.
     pub(in crate::state) fn page_keys(&self) -> impl Iterator<Item = Packed> {
         self.by_first.iter().map(|(first, _)| *first)

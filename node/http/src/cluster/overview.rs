@@ -37,7 +37,7 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value
         tokio::join!(cluster::read(caller), cluster_health::read(caller), caller.port.counters(), changes(caller));
     let app: Arc<App<P>> = Arc::clone(caller);
     let look = move || (survey(&app, &text, limit), if shows_events { feed::latest(&app) } else { Ok(Vec::new()) });
-    let (sales, events) = holdfast_raft::blocking(look).await.map_err(|_| Reply::internal())?;
+    let (sales, events) = holdfast_raft::blocking_for_request(look).await.map_err(|_| Reply::internal())?;
     let mut alarms = cluster_alarms(&cluster);
     alarms.extend(health_alarms(&cluster, &health));
     alarms.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));

@@ -52,7 +52,7 @@ async fn read<P: Port>(caller: &Caller<P>, query: SkuTableQuery) -> Result<SkuTa
     }
     caller.port.await_notice().await;
     let app: Arc<App<P>> = Arc::clone(caller);
-    holdfast_raft::blocking(move || page(&app, scope, &text, &query, limit)).await.map_err(|_| Reply::internal())
+    holdfast_raft::blocking_for_request(move || page(&app, scope, &text, &query, limit)).await.map_err(|_| Reply::internal())
 }
 
 fn page<P: Port>(app: &App<P>, scope: Scope, text: &str, query: &SkuTableQuery, limit: usize) -> SkuTable {

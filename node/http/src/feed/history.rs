@@ -94,7 +94,7 @@ pub(crate) fn after((index, position): LogPosition) -> LogPosition {
 
 /// Reads the order log on a blocking thread. `None` if that fails: the stream ends, and its client continues at another node.
 pub(super) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> io::Result<T> + Send + 'static) -> Option<T> {
-    match holdfast_raft::blocking(read).await {
+    match holdfast_raft::blocking_for_request(read).await {
         Ok(Ok(read)) => Some(read),
         Ok(Err(error)) | Err(error) => {
             tracing::error!(%error, "the order log cannot be read for the feed");

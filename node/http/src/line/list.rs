@@ -63,7 +63,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQ
     // Use a blocking thread: computing the ranks for one page takes up to 90,000 hashes.
     let app: Arc<App<P>> = Arc::clone(caller);
     let Listed { mut page, seated, stamp } =
-        holdfast_raft::blocking(move || read(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())??;
+        holdfast_raft::blocking_for_request(move || read(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())??;
     for (position, at) in seated {
         match order_of(caller, at).await {
             Ok(order) if order.lines.iter().all(|line| line.seats.is_empty()) => {}

@@ -228,7 +228,7 @@ metrics! {
     CPU = "process_cpu_seconds_total", Counter, "",
         "Processor time of all threads.";
     SERIAL = "holdfast_serial_seconds_total", Counter, "part",
-        "Processor time of the parts that one thread at a time runs, estimated from samples: `desk`, `consensus`, `log`, `apply`, `order_log`. If one of them grows by nearly a second a second, more cores do not help. `hash` is what other threads do ahead of `apply`; it may use several cores.";
+        "Processor time of the parts that one thread at a time runs, estimated from samples: `desk`, `consensus`, `log`, `apply`, `order_log`. If one of them grows by nearly a second a second, more cores do not help. `hash` is always 0: `apply` includes it.";
 }
 
 /// The metrics reference, in Markdown.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME, HASH_TIME};
+use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME};
 use holdfast_storage::{CpuTime, LOG_TIME, ORDER_LOG_TIME};
 use rustix::time::{ClockId, clock_gettime};
 
@@ -14,7 +14,7 @@ pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();
 /// Everything else under the Desk's lock.
 pub static DESK_TIME: CpuTime = CpuTime::zero();
 
-/// Each serial part, by its label, and the stage that takes work off apply.
+/// Each serial part, by its label. `hash` remains for queries that name it.
 pub(super) fn serial() -> [(&'static str, Duration); 6] {
     let desk = ADMIT_TIME.total() + ADMIT_MANY_TIME.total() + DESK_TIME.total();
     [
@@ -23,7 +23,7 @@ pub(super) fn serial() -> [(&'static str, Duration); 6] {
         ("log", LOG_TIME.total()),
         ("apply", APPLY_TIME.total()),
         ("order_log", ORDER_LOG_TIME.total()),
-        ("hash", HASH_TIME.total()),
+        ("hash", Duration::ZERO),
     ]
 }
 

@@ -1,14 +1,15 @@
 //! `POST /v1/orders/confirms`: many independent confirms in one request.
 //!
-//! The confirms of holds that the state has whole, as nearly all are, go to the Desk together. Every other one is taken like a single
+//! The confirms of live holds, as nearly all are, go to the Desk together. Every other one is taken like a single
 //! confirm, concurrently. So is one whose order has changed since it was read: [`transition::take`] reads it again.
 
 use axum::extract::Request;
 use axum::response::Response;
 use futures_util::future::{join, join_all};
 use holdfast_api::KeyedConfirm;
-use holdfast_inventory::{Answer, Inventory, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, OrderRef, Refusal, Status};
 
+use super::find::{self, Found};
 use super::results::Results;
 use super::transition::{self, Step, StepBody, Stepped};
 use super::{confirms_body, payment, reply};
@@ -26,7 +27,7 @@ struct Confirm {
     body: StepBody,
 }
 
-/// What became of the confirm at a place.
+/// The index of a confirm in the request, and its result.
 type Outcome = (usize, Result<Stepped, Reply>);
 
 /// Confirms many held orders.
@@ -47,10 +48,14 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
             Err(reply) => faulty.push((index, Err(reply))),
         }
     }
-    let (holds, others) = {
-        let inventory = caller.port.inventory();
-        confirms.iter().partition(|confirm| is_whole_hold(&inventory, confirm.order))
-    };
+    let orders: Vec<OrderRef> = confirms.iter().map(|confirm| confirm.order).collect();
+    let (mut holds, mut others) = (Vec::with_capacity(confirms.len()), Vec::new());
+    for (confirm, hold) in confirms.iter().zip(find::find_holds(caller, &orders).await) {
+        match hold {
+            Some(hold) => holds.push((confirm, hold)),
+            None => others.push(confirm),
+        }
+    }
     let (mut outcomes, others) = join(together(caller, holds, deadline), singly(caller, others, deadline)).await;
     outcomes.extend(others);
     let is_not_selling =
@@ -73,16 +78,11 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     Ok(response)
 }
 
-/// Whether a confirm of this order is prepared without a wait.
-fn is_whole_hold(inventory: &Inventory, order: OrderRef) -> bool {
-    inventory.order(order).is_some_and(|now| matches!(now.status.status, Status::Held { .. }) && now.notes.is_some())
-}
-
-async fn together<P: Port>(caller: &Caller<P>, holds: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
+async fn together<P: Port>(caller: &Caller<P>, holds: Vec<(&Confirm, Found)>, deadline: Deadline) -> Vec<Outcome> {
     let (level, count) = (caller.port.inventory().level(), holds.len());
     let (mut requests, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
-    for confirm in holds {
-        match transition::prepare(caller, confirm.order, deadline, Step::Confirm, &confirm.body).await {
+    for (confirm, hold) in holds {
+        match transition::prepare(caller, (confirm.order, Some(hold)), deadline, Step::Confirm, &confirm.body).await {
             Ok((submitted, found, _, body)) if submitted.request.level() <= level => {
                 requests.push(submitted);
                 asked.push((confirm, found, body));

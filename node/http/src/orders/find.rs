@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    HoldNotes, Inventory, Level, Line, Lines, LogIndex, Millis, Order, OrderOption, OrderOptions, OrderRef, Seated, Seats, SkuId, Stamp,
-    Status,
+    HoldNotes, Inventory, Level, Line, Lines, LiveHold, LogIndex, Millis, MissingNotes, Order, OrderOption, OrderOptions, OrderRef, Seated,
+    Seats, SkuId, Stamp, Status,
 };
 use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
@@ -103,7 +103,10 @@ struct Known {
 ///
 /// All calls about one order find it here.
 pub(crate) async fn find<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
-    let found = any(caller, order).await?;
+    if_visible(caller, any(caller, order).await?)
+}
+
+pub(super) fn if_visible<P: Port>(caller: &Caller<P>, found: Found) -> Result<Found, Reply> {
     caller.may_see(&found.order.buyer).map_err(|unknown| unknown.at(found.index, found.stamp))?;
     Ok(found)
 }
@@ -139,6 +142,38 @@ pub(super) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     }
     // Boxed, because every waiting confirm would have the memory for it.
     Ok(Box::pin(find_whole(caller, order)).await.unwrap_or(found))
+}
+
+/// Finds those of the `orders` that are held, like [`find_noted`], but with one read of the order log at most. Each result must still pass
+/// [`if_visible`].
+pub(super) async fn find_holds<P: Port>(caller: &Caller<P>, orders: &[OrderRef]) -> Vec<Option<Found>> {
+    let (holds, missing) = holds_in(&caller.port.inventory(), orders);
+    if missing.is_empty() {
+        return holds;
+    }
+    let log = caller.port.orders().clone();
+    drop(blocking(move || holdfast_raft::read_hold_notes(&log, missing)).await);
+    holds_in(&caller.port.inventory(), orders).0
+}
+
+fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, Vec<MissingNotes>) {
+    let (mut holds, mut missing) = (Vec::with_capacity(orders.len()), Vec::new());
+    let (index, stamp) = (inventory.last_index(), inventory.clock());
+    holds.extend(inventory.live_holds(orders).map(|hold| {
+        let LiveHold { order, status, seats, notes } = hold?;
+        let hold_notes = notes.map_err(|notes| missing.push(notes)).ok().cloned();
+        Some(Found {
+            order: Arc::clone(order),
+            seats: seats.to_vec(),
+            retired: Vec::new(),
+            status,
+            index,
+            stamp,
+            history: None,
+            hold_notes,
+        })
+    }));
+    (holds, missing)
 }
 
 /// Finds an order with its options and the lines that were accepted.
@@ -274,10 +309,9 @@ fn incomplete<P: Port>(app: &App<P>, order: OrderRef, known: Option<Status>) -> 
     })
 }
 
-/// Reads the order log on a blocking thread. If the disk fails, the node stops, and the caller is sent to another node. Each read occupies
-/// one of tokio's 512 blocking threads until the disk responds.
+/// Reads the order log on a blocking thread. If the disk fails, the node stops, and the caller is sent to another node.
 pub(crate) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> std::io::Result<T> + Send + 'static) -> Result<T, Reply> {
-    match holdfast_raft::blocking(read).await {
+    match holdfast_raft::blocking_for_request(read).await {
         Ok(Ok(read)) => Ok(read),
         Ok(Err(error)) if holdfast_storage::is_damage(&error) => Err(Reply::new(
             ProblemType::Stale,

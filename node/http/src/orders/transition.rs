@@ -191,7 +191,7 @@ pub(crate) async fn take<P: Port>(
 
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, body: &StepBody) -> Result<Stepped, Reply> {
     for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let (submitted, found, returned, body) = prepare(caller, order, deadline, step, body).await?;
+        let (submitted, found, returned, body) = prepare(caller, (order, None), deadline, step, body).await?;
         caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
             // A partial return or an erasure changed the order after the read. Retry, within the deadline.
@@ -205,16 +205,16 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
     Err(find::behind())
 }
 
-/// The Desk's request for one attempt of a step, and what [`settled`] needs for its answer.
+/// The Desk's request for one attempt of a step, and what [`settled`] needs for its answer. The caller may have found the `hold` already.
 pub(super) async fn prepare<'s, P: Port>(
     caller: &Caller<P>,
-    order: OrderRef,
+    (order, hold): (OrderRef, Option<Found>),
     deadline: Deadline,
     step: Step,
     body: &'s StepBody,
 ) -> Result<(BuyerRequest, Found, Option<PartLines>, &'s StepBody), Reply> {
     let part = body.part.as_ref();
-    let (found, body, mut options) = read(caller, order, body).await?;
+    let (found, body, mut options) = read(caller, order, hold, body).await?;
     if found.order.is_erased() {
         options = masked(caller, order, &options)?;
     }
@@ -234,10 +234,17 @@ pub(super) async fn prepare<'s, P: Port>(
 }
 
 /// Reads the order of a step. Also returns the body to use, which may be [`REPEATED`], and the options for the Desk's request.
-async fn read<'s, P: Port>(caller: &Caller<P>, order: OrderRef, body: &'s StepBody) -> Result<(Found, &'s StepBody, OrderOptions), Reply> {
+async fn read<'s, P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    hold: Option<Found>,
+    body: &'s StepBody,
+) -> Result<(Found, &'s StepBody, OrderOptions), Reply> {
     let mut options = body.options.clone();
     options.extend(caller.audit_option(&body.options));
-    let found = if body.any_age {
+    let found = if let Some(hold) = hold {
+        find::if_visible(caller, hold)?
+    } else if body.any_age {
         let (found, option) = Box::pin(any_age::read(caller, order)).await?;
         options.set(option);
         found
@@ -391,5 +398,5 @@ fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> boo
 
 /// The order's content for a request. It is always sent, because the state may drop its own copy before the request is applied.
 fn content(order: &Order) -> Content<'static> {
-    Content { buyer: Cow::Owned(order.buyer.to_string()), lines: order.lines.clone(), created: order.created, node: order.node }
+    Content { buyer: Cow::Owned(str::to_owned(&order.buyer)), lines: order.lines.clone(), created: order.created, node: order.node }
 }

@@ -23,7 +23,7 @@ pub(crate) async fn add<P: Port>(caller: Caller<P>, request: Request) -> Respons
 async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<PlanSummary, Reply> {
     let (_, bytes) = body::receive(request, caller.limits.max_plan_bytes()).await?;
     // Parse on a blocking thread: it takes milliseconds, which would delay other requests.
-    let plan = holdfast_raft::blocking(move || parse(&bytes)).await.map_err(|_| Reply::internal())??;
+    let plan = holdfast_raft::blocking_for_request(move || parse(&bytes)).await.map_err(|_| Reply::internal())??;
     let is_known = || caller.port.inventory().plan(plan.id()).is_some();
     if is_known() {
         // Catch up, because the plan may just have been removed through another node.

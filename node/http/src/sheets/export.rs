@@ -138,7 +138,7 @@ async fn of_places<P: Port>(caller: &Caller<P>, query: PlaceExportQuery) -> Resu
 
 /// Runs `write` on a blocking thread: a thousand rows take milliseconds, which would delay other requests.
 async fn written(write: impl FnOnce() -> Result<ExportPage, Reply> + Send + 'static) -> Result<Response, Reply> {
-    holdfast_raft::blocking(move || Ok(json_answer(StatusCode::OK, &write()?))).await.map_err(|_| Reply::internal())?
+    holdfast_raft::blocking_for_request(move || Ok(json_answer(StatusCode::OK, &write()?))).await.map_err(|_| Reply::internal())?
 }
 
 fn page<'a>(headings: Option<&[impl AsRef<str>]>, rows: impl Iterator<Item = Vec<Cell<'a>>>, separator: Option<Separator>) -> ExportPage {

@@ -185,6 +185,13 @@ impl Fake {
         done
     }
 
+    /// Loads the state from its own snapshot, as a restart does.
+    pub(crate) fn reload(&self) {
+        let (mut inventory, mut reader) = (self.inventory.write().unwrap(), holdfast_inventory::SnapshotReader::new());
+        inventory.snapshot().for_each(|chunk| reader.push(&chunk).unwrap());
+        *inventory = reader.finish().unwrap();
+    }
+
     /// Fetches missing pages from a peer.
     pub(crate) fn fill_in(&self) {
         let dir = tempfile::tempdir().unwrap();

@@ -166,6 +166,19 @@ async fn a_confirm_of_a_batch_gets_the_single_answer_in_every_state_and_at_any_a
 }
 
 #[tokio::test]
+async fn a_restarted_node_answers_like_one_that_kept_running() {
+    let shops = shops();
+    let (confirms, expected): (Vec<_>, Vec<_>) = states(&shops[0]).await.into_iter().unzip();
+    states(&shops[1]).await;
+    shops[1].node.reload();
+    assert_eq!(compare(&shops, &confirms).await, expected);
+
+    let without_page = shops[1].node.without_pages(hold(&shops[1], "eve", "tee")).await;
+    shops[1].node.reload();
+    assert_eq!(outcome(&confirm_all(&shops[1], &[(without_page, "pay")]).await.body["results"][0]), "confirmed");
+}
+
+#[tokio::test]
 async fn it_also_gets_the_single_answer_from_a_node_in_trouble() {
     let shops = shops();
     let plain = async |shop: &Shop, buyer: &str| shop.buy("k", &super::one(buyer)).await.body["id"].as_str().unwrap().to_owned();

@@ -19,6 +19,9 @@ use crate::limits::{MAX_VALUE_BYTES, PAGE_BYTES};
 /// Bytes of a page's stamp.
 const STAMP_BYTES: usize = 8;
 
+/// The events of a purchase take a little more than this on average.
+const USUAL_EVENT_BYTES: usize = 48;
+
 /// A decoded page: events of one entry, from the log position `first` on.
 pub(crate) struct Page {
     pub(crate) first: LogPosition,
@@ -31,11 +34,11 @@ impl Page {
     pub(crate) fn read_raw(key: &[u8], value: &[u8]) -> io::Result<Self> {
         let first = log_position_of(key)?;
         let (stamp, mut rest) = unseal(key, value)?.split_first_chunk::<STAMP_BYTES>().ok_or_else(|| damaged("a page is too short"))?;
-        let mut events = Vec::new();
+        let mut events = Vec::with_capacity(rest.len() / USUAL_EVENT_BYTES);
         while let Some((length, after)) = rest.split_first_chunk::<4>() {
             let length = u32::from_le_bytes(*length) as usize;
             let (event, after) = after.split_at_checked(length).ok_or_else(|| damaged("a page ends within an event"))?;
-            events.push(codec::decode(event).map_err(|error| damaged(&format!("an event in a page: {error}")))?);
+            events.push(codec::decode_event(event).map_err(|error| damaged(&format!("an event in a page: {error}")))?);
             rest = after;
         }
         if rest.is_empty() {

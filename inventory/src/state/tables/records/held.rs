@@ -1,7 +1,7 @@
 //! An order whose units are kept for its buyer.
 
 use std::hint::black_box;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
@@ -20,8 +20,8 @@ pub(in crate::state) struct HeldOrder {
     /// The hold's own deadline. Pauses move the real one: see `Inventory::deadline`.
     pub(in crate::state) until: Stamp,
     pub(in crate::state) extended: bool,
-    /// Cached options of the order. None for a hold that was loaded from a snapshot.
-    pub(in crate::state) notes: Option<HoldNotes>,
+    /// Cached options of the order. A hold that was loaded from a snapshot gets them through [`MissingNotes`].
+    pub(in crate::state) notes: OnceLock<HoldNotes>,
 }
 
 /// The options of a held order that are repeated in the response to a confirm, release or extension. Keeping them here saves each confirm a
@@ -47,11 +47,31 @@ impl HoldNotes {
     }
 }
 
+/// A hold that was loaded from a snapshot, and lacks its [notes](HoldNotes). Filling them in needs no lock of the state.
+#[derive(Debug)]
+pub struct MissingNotes(Hold);
+
+impl MissingNotes {
+    pub(in crate::state) fn check(hold: &Hold) -> Result<&HoldNotes, Self> {
+        hold.notes.get().ok_or_else(|| Self(hold.clone()))
+    }
+
+    /// The held order.
+    pub fn order(&self) -> OrderRef {
+        self.0.order.at
+    }
+
+    /// Takes the notes from the options that history has for the order's acceptance.
+    pub fn fill(self, options: &OrderOptions) {
+        self.0.notes.get_or_init(|| HoldNotes::of(options));
+    }
+}
+
 impl HeldOrder {
     /// Reads the memory that ending the hold will touch, to load it into the processor's cache.
     #[inline]
     pub(in crate::state) fn prefetch(&self) {
-        black_box((Arc::strong_count(&self.order), self.notes.as_ref().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
+        black_box((Arc::strong_count(&self.order), self.notes.get().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
         black_box((self.order.buyer.as_bytes().len(), self.order.at, self.order.lines.len(), self.order.key, self.order.previous));
     }
 }
@@ -79,7 +99,12 @@ impl SnapshotBytes for Hold {
 
     #[inline]
     fn read(rest: &mut Rest<'_>) -> Option<Self> {
-        Some(Self::new(HeldOrder { order: Arc::new(rest.order()?), until: Stamp(rest.number()?), extended: rest.flag()?, notes: None }))
+        Some(Self::new(HeldOrder {
+            order: Arc::new(rest.order()?),
+            until: Stamp(rest.number()?),
+            extended: rest.flag()?,
+            notes: OnceLock::new(),
+        }))
     }
 }
 
@@ -93,7 +118,7 @@ mod tests {
 
     fn held() -> impl Strategy<Value = Hold> {
         (order(), number(), any::<bool>()).prop_map(|(order, until, extended)| {
-            Hold::new(HeldOrder { order: Arc::new(order), until: Stamp(until), extended, notes: None })
+            Hold::new(HeldOrder { order: Arc::new(order), until: Stamp(until), extended, notes: OnceLock::new() })
         })
     }
 

@@ -16,8 +16,8 @@ mod part;
 
 pub(in crate::state) use adjustment::Adjustment;
 pub(in crate::state) use buyer::{Bought, Buyer};
-pub use held::HoldNotes;
 pub(in crate::state) use held::{HeldOrder, Hold};
+pub use held::{HoldNotes, MissingNotes};
 pub(in crate::state) use key::KeyEntry;
 pub(in crate::state) use order::{OrderRecord, Phase, key_kept_until};
 pub(in crate::state) use part::PartEntry;

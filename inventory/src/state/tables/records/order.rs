@@ -29,11 +29,16 @@ pub(in crate::state) struct OrderRecord {
     pub(in crate::state) keyed: bool,
     /// Whether this order was replaced. The id of the replacement is only in the order log.
     pub(in crate::state) replaced: bool,
+    /// See `payments.rs`. Bytes, because an aligned number would make the record a quarter larger.
+    pub(in crate::state) payment: Option<[u8; 8]>,
 }
 
 const MINUTE_MS: u64 = 60_000;
 /// The bit that stores `OrderRecord::replaced` in the byte that `flags` builds.
 const REPLACED: u8 = 1 << 4;
+
+/// The bit of that byte which says, in a snapshot, that a payment follows.
+const PAID: u8 = 1 << 5;
 
 impl OrderRecord {
     /// Keeps the order's idempotency key until `stamp`, rounded up to a whole minute.
@@ -85,8 +90,11 @@ fn flags(phase: Phase, keyed: bool, replaced: bool) -> u8 {
 impl StateHash for OrderRecord {
     #[inline]
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { since, content, key_until_minute, phase, keyed, replaced } = *self;
+        let Self { since, content, key_until_minute, phase, keyed, replaced, payment } = *self;
         hash.u64(since.0).u64(content).u64(u64::from(key_until_minute) << 32 | u64::from(flags(phase, keyed, replaced)));
+        if let Some(payment) = payment {
+            hash.u64(u64::from_le_bytes(payment));
+        }
     }
 }
 
@@ -95,11 +103,14 @@ impl SnapshotBytes for OrderRecord {
 
     #[inline]
     fn write(&self, onto: &mut Onto<'_>) {
-        let Self { since, content, key_until_minute, phase, keyed, replaced } = *self;
+        let Self { since, content, key_until_minute, phase, keyed, replaced, payment } = *self;
         onto.chunk(since.0.to_le_bytes());
         onto.chunk(content.to_le_bytes());
         onto.chunk(key_until_minute.to_le_bytes());
-        onto.chunk([flags(phase, keyed, replaced)]);
+        onto.chunk([flags(phase, keyed, replaced) | payment.map_or(0, |_| PAID)]);
+        if let Some(payment) = payment {
+            onto.chunk(payment);
+        }
     }
 
     #[inline]
@@ -107,7 +118,7 @@ impl SnapshotBytes for OrderRecord {
         let (since, content) = (Stamp(u64::from_le_bytes(rest.chunk()?)), u64::from_le_bytes(rest.chunk()?));
         let key_until_minute = u32::from_le_bytes(rest.chunk()?);
         let [flags] = rest.chunk()?;
-        let phase = match (flags & !REPLACED) >> 1 {
+        let phase = match (flags & !(REPLACED | PAID)) >> 1 {
             0 => Phase::Held,
             1 => Phase::Confirmed,
             2 => Phase::Released,
@@ -115,7 +126,8 @@ impl SnapshotBytes for OrderRecord {
             4 => Phase::Cancelled,
             _ => return None,
         };
-        Some(Self { since, content, key_until_minute, phase, keyed: flags & 1 == 1, replaced: flags & REPLACED != 0 })
+        let payment = if flags & PAID == 0 { None } else { Some(rest.chunk()?) };
+        Some(Self { since, content, key_until_minute, phase, keyed: flags & 1 == 1, replaced: flags & REPLACED != 0, payment })
     }
 }
 
@@ -130,10 +142,19 @@ mod tests {
 
     fn order() -> impl Strategy<Value = (Packed, OrderRecord)> {
         let phase = prop::sample::select(vec![Phase::Held, Phase::Confirmed, Phase::Released, Phase::Expired, Phase::Cancelled]);
-        let record = (number(), number(), any::<u32>(), phase, any::<(bool, bool)>());
-        (packed(), record).prop_map(|(order, (since, content, key_until_minute, phase, (keyed, replaced)))| {
-            (order, OrderRecord { since: Stamp(since), content, key_until_minute, phase, keyed, replaced })
+        let record = (number(), number(), any::<u32>(), phase, any::<(bool, bool, Option<[u8; 8]>)>());
+        (packed(), record).prop_map(|(order, (since, content, key_until_minute, phase, (keyed, replaced, payment)))| {
+            (order, OrderRecord { since: Stamp(since), content, key_until_minute, phase, keyed, replaced, payment })
         })
+    }
+
+    #[test]
+    fn a_payment_follows_the_flags() {
+        let (since, phase, payment) = (Stamp(1), Phase::Confirmed, Some(*b"payment!"));
+        let mut bytes = Vec::new();
+        OrderRecord { since, content: 2, key_until_minute: 3, phase, keyed: true, replaced: false, payment }.write(&mut Onto(&mut bytes));
+        assert_eq!(bytes, b"\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0\x03\0\0\0\x23payment!");
+        assert_eq!(size_of::<OrderRecord>(), 32);
     }
 
     proptest! {

@@ -1,0 +1,49 @@
+//! Reads many holds at once: those that a request confirms, or all of them after a snapshot was loaded.
+
+use std::sync::Arc;
+
+use smallvec::SmallVec;
+
+use super::Inventory;
+use super::limits::STEPS_AHEAD;
+use super::tables::pages::Packed;
+use super::tables::records::{Hold, HoldNotes, MissingNotes};
+use crate::{Order, OrderRef, Seated, Status};
+
+/// A hold that has not reached its deadline.
+#[derive(Debug)]
+pub struct LiveHold<'a> {
+    /// The order's buyer, lines and other data.
+    pub order: &'a Arc<Order>,
+    /// Always [`Status::Held`].
+    pub status: Status,
+    /// The order's seats.
+    pub seats: &'a [Seated],
+    /// The notes, or the handle that fills them in.
+    pub notes: Result<&'a HoldNotes, MissingNotes>,
+}
+
+impl Inventory {
+    /// The hold of each of these orders, if it is live. Faster than [`order`](Self::order) for each, because the cache misses overlap.
+    pub fn live_holds<'a>(&'a self, orders: &'a [OrderRef]) -> impl Iterator<Item = Option<LiveHold<'a>>> {
+        orders.chunks(STEPS_AHEAD).flat_map(move |orders| {
+            let packed: SmallVec<[Packed; STEPS_AHEAD]> = orders.iter().copied().filter_map(Packed::try_new).collect();
+            self.held.fetch(&packed).for_each(|rest| rest[0].1.prefetch());
+            orders.iter().map(move |order| self.live_hold(Packed::try_new(*order)?))
+        })
+    }
+
+    /// The held orders after `after`, oldest first, each with its handle if it lacks its notes.
+    pub fn holds_after(&self, after: Option<OrderRef>) -> impl Iterator<Item = (OrderRef, Option<MissingNotes>)> {
+        let from = after.and_then(Packed::try_new).map_or(0, |after| after.0 + 1);
+        self.held.records_from(Packed(from)).map(|(at, hold)| (at.order(), MissingNotes::check(hold).err()))
+    }
+
+    fn live_hold(&self, at: Packed) -> Option<LiveHold<'_>> {
+        let hold: &Hold = self.held.get(at)?;
+        let status =
+            Some(self.status_of_hold(hold)).filter(|status| matches!(status, Status::Held { until, .. } if *until > self.clock))?;
+        let seats = self.maps.holds.get(at).map_or(&[][..], |seats| seats);
+        Some(LiveHold { order: &hold.order, status, seats, notes: MissingNotes::check(hold) })
+    }
+}
