@@ -13,7 +13,7 @@
 //! | `terms`, `presale`, `entered`, `replace` | the optional fields of a new order |
 //! | `seat_preferences`, `assigned_seats` | the seats that an order asks for, and those that it gets |
 //! | `purchase` | recognizes a retry whose body is written differently |
-//! | `transition`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
+//! | `transition`, `step`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
 //! | `payment`, `part`, `any_age` | payments and refunds; partial returns; cancels of old orders |
 //! | `find`, `chain` | look up an order, and its chain of replacements |
 //! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
@@ -59,6 +59,7 @@ pub(crate) mod reply;
 mod results;
 mod search;
 mod seat_preferences;
+mod step;
 mod terms;
 pub(crate) mod transition;
 

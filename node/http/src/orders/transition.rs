@@ -9,8 +9,8 @@ use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_inventory::{
-    Answer, BuyerRequest, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp,
-    Status, Transition, mask_order,
+    Answer, BuyerRequest, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Seated, SkuId, Stamp, Status,
+    Transition, mask_order,
 };
 use holdfast_node_access::Identity;
 use http::HeaderMap;
@@ -18,7 +18,8 @@ use http::HeaderMap;
 use super::find::{self, Found};
 use super::part::{self, PartLines, Returned, rest};
 use super::payment::Notice;
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, any_age, create, payment, replace, reply, seat_preferences};
+pub(crate) use super::step::Step;
+use super::{any_age, create, payment, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -27,7 +28,6 @@ use crate::reply::{Reply, capacity_problems, problem};
 use crate::request::body;
 use crate::request::deadline::Deadline;
 use crate::request::params::PathParam;
-use crate::spec::Call;
 
 /// Confirms a held order.
 pub(crate) async fn confirm<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
@@ -50,61 +50,6 @@ pub(crate) async fn cancel<P: Port>(caller: Caller<P>, id: PathParam, request: H
 /// Extends the hold of an order, once.
 pub(crate) async fn extend<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
     respond(&caller, &id, &headers, Body::empty(), Step::Extend).await
-}
-
-/// A step in the life of an order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
-    Confirm,
-    Release,
-    Cancel,
-    Extend,
-}
-
-impl Step {
-    /// The step with this name in the path.
-    pub(crate) fn named(step: &str) -> Option<Self> {
-        match step {
-            "confirm" => Some(Self::Confirm),
-            "release" => Some(Self::Release),
-            "cancel" => Some(Self::Cancel),
-            "extend" => Some(Self::Extend),
-            _ => None,
-        }
-    }
-
-    /// The definition of this step's endpoint.
-    pub(crate) fn call(self) -> &'static Call {
-        match self {
-            Self::Confirm => &CONFIRM_ORDER,
-            Self::Release => &RELEASE_ORDER,
-            Self::Cancel => &CANCEL_ORDER,
-            Self::Extend => &EXTEND_ORDER,
-        }
-    }
-
-    /// The Desk's request for the step.
-    fn request(self, transition: Transition<'static>) -> Request<'static> {
-        match self {
-            Self::Confirm => Request::Confirm(transition),
-            Self::Release => Request::Release(transition),
-            Self::Cancel => Request::Cancel(transition),
-            Self::Extend => Request::Extend(transition),
-        }
-    }
-
-    /// The outcome of this step on a forgotten order with this last status: a no-op, or the refusal that the state would have given. Only a
-    /// cancel with `any_age` can change such an order.
-    fn on_forgotten(self, status: Status) -> Result<(), Refusal> {
-        match (self, status) {
-            (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),
-            (Self::Confirm, Status::Expired) => Err(Refusal::HoldExpired { refund_required: true }),
-            (Self::Extend, Status::Expired) => Err(Refusal::HoldExpired { refund_required: false }),
-            // Too old to cancel. A held order is never forgotten.
-            (Self::Cancel, Status::Confirmed) | (_, Status::Held { .. }) => Err(Refusal::UnknownOrder),
-            _ => Err(Refusal::OrderState { status }),
-        }
-    }
 }
 
 /// The parsed body of a confirm, release or cancel.

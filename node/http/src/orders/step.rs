@@ -1,0 +1,61 @@
+//! The four steps of an order, and what differs between them.
+
+use holdfast_inventory::{Refusal, Request, Status, Transition};
+
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER};
+use crate::spec::Call;
+
+/// A step in the life of an order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    Confirm,
+    Release,
+    Cancel,
+    Extend,
+}
+
+impl Step {
+    /// The step with this name in the path.
+    pub(crate) fn named(step: &str) -> Option<Self> {
+        match step {
+            "confirm" => Some(Self::Confirm),
+            "release" => Some(Self::Release),
+            "cancel" => Some(Self::Cancel),
+            "extend" => Some(Self::Extend),
+            _ => None,
+        }
+    }
+
+    /// The definition of this step's endpoint.
+    pub(crate) fn call(self) -> &'static Call {
+        match self {
+            Self::Confirm => &CONFIRM_ORDER,
+            Self::Release => &RELEASE_ORDER,
+            Self::Cancel => &CANCEL_ORDER,
+            Self::Extend => &EXTEND_ORDER,
+        }
+    }
+
+    /// The Desk's request for the step.
+    pub(super) fn request(self, transition: Transition<'static>) -> Request<'static> {
+        match self {
+            Self::Confirm => Request::Confirm(transition),
+            Self::Release => Request::Release(transition),
+            Self::Cancel => Request::Cancel(transition),
+            Self::Extend => Request::Extend(transition),
+        }
+    }
+
+    /// The outcome of this step on a forgotten order with this last status: a no-op, or the refusal that the state would have given. Only a
+    /// cancel with `any_age` can change such an order.
+    pub(super) fn on_forgotten(self, status: Status) -> Result<(), Refusal> {
+        match (self, status) {
+            (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),
+            (Self::Confirm, Status::Expired) => Err(Refusal::HoldExpired { refund_required: true }),
+            (Self::Extend, Status::Expired) => Err(Refusal::HoldExpired { refund_required: false }),
+            // Too old to cancel. A held order is never forgotten.
+            (Self::Cancel, Status::Confirmed) | (_, Status::Held { .. }) => Err(Refusal::UnknownOrder),
+            _ => Err(Refusal::OrderState { status }),
+        }
+    }
+}
