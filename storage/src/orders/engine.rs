@@ -17,6 +17,7 @@
 
 use std::fs::{DirBuilder, File, Permissions};
 use std::io;
+use std::mem::ManuallyDrop;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -72,15 +73,22 @@ impl EngineFiles {
 }
 
 /// Closes the database when dropped. Closing waits for sled's own threads and may hang, so it runs on another thread, with a timeout.
-struct Closing(Option<Arc<sled::Db>>);
+struct Closing(Option<(Arc<sled::Db>, Arc<File>)>);
 
 impl Drop for Closing {
     fn drop(&mut self) {
-        let db = self.0.take();
-        if let Err(error) = within("order-closer", Duration::from_millis(STALL_LIMIT_MS), move || drop(db)) {
+        let Some((db, file)) = self.0.take() else { return };
+        if let Err(error) = within("order-closer", Duration::from_millis(STALL_LIMIT_MS), move || close(db, &file)).flatten() {
             tracing::error!(%error, "a database of the order log did not close");
         }
     }
+}
+
+/// sled syncs its file when it closes, and panics if that fails. So the file is synced here first, and after a failure the database stays
+/// open. It then keeps its lock, so that [`EngineFiles::sync_when_closed`] fails too.
+fn close<D>(db: D, file: &File) -> io::Result<()> {
+    let db = ManuallyDrop::new(db);
+    file.sync_all().map(|()| drop(ManuallyDrop::into_inner(db)))
 }
 
 /// Reports progress, and errors of sled's own threads. Does not keep the database open.
@@ -147,7 +155,7 @@ impl Engine {
         sync_dir(dir).and_then(|()| dir.parent().map_or(Ok(()), sync_dir))?;
         let files = EngineFiles { dir: dir.to_owned(), file: Arc::new(File::options().read(true).write(true).open(&path)?) };
         Ok(Self {
-            _closing: Closing(Some(Arc::clone(&db))),
+            _closing: Closing(Some((Arc::clone(&db), Arc::clone(&files.file)))),
             db,
             fault,
             files,
@@ -266,6 +274,15 @@ fn into_io(error: sled::Error) -> io::Error {
 mod tests {
     use super::*;
     use crate::DataSync;
+
+    #[test]
+    fn a_database_is_closed_only_if_its_file_syncs() {
+        let (db, pipe) = (Arc::new(()), std::os::fd::OwnedFd::from(io::pipe().unwrap().0));
+        close(Arc::clone(&db), &tempfile::tempfile().unwrap()).unwrap();
+        assert_eq!(Arc::strong_count(&db), 1);
+        close(Arc::clone(&db), &pipe.into()).unwrap_err();
+        assert_eq!(Arc::strong_count(&db), 2, "sled would have panicked");
+    }
 
     #[test]
     fn a_database_reopens_with_its_batches_also_after_an_interrupted_opening() {
