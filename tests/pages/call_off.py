@@ -25,7 +25,8 @@ ORDERS = int(os.environ.get("HOLDFAST_ORDERS", "1500"))
 BATCH = 250
 # A list of refunds takes time in proportion to the orders.
 LIST_PATIENCE_MS = PATIENCE_MS * max(1, ORDERS // 3000)
-HALL = "zone,row,seats,category\nStalls,A..B,1..8,Front\n"
+# One row, because a line offers only seats side by side.
+HALL = "zone,row,seats,category\nStalls,A,1..16,Front\n"
 MARKUP = "<img src=x onerror=alert(1)>"
 # An order, whether the call-off has cancelled its units, its payments, a SKU, and the units and their seats.
 Row = tuple[str, str, str, str, int, str]
