@@ -145,17 +145,19 @@ impl Engine {
         }
         remove_torn_snapshots(dir)?;
         let (db, fault) = open_db(dir, flush_every_ms)?;
-        let db = Arc::new(db);
-        let path = dir.join("db");
+        // An error below must not close the database without `close`.
+        let db = ManuallyDrop::new(Arc::new(db));
+        let files = EngineFiles { dir: dir.to_owned(), file: Arc::new(File::options().read(true).write(true).open(dir.join("db"))?) };
+        let closing = Closing(Some((Arc::clone(&db), Arc::clone(&files.file))));
+        let db = ManuallyDrop::into_inner(db);
         for name in ["conf", "db"] {
             let path = dir.join(name);
             std::fs::set_permissions(&path, Permissions::from_mode(0o600))?;
             File::open(&path)?.sync_all()?;
         }
         sync_dir(dir).and_then(|()| dir.parent().map_or(Ok(()), sync_dir))?;
-        let files = EngineFiles { dir: dir.to_owned(), file: Arc::new(File::options().read(true).write(true).open(&path)?) };
         Ok(Self {
-            _closing: Closing(Some((Arc::clone(&db), Arc::clone(&files.file)))),
+            _closing: closing,
             db,
             fault,
             files,
