@@ -10,7 +10,7 @@ pub(crate) enum Planted {
     NotFoundWithoutReadIndex,
     /// The node answers a read of an order before it has applied the order's entry.
     ReadBeforeApply,
-    /// The node answers an order's status although pages are missing that may change it.
+    /// The node reports an order's status although a gap in history may hide a change of that status.
     ToldOverMissingPages,
     /// The metrics count a refused order as accepted.
     RefusalCountedAsAccepted,
@@ -18,7 +18,7 @@ pub(crate) enum Planted {
     PresaleFromBody,
     /// A cancel with `any_age` notes the log index after reading the order, instead of before.
     IndexAfterRead,
-    /// The answer to a new order has the seats that the request asked for.
+    /// The response to a new order shows the requested seats instead of the assigned ones.
     AnswerFromRequest,
     /// A replacement ignores `if_units`.
     IgnoreIfUnits,

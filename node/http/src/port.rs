@@ -75,7 +75,7 @@ pub trait Port: Send + Sync + 'static {
     /// Whether a majority has confirmed this node's state within [`READY_READ_INDEX_AGE`](crate::limits::READY_READ_INDEX_AGE).
     fn has_recent_read_index(&self) -> bool;
 
-    /// Version of the access policy that this node has applied. Never behind the state of a read index.
+    /// The version of the access policy that this node has applied. Once the node has reached a read index, this version is as current.
     fn policy_version(&self) -> u64;
 
     /// Watches the version of the access policy.
@@ -100,16 +100,16 @@ pub trait Port: Send + Sync + 'static {
     /// What each member says about itself, ordered by id. Waits at most `within` for each. Needs no leader.
     fn health(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, HealthReply)>> + Send;
 
-    /// The set-up and the machine of each member that answers `within` that time. Needs no leader.
+    /// Asks each member for facts about its configuration and machine. Omits members that take longer than `within`. Needs no leader.
     fn facts(&self, within: Duration) -> impl Future<Output = Vec<(NodeId, NodeFacts)>> + Send;
 
     /// The cluster as this node sees it.
     fn cluster(&self) -> impl Future<Output = ClusterView> + Send;
 
-    /// Raises the cluster to `level` if it is lower, and returns its level. Here and below, `by` is the author for the audit log.
+    /// Raises the cluster to `level` if it is lower, and returns the resulting level. `by` is the author for the audit log.
     fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send;
 
-    /// The program `holdfast`, which reads uploads in a child process.
+    /// The path of the `holdfast` executable, which is run as a child process to parse uploads.
     fn program(&self) -> std::io::Result<std::path::PathBuf>;
 
     /// The counters of the members that answer in time.
@@ -118,7 +118,7 @@ pub trait Port: Send + Sync + 'static {
     /// The members and their pending changes. Without a leader, they come from this node's own state.
     fn member_records(&self) -> impl Future<Output = RecordList> + Send;
 
-    /// Changes the desired state of a member. Going below three voters needs `no_spare`.
+    /// Changes the desired state of a member. A change that leaves fewer than three voters is refused unless `no_spare` is set.
     fn set_member(
         &self,
         node: NodeId,
@@ -127,10 +127,10 @@ pub trait Port: Send + Sync + 'static {
         by: Option<Who>,
     ) -> impl Future<Output = Result<MemberDone, MemberError>> + Send;
 
-    /// Removes a member for ever. Going below three voters needs `no_spare`.
+    /// Removes a member for ever. A removal that leaves fewer than three voters is refused unless `no_spare` is set.
     fn remove_member(&self, node: NodeId, no_spare: bool, by: Option<Who>) -> impl Future<Output = Result<MemberDone, MemberError>> + Send;
 
-    /// Hands the leadership to this voter or to the best one, and returns the next leader.
+    /// Transfers the leadership to the voter `to`, or with `None` to the most suitable voter. Returns the new leader.
     fn transfer_leader(&self, to: Option<NodeId>) -> impl Future<Output = Result<NodeId, MemberError>> + Send;
 
     /// Time from the admission of a request to its deadline.
@@ -155,7 +155,7 @@ pub struct Answered {
 /// The seats that an entry gave to a new order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AssignedSeats {
-    /// The order has none, or the answer accepts no order.
+    /// The order has no seats, or the request did not create an order.
     NoSeats,
     /// The order got these seats.
     Seats(Seats),
@@ -196,12 +196,12 @@ pub enum HealthReply {
     Received(Condition),
 }
 
-/// What a member says about itself. Sent between nodes as it is: never add a field.
+/// A member's report of its own health. This struct is also a wire format between nodes, so never add a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
-    /// Why it is not ready.
+    /// Why the member is not ready. `None` if it is ready.
     pub unready: Option<String>,
-    /// The history that it lacks, oldest first.
+    /// The ranges of history that the member lacks, oldest first.
     pub missing: Vec<Missing>,
     /// The member's alarms.
     pub alarms: Vec<String>,
@@ -212,13 +212,13 @@ pub struct Condition {
 pub struct SentFacts(String);
 
 impl SentFacts {
-    /// The facts for another node.
+    /// Encodes `facts` for sending to another node.
     pub fn new(facts: &NodeFacts) -> Self {
         // Serializing the API's structs into memory does not fail.
         Self(serde_json::to_string(facts).unwrap_or_default())
     }
 
-    /// `None` if this build cannot read them.
+    /// Decodes the facts. `None` if this build cannot parse them.
     pub fn read(&self) -> Option<NodeFacts> {
         serde_json::from_str(&self.0).ok()
     }
@@ -282,7 +282,7 @@ pub struct ClusterView {
     pub members: Vec<MemberView>,
     /// Bytes that the data directory uses.
     pub used_bytes: u64,
-    /// Bytes free on its file system.
+    /// Free bytes on the file system of the data directory.
     pub free_bytes: u64,
     /// Number of damaged order logs and snapshots that are quarantined in the data directory.
     pub set_aside: usize,
@@ -296,7 +296,7 @@ pub struct ClusterView {
     pub cleanliness: Cleanliness,
     /// Memory that this node may still take, if known.
     pub memory_free_bytes: Option<u64>,
-    /// Typical time of a recent sync of its Raft log, if measured.
+    /// Typical duration of recent syncs of this node's Raft log, if measured.
     pub sync: Option<Duration>,
     /// The round-trip times to the members that answer. Only the leader measures them.
     pub round_trips: Vec<(NodeId, Duration)>,
@@ -317,20 +317,20 @@ pub struct MemberView {
     pub peer: String,
     /// Id of its data directory; `None` until it has connected once.
     pub disk: Option<u128>,
-    /// Whether it reported to the leader lately; `None` if unknown.
+    /// Whether the member reported to the leader lately; `None` if unknown.
     pub is_alive: Option<bool>,
-    /// Committed entries that it has not applied yet; `None` if unknown.
+    /// The number of committed entries that the member has not applied yet; `None` if unknown.
     pub lag: Option<u64>,
-    /// Age of the oldest entry that it lacks. Only the leader knows it.
+    /// Age of the oldest entry that the member lacks. Only the leader knows this age.
     pub lag_ms: Option<u64>,
-    /// Its open session.
+    /// The member's open session, if it has one.
     pub session: Option<SessionId>,
-    /// Its wall clock minus cluster time; `None` until measured.
+    /// The member's wall clock minus cluster time; `None` until measured.
     pub clock_offset_ms: Option<i64>,
-    /// Version of its program; `None` if unknown.
+    /// The version of the member's program; `None` if unknown.
     pub version: Option<String>,
-    /// Whether it is joining or leaving.
+    /// Whether the member is joining, belongs to the cluster, or is leaving.
     pub standing: Standing,
-    /// Whether an operator drained it.
+    /// Whether an operator has drained the member.
     pub is_drained: bool,
 }

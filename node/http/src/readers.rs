@@ -6,7 +6,7 @@
 //! * Only a few reads are polled before the other tasks run again. On an idle node, reads can still use the whole processor.
 //! * Large responses have a bandwidth limit, because sending one costs as much as many orders.
 //!
-//! Reads that are costly to make also have a [lane](crate::app::lane).
+//! Reads that are costly to compute also queue in a [lane](crate::app::lane), which limits their processor time.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ use crate::reply::Reply;
 /// Schedules the reads of one listener. Each listener has its own, so that a crowd of buyers does not delay operators.
 pub(crate) struct Readers {
     first_steps: Semaphore,
-    /// Permits for resuming a read. They are separate, because a started read may hold a lane's permit, and must not queue behind new
-    /// reads.
+    /// Permits for every poll of a read after the first. They are separate from `first_steps`, because a started read may hold a permit for
+    /// costly work that others wait for. It must not queue behind new reads.
     later_steps: Semaphore,
     sending: Budget,
     bytes_per_second: f64,

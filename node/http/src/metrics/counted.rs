@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Metrics, catalogue};
 
-/// What a node has counted since it started. Sent between nodes as it is: never add a field.
+/// What a node has counted since it started. This struct is also a wire format between nodes, so never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counted {
     /// Order requests by outcome.
@@ -33,7 +33,7 @@ impl Metrics {
     }
 }
 
-/// Value and count of each line `name{label="value"} count`.
+/// Finds each line `name{label="value"} count` in the Prometheus text `page`, and returns its label value and its count.
 fn series<'a>(page: &'a str, name: &'a str) -> impl Iterator<Item = (&'a str, u64)> {
     page.lines().filter_map(move |line| {
         let (_label, rest) = line.strip_prefix(name)?.strip_prefix('{')?.split_once('"')?;

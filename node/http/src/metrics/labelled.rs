@@ -10,7 +10,7 @@ use super::catalogue::Metric;
 
 /// The counters of a metric with one label.
 ///
-/// Values are `'static`, so callers from outside cannot create new series.
+/// Label values are `'static`, so text from a request cannot create a new time series.
 pub struct Labelled {
     recorder: Arc<PrometheusRecorder>,
     metric: &'static Metric,

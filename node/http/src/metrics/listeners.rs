@@ -1,4 +1,5 @@
-//! The metrics of the listeners. These start before the node and its recorder, so they keep their own numbers, and a scrape copies them.
+//! The metrics of the listeners. The listeners start before the node's metrics recorder exists, so they keep their own numbers, and each
+//! scrape copies those into the recorder.
 
 use std::sync::{Arc, OnceLock};
 

@@ -31,7 +31,7 @@ pub use times::Times;
 
 use catalogue as c;
 
-/// How often histograms fold their observations into buckets; until then they keep each one.
+/// How often the recorder sorts the observations of its histograms into buckets. Until then, every observation stays in memory.
 const UPKEEP_EVERY: Duration = Duration::from_secs(5);
 
 /// Label values of [`c::PROBLEMS`] that are not problem types.
@@ -143,7 +143,7 @@ impl Metrics {
         page
     }
 
-    /// Folds the histograms regularly until `stop`. Without it they grow with every observation.
+    /// Regularly sorts the histograms' observations into buckets, until `stop` is cancelled. Otherwise they would pile up in memory.
     pub async fn run_upkeep(self: Arc<Self>, stop: CancellationToken) {
         let mut tick = tokio::time::interval(UPKEEP_EVERY);
         loop {

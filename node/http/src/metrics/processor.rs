@@ -6,15 +6,15 @@ use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME};
 use holdfast_storage::{CpuTime, LOG_TIME, ORDER_LOG_TIME};
 use rustix::time::{ClockId, clock_gettime};
 
-/// Time under the Desk's lock for admitting single requests. Measured separately, because sampling these many short calls would miss the
-/// rare long ones.
+/// Time under the Desk's lock for admitting single requests. It has its own counter, because times are sampled: among these many short
+/// calls, the samples would miss the Desk's rare long calls.
 pub static ADMIT_TIME: CpuTime = CpuTime::zero();
-/// Admissions of batch calls.
+/// Time under the Desk's lock for admitting the requests of batch calls.
 pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();
-/// Everything else under the Desk's lock.
+/// Time under the Desk's lock for all work other than admitting requests.
 pub static DESK_TIME: CpuTime = CpuTime::zero();
 
-/// Each serial part, by its label. `hash` remains for queries that name it.
+/// The processor time of each serial part, with its metric label. `hash` is always zero, and is kept so that existing queries still work.
 pub(super) fn serial() -> [(&'static str, Duration); 6] {
     let desk = ADMIT_TIME.total() + ADMIT_MANY_TIME.total() + DESK_TIME.total();
     [
@@ -27,7 +27,7 @@ pub(super) fn serial() -> [(&'static str, Duration); 6] {
     ]
 }
 
-/// All threads together.
+/// The processor time of all threads of this process.
 pub(super) fn total() -> Duration {
     clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
 }

@@ -13,7 +13,7 @@ use holdfast_raft::Comparison;
 use super::catalogue::{Kind, Metric};
 use super::{ProcessUse, catalogue as c, processor};
 
-/// Most SKUs in one scrape, the newest ones, besides the sales above them: a cluster may have a million.
+/// A scrape covers only this many of the newest SKUs, plus the sales above them, because a cluster may have a million SKUs.
 pub const MAX_SKU_SERIES: usize = 200;
 
 /// A node's state at one scrape.
@@ -126,9 +126,9 @@ pub struct SkuNumbers {
     pub sku: Box<str>,
     /// Whether it is a sale.
     pub is_sale: bool,
-    /// See [`c::STOCK`]; `None` without a limit.
+    /// See [`c::STOCK`]; `None` if the stock is unlimited.
     pub stock: Option<u64>,
-    /// See [`c::SALE_AVAILABLE`]; `None` without a limit.
+    /// See [`c::SALE_AVAILABLE`]; `None` if the number is unlimited.
     pub offered: Option<u64>,
     /// See [`c::POOL`].
     pub pool: u64,
@@ -140,11 +140,11 @@ pub struct SkuNumbers {
     pub held: u64,
     /// See [`c::CONFIRMED`].
     pub confirmed: u64,
-    /// See [`c::LINE_WAITING`]; `None` without a line.
+    /// See [`c::LINE_WAITING`]; `None` if the SKU has no waiting line.
     pub waiting: Option<u32>,
     /// See [`c::LINE_AWAITS_NUMBER`].
     pub awaits_number: bool,
-    /// See [`c::FREE_SEATS`]; `None` without a plan.
+    /// See [`c::FREE_SEATS`]; `None` if the SKU has no seating plan.
     pub free_seats: Option<u64>,
     /// See [`c::BLOCKED_SEATS`].
     pub blocked_seats: u32,
@@ -316,7 +316,7 @@ fn per_monitor(page: &mut String, metric: &Metric, monitors: &[Monitor], ms: imp
     }
 }
 
-/// A label's value as Prometheus text has it. SKU names have no line breaks.
+/// Escapes a label value for Prometheus' text format. Line breaks need no escape, because SKU names cannot contain them.
 fn escaped(label: &str) -> Cow<'_, str> {
     if label.contains(['\\', '"']) { label.replace('\\', "\\\\").replace('"', "\\\"").into() } else { label.into() }
 }

@@ -1,4 +1,4 @@
-//! The page of metrics against the catalogue.
+//! Tests that the page `/metrics` matches the catalogue of metrics.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -85,7 +85,7 @@ fn numbers_carry_their_labels_and_units() {
     assert!(!page.contains("\nholdfast_memory_free_bytes"), "an unknown number must not read as 0");
 }
 
-/// Prometheus misses the first count of a series, which in a flash sale may be most of it.
+/// Prometheus does not count the first sample of a series as an increase. In a flash sale, that sample could include most orders.
 #[test]
 fn every_counter_and_every_label_value_that_the_catalogue_names_exists_before_its_first_count() {
     let page = Metrics::new().render(&Scrape::default());

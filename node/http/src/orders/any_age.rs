@@ -19,7 +19,7 @@ use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// Reads the order. Also returns the option that tells apply its status and the log index of the read.
+/// Reads the order. Also returns an `OrderOption::Forgotten`, which gives apply the order's status and the log index of this read.
 pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<(Found, OrderOption), Reply> {
     if !caller.port.await_applied(order.index).await {
         return Err(find::behind());

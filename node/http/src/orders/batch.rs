@@ -62,7 +62,7 @@ fn authorize<P: Port>(caller: &Caller<P>, drafts: &mut Drafts) {
     }
 }
 
-/// Refuses the orders that are shed or over a limit. Returns one entry for each order that remains.
+/// Refuses the orders that are shed or exceed a rate limit. Returns one `Admitted` for each order that remains.
 fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: &mut Drafts) -> Vec<Admitted<'a>> {
     let mut admitted = Vec::with_capacity(drafts.len());
     for place in drafts {
@@ -91,7 +91,7 @@ async fn submit<P: Port>(app: &App<P>, mut requests: Vec<BuyerRequest>, admitted
     (answers.collect(), charged)
 }
 
-/// Raises the cluster's level if an order needs it. If that fails, only such orders are refused.
+/// Raises the cluster's level if an order needs that. If raising fails, only the orders that need a higher level are refused.
 async fn ensure_level<P: Port>(app: &App<P>, drafts: &mut Drafts) {
     let level = |draft: &Result<Prepared, Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |draft| draft.submitted.request.level());
     if let Err(reply) = app.ensure_level(drafts.iter().map(level).max().unwrap_or_default()).await {
@@ -115,7 +115,7 @@ async fn settle<P: Port>(caller: &Caller<P>, drafts: &[Result<Content, Reply>], 
     settled
 }
 
-/// Builds the answer, and counts each order.
+/// Builds the response, and counts each order's outcome in the metrics.
 fn render<P: Port>(
     app: &Arc<App<P>>,
     drafts: Vec<Result<Content, Reply>>,

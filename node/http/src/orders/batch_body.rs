@@ -19,7 +19,8 @@ use crate::request::deadline::Deadline;
 /// A request for the Desk or a refusal for each order of a batch, in sequence. It omits the refusals that are in [`Postponed`].
 pub(super) type Drafts = Vec<Result<Prepared, Reply>>;
 
-/// Parses and checks the body. As for a single order, `unknown-sku` requires a read index; one is enough for the whole batch.
+/// Parses and checks the body. Before it refuses an order with `unknown-sku`, it waits for a read index and checks again. One read index
+/// serves the whole batch.
 pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: Deadline) -> Result<(Drafts, Postponed), Reply> {
     let (mut drafts, mut postponed) = parse(caller, bytes.clone(), deadline).await?;
     if !drafts.iter().any(|draft| draft.as_ref().is_err_and(needs_read_index)) && !postponed.has_unknown_sku() {
@@ -34,7 +35,7 @@ pub(super) async fn read<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: De
     Ok((drafts.into_iter().map(|draft| draft.map_err(|reply| postponed.with_read_index(reply))).collect(), postponed))
 }
 
-/// Parses the body. One that exceeds the size limit of other calls is parsed on a blocking thread, so that it delays no other request.
+/// Parses the body. A body larger than other endpoints accept is parsed on a blocking thread, so that it delays no other request.
 async fn parse<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: Deadline) -> Result<(Drafts, Postponed), Reply> {
     if bytes.len() <= PARSE_INLINE_BYTES.max(caller.limits.max_body_bytes) {
         return drafts(caller, &bytes, deadline);

@@ -33,7 +33,7 @@ pub(super) enum Form {
 }
 
 impl Form {
-    /// Adapts the JSON pointer in the problem of the order at `index` to this form.
+    /// Prefixes the problem's JSON pointer with `/orders/{index}`, unless the batch consists of joined calls.
     pub(super) fn placed(self, index: usize, reply: Reply) -> Reply {
         if self == Self::Joined { reply } else { reply.within(&format!("{ORDERS_POINTER}{index}")) }
     }
@@ -67,7 +67,8 @@ pub(super) fn cut(body: &[u8]) -> Result<(Form, Vec<&[u8]>), Reply> {
     Err(Reply::malformed_at("/orders", format!("A batch must have 1 to {MAX_BATCH_ORDERS} orders, and this one has {count}.")))
 }
 
-/// The list in `{"orders":[…]}`, and whether `"joined":true` is before it. Parsing it alone saves the passes of [`json::parse`] over the body.
+/// Returns whether the body begins with `"joined":true`, and the raw array in `{"orders":[…]}`. `None` if the body has another layout.
+/// Parsing only that array saves the extra passes of [`json::parse`] over the body.
 fn plain_list(body: &[u8]) -> Option<(bool, &[u8])> {
     let fields = after(body, &["{"])?;
     let joined = after(fields, &["\"joined\"", ":", "true", ","]);

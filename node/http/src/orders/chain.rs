@@ -25,11 +25,11 @@ pub(super) struct Chain {
     later: Side,
 }
 
-/// Whether an order or a chain has a payment.
+/// Whether an order, or a chain of replacements, has a given payment id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum HasPayment {
     No,
-    /// A payment was erased, or an order could not be read.
+    /// Unknown, because an order's payment id was erased, or an order could not be read.
     Perhaps,
     Yes,
 }
@@ -69,7 +69,8 @@ impl Chain {
             let mut later = Side::walk(caller, own.options().replaced_by(), |found| found.options().replaced_by()).await?;
             let last = later.orders.last().unwrap_or(&own).order.at;
             let lacks_link = later.is_whole && caller.port.inventory().is_replaced(last);
-            // A missing link is either lost in a gap, or the order was replaced just after the read. In the second case, read again.
+            // If the state says that `last` was replaced, the link to its successor is missing. Either the link is lost in a gap, or `last`
+            // was replaced just after the read. In the second case, read again.
             if !lacks_link || find::is_lost(caller, last) {
                 later.is_whole &= !lacks_link;
                 return Ok(Self { earlier: Side::before(caller, &own).await?, own, later });
@@ -78,7 +79,7 @@ impl Chain {
         Err(find::behind())
     }
 
-    /// The last order, if it could be read.
+    /// The last order of the chain. `None` if the chain could not be read to its end.
     pub(super) fn newest(&self) -> Option<&Found> {
         self.later.is_whole.then(|| self.later.orders.last().unwrap_or(&self.own))
     }

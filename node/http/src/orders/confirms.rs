@@ -1,7 +1,7 @@
 //! `POST /v1/orders/confirms`: many independent confirms in one request.
 //!
-//! The confirms of live holds, as nearly all are, go to the Desk together. Every other one is taken like a single
-//! confirm, concurrently. So is one whose order has changed since it was read: [`transition::take`] reads it again.
+//! Nearly all confirms are for orders that are still held, and those go to the Desk together. The others are handled concurrently as single
+//! confirms. That includes a confirm whose order has changed since it was read: [`transition::take`] reads the order again.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -20,7 +20,7 @@ use crate::reply::reroute::NotSelling;
 use crate::request::body;
 use crate::request::deadline::Deadline;
 
-/// A confirm that has passed the checks of its form.
+/// One confirm of the batch, with a well-formed order id and payment id.
 struct Confirm {
     index: usize,
     order: OrderRef,

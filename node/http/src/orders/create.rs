@@ -3,9 +3,9 @@
 //! The parse borrows from the body, no lock is held across an await, and `order_json.rs` writes the answer by hand. Other calls use serde
 //! for both. Tests check both ways against the same contract.
 //!
-//! The checks have a fixed order, and the first that fails answers: declared as JSON, length, key, `Apply-Before`, valid JSON, form, known
-//! SKU, known seats and stops, what the caller may do, shedding and limits, then those of the Desk and of the log. `placing.rs` has
-//! the rules that batches share.
+//! The checks run in a fixed order, and the first failure decides the response: content type, body length, idempotency key, `Apply-Before`,
+//! JSON syntax, field values, known SKU, known seats and stops, the caller's permission, shedding and rate limits. The Desk and apply check
+//! last. `placing.rs` has the rules that single orders share with batches.
 
 use axum::extract::Request;
 use axum::response::Response;

@@ -13,7 +13,7 @@ use crate::reply::Reply;
 use crate::request::text::normalized;
 use crate::spec::Listener;
 
-/// Checks the field and that the caller may use it, and adds it to the order's options.
+/// Validates the field `entered`, checks that the caller may use it, and adds it to the order's options.
 pub(super) fn read<P: Port>(
     caller: &Caller<P>,
     listener: Listener,
@@ -61,7 +61,7 @@ pub(super) fn import_hash<P: Port>(app: &App<P>, source: &str, id: &str) -> Resu
     Ok(app.id_codec()?.hashes.import(source, id))
 }
 
-/// Whether a `capacity` refusal must be due to the full table of imported ids, because there is room for orders.
+/// Whether the table of imported ids is full while there is still room for orders. A `capacity` refusal is then due to that table.
 pub(super) fn is_out_of_room(inventory: &Inventory) -> bool {
     inventory.fill_of_imports().is_full() && inventory.has_room(None).is_ok()
 }

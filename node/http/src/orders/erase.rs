@@ -1,6 +1,6 @@
 //! `POST /v1/erasures`: erases a buyer from orders and places.
 //!
-//! The commands list orders and places, so the name reaches neither the Raft log nor the audit log. Do not log it here either.
+//! The commands list only orders and places, so the buyer's name reaches neither the Raft log nor the audit log. Do not log it here either.
 //!
 //! A buyer's orders form a linked list from the newest one, and erasing an order cuts the list there. So the oldest are erased first, which
 //! lets an interrupted call be repeated.
@@ -28,13 +28,13 @@ const NEEDS_GAP: &str = "An erasure needs history that this node lacks. Repeat t
 /// The orders and places that were found for a buyer.
 struct Traces {
     erasure: Erasure,
-    /// What erasing them would do.
+    /// The predicted result of `erasure`, which a dry run reports.
     judged: UpkeepDone,
     gaps: Vec<HistoryGap>,
     later: Vec<OrderRef>,
 }
 
-/// Erases a buyer, or says what that would do.
+/// Erases a buyer. With `dry_run`, only reports what would be erased.
 pub(crate) async fn erase<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = run(&caller, request).await;
     caller.respond(outcome.map(|erasure| json_answer(StatusCode::OK, &erasure)))
@@ -107,7 +107,7 @@ fn later_orders<P: Port>(caller: &Caller<P>, buyer: &str, own: &[OrderRef]) -> s
     Ok(later)
 }
 
-/// The commands that erase the buyer, in their order.
+/// Builds the commands that erase the buyer, in the sequence in which they must be proposed.
 async fn commands<P: Port>(
     caller: &Caller<P>,
     state: Arc<Inventory>,
@@ -116,7 +116,7 @@ async fn commands<P: Port>(
 ) -> Result<Vec<OperatorCommand>, Reply> {
     let mut pieces = erasure.pieces();
     if pieces.is_empty() {
-        // Log an empty erasure, which makes the nodes clean their disks. Those may still have the name from an ended waiting line.
+        // Log an empty erasure, which makes the nodes clean their disks. Files may still have the buyer's name from an ended waiting line.
         pieces.push(Erasure::default());
     }
     let caller = caller.clone();

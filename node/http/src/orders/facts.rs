@@ -14,7 +14,8 @@ use crate::port::Port;
 use crate::reply::status_word;
 use crate::skus::presales;
 
-/// The stored status, if all the order's facts follow from it. `now` is the order's status in the state.
+/// Returns the stored status if it is enough to derive the order's facts. `None` means that the order's events must be read. `now` is the
+/// order's current status.
 pub(super) fn sufficient_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
     let is_plain = stored.status.status == now && now != Status::Cancelled && stored.order.lines == stored.accepted_lines;
     is_plain.then_some(stored.status)

@@ -1,7 +1,7 @@
 //! Finds an order: in the replicated state if that still has its content, otherwise in the order log.
 //!
-//! An order that the state has forgotten can still be cancelled. The state then keeps only the index of the last cancel in the order's slot,
-//! so a read of the order log is current if the log had reached that index before it.
+//! An order that the state has forgotten can still be cancelled. The state then records only the log index of the cancel, in the order's
+//! cancel slot. So a read of the order log is current if the order log had reached that index before the read.
 
 use std::sync::Arc;
 
@@ -24,16 +24,16 @@ use crate::reply::Reply;
 /// An order, as it was at `index`.
 pub(crate) struct Found {
     pub(crate) order: Arc<Order>,
-    /// The seats of its lines.
+    /// The seats of the order's lines.
     pub(crate) seats: Vec<Seated>,
-    /// The retired SKUs of its lines.
+    /// Those of the order's SKUs that were retired or removed.
     pub(crate) retired: Vec<SkuId>,
     pub(crate) status: Status,
     pub(crate) index: LogIndex,
     pub(crate) stamp: Stamp,
-    /// What only the order log has. [`find`] reads it only if it needs the log anyway.
+    /// The details that only the order log stores. `None` if the order came from the state, which [`find`] tries first.
     history: Option<Box<History>>,
-    /// What the state has of the options of a hold.
+    /// The options that the state keeps for a held order, such as its reference.
     hold_notes: Option<HoldNotes>,
 }
 
@@ -50,29 +50,29 @@ impl Found {
         self.history.as_ref().map_or(&self.order.lines, |history| &history.accepted_lines)
     }
 
-    /// The seats of those lines.
+    /// The order's seats before any unit was returned.
     pub(crate) fn accepted_seats(&self) -> &[Seated] {
         self.history.as_ref().map_or(self.seats.as_slice(), |history| &*history.accepted_seats)
     }
 
-    /// How long the order was to be held when it was accepted. Zero: it was confirmed at once.
+    /// The hold time with which the order was accepted, or zero if it was confirmed at once. `None` if the order log was not read.
     pub(crate) fn accepted_hold(&self) -> Option<Millis> {
         self.history.as_ref().map(|history| history.accepted_hold)
     }
 
-    /// The options that it has kept. They are complete only if [`find_whole`] found it.
+    /// The order's stored options. They are certain to be complete only if the order came from [`find_whole`].
     pub(crate) fn options(&self) -> &OrderOptions {
         self.history.as_ref().map_or(&NO_OPTIONS, |history| &history.options)
     }
 
-    /// Its reference, payment and links, as far as they were read: see [`find_noted`].
+    /// The order's notes: its reference, payment id and links to replacements. Empty if they were not read: see [`find_noted`].
     pub(crate) fn notes(&self) -> impl Iterator<Item = OrderOption> {
         use OrderOption::{Payment, Reference, ReplacedBy, Replaces};
         let logged = self.options().iter().filter(|option| matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_)));
         logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options))
     }
 
-    /// The order that it has replaced, if its notes were read.
+    /// The order that this order replaced. `None` if there is no such order, or if the link was not read.
     pub(super) fn replaces(&self) -> Option<OrderRef> {
         self.notes().find_map(|note| if let OrderOption::Replaces(order) = note { Some(order) } else { None })
     }
@@ -91,7 +91,7 @@ impl Found {
 
 /// What the replicated state knows of an order.
 struct Known {
-    /// `None` if the state has dropped the order: the order log then has it.
+    /// `None` if the state has forgotten the order. Its status must then come from the order log.
     status: Option<Status>,
     content: Option<(Arc<Order>, Vec<Seated>)>,
     hold_notes: Option<HoldNotes>,
@@ -99,9 +99,9 @@ struct Known {
     stamp: Stamp,
 }
 
-/// Finds an order, after this node has applied the entry that accepted it. An order that the caller may not see does not exist.
+/// Finds an order, after this node has applied the entry that accepted it. Answers `unknown-order` if the caller may not see the order.
 ///
-/// All calls about one order find it here.
+/// Every endpoint that acts on one order looks it up with this function.
 pub(crate) async fn find<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     if_visible(caller, any(caller, order).await?)
 }
@@ -117,7 +117,7 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
     }
     let known = known(&caller.port.inventory(), order);
     match (known.status, known.content) {
-        // A SKU with holds cannot be retired.
+        // `retired` is empty, because the order is held, and a SKU with holds cannot be retired.
         (Some(status), Some((order, seats))) => Ok(Found {
             order,
             seats,
@@ -128,24 +128,24 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
             history: None,
             hold_notes: known.hold_notes,
         }),
-        // Boxed, because every waiting confirm would have the memory for it.
+        // Boxed to keep the future of every waiting confirm small.
         (status, _) => Box::pin(in_log(caller, order, status)).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
     }
 }
 
-/// Finds an order with its [notes](Found::notes), and reads the order log for them only if the state lacks them. A hold must be payable
-/// while this node lacks its page, so it is then found without notes.
+/// Finds an order with its [notes](Found::notes). Reads the order log only if the state lacks the notes. If that read fails, the order is
+/// returned without notes, because a hold must be payable even while this node lacks its history.
 pub(super) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
     if found.hold_notes.is_some() || found.history.is_some() {
         return Ok(found);
     }
-    // Boxed, because every waiting confirm would have the memory for it.
+    // Boxed to keep the future of every waiting confirm small.
     Ok(Box::pin(find_whole(caller, order)).await.unwrap_or(found))
 }
 
-/// Finds those of the `orders` that are held, like [`find_noted`], but with one read of the order log at most. Each result must still pass
-/// [`if_visible`].
+/// Finds many held orders like [`find_noted`], but with at most one read of the order log. Returns `None` for each order that is not held.
+/// Pass each result to [`if_visible`], which checks that the caller may see it.
 pub(super) async fn find_holds<P: Port>(caller: &Caller<P>, orders: &[OrderRef]) -> Vec<Option<Found>> {
     let (holds, missing) = holds_in(&caller.port.inventory(), orders);
     if missing.is_empty() {
@@ -179,7 +179,7 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
 /// Finds an order with its options and the lines that were accepted.
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
-    // Below this level there are no options, and no units were returned by themselves.
+    // Below this level, orders have neither options nor partial returns, so `found` is already complete.
     if caller.port.inventory().level() < Level::L1_SHOPS {
         return Ok(found);
     }
@@ -196,15 +196,16 @@ pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     Err(behind())
 }
 
-/// Whether the order log does not have the payment or the successor yet that the state knows of. One that may be in an accepted gap is not awaited.
+/// Whether the state knows of a payment or a replacement of `order` that the options `stored` in the order log still lack. Returns false if
+/// that event may be lost in an accepted gap, because it would never arrive.
 pub(crate) fn awaits_options(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &MissingHistory) -> bool {
     let (place, end) = needed(order, None);
     let lacks_payment = stored.payment().is_none() && inventory.has_payment(order) && !inventory.erased().contains(order);
     (lacks_payment || stored.replaced_by().is_none() && inventory.is_replaced(order)) && lacks.lost_in(place, end).is_none()
 }
 
-/// Reads the order log, and again if that was still behind a return or an erasure that the state has applied. The state is asked
-/// afterwards, so that status and lines are of one moment.
+/// Reads an order from the order log. Reads again if the result misses a return or an erasure that the state has already applied. The
+/// status is taken from the state after the read, so that status and order lines belong to the same moment.
 pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut status: Option<Status>) -> Result<Option<Found>, Reply> {
     for _ in 0..MAX_LOG_READS {
         let (logged, was_erased) = (logged(caller), caller.port.inventory().erased().contains(order));
@@ -221,12 +222,12 @@ pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut sta
                 retired_skus(&inventory, &stored.order.lines),
             )
         };
-        // The state no longer vouches for the order, so the read must be one that has looked for gaps behind it.
+        // The state has forgotten the order meanwhile. Read again without a known status, which also checks later history for gaps.
         if is_current.is_none() && status.take().is_some() {
             continue;
         }
         if is_current.unwrap_or(!is_cancelled_since || planted::is(Planted::IndexAfterRead)) {
-            // The state is newer than the order log if it still knows the order.
+            // Prefer the status in the state, which is newer than the status in the order log.
             let status = known.status.unwrap_or(stored.status.status);
             return Ok(Some(Found::of(stored, retired, status, known.index, known.stamp)));
         }
@@ -237,7 +238,8 @@ pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut sta
     Err(incomplete(caller, order, None))
 }
 
-/// The last entry in the order log. Take it before the missing ranges: a snapshot moves it past a new one.
+/// The index of the last entry in the order log. Call this before listing the gaps: installing a snapshot in between would otherwise move
+/// the index past a gap that is not listed.
 pub(super) fn logged<P: Port>(app: &App<P>) -> LogIndex {
     app.port.orders().appended_index().unwrap_or(LogIndex(0))
 }
@@ -253,8 +255,8 @@ fn known(inventory: &Inventory, order: OrderRef) -> Known {
     }
 }
 
-/// Reads the order log on a blocking thread. `None` only if no page is missing there: an order may be on a page that is still being
-/// fetched.
+/// Reads an order from the order log, on a blocking thread. `None` means that the order does not exist. Fails if a gap in history may hide
+/// the order or its status.
 async fn stored<P: Port>(caller: &Caller<P>, order: OrderRef, known: Option<Status>) -> Result<Option<StoredOrder>, Reply> {
     let reader = Arc::clone(caller);
     let skip_check = planted::is(Planted::ToldOverMissingPages);
@@ -265,14 +267,15 @@ async fn stored<P: Port>(caller: &Caller<P>, order: OrderRef, known: Option<Stat
         Ok::<_, std::io::Error>(if is_complete { Ok(log.order(order)?) } else { Err(incomplete(&reader, order, known)) })
     };
     let stored = blocking(read).await;
-    // After the read: an order that a drop has just deleted would otherwise be unknown, and its shop would refund it.
+    // Check for dropped history after the read. Otherwise an order that was just dropped would look as if it had never existed, and the
+    // shop would refund it.
     if caller.is_dropped(order.index) && !planted::is(Planted::DroppedIsUnknown) {
         return Err(dropped(caller));
     }
     stored?
 }
 
-/// The answer for an order from before the begin of history.
+/// The problem for an order whose history an operator has dropped.
 pub(super) fn dropped<P: Port>(app: &App<P>) -> Reply {
     let before = app.history_begin().map_or_else(String::new, |begin| format!(" before {}", begin.at));
     let detail =
@@ -299,8 +302,8 @@ fn needed(order: OrderRef, known: Option<Status>) -> (LogPosition, LogPosition) 
     ((order.index, order.position), end)
 }
 
-/// The answer for an order of which the order log does not have everything. Accepting a gap changes the words and not the type: the
-/// order is neither known nor absent.
+/// The problem for an order whose history is incomplete on this node. It is `stale` even if an operator has accepted the gap, because the
+/// order may still exist. Only the message differs then.
 fn incomplete<P: Port>(app: &App<P>, order: OrderRef, known: Option<Status>) -> Reply {
     let (lacks, (place, end)) = (MissingHistory::of(app), needed(order, known));
     lacks.lost_in(place, end).map_or_else(behind, |range| {
@@ -328,7 +331,7 @@ pub(crate) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> std::io::
     }
 }
 
-/// This node has not applied or fetched enough to answer.
+/// The problem `stale`, for a node that must apply more entries or fetch more history before it can answer.
 pub(crate) fn behind() -> Reply {
     Reply::new(ProblemType::Stale, "This node is still catching up with the cluster. Repeat the request, or ask another node.")
 }

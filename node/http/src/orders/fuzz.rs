@@ -12,7 +12,7 @@ use super::received::{ReceivedKeyed, ReceivedOrder};
 use crate::request::json;
 use crate::request::order_body::OrderBounds;
 
-/// Checks that metadata is accepted exactly if it is within the limits, and that its text equals that of the parsed JSON value.
+/// Checks that metadata is accepted if and only if it is within the limits, and that the node stores the text that `serde_json` writes.
 pub fn metadata(bytes: &[u8]) {
     let Ok(text) = str::from_utf8(bytes) else { return };
     let read = serde_json::from_str::<MetadataText>(text);

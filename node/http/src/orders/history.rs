@@ -18,7 +18,7 @@ use crate::port::Port;
 use crate::reply::{Reply, json_answer};
 use crate::request::params::PathParam;
 
-/// Reads the history.
+/// Lists the events of one order, oldest first.
 pub(crate) async fn history<P: Port>(caller: Caller<P>, id: PathParam) -> Response {
     let outcome = run(&caller, &id).await;
     caller.respond(outcome.map(|history| json_answer(StatusCode::OK, &history)))
@@ -40,7 +40,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     if caller.is_dropped(order.index) {
         return Err(find::dropped(caller));
     }
-    // If the order's page is lost, the state may still know it as held. Its history is then empty.
+    // A held order can be in the state although its page in the order log is lost. Its history is then empty.
     let mut history = stored.unwrap_or_default();
     history.complete &= lacks.lost_in(from, to).is_none();
     if let Some(accepted) = history.events.first_mut() {

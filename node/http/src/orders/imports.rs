@@ -17,7 +17,7 @@ use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
 use crate::request::{body, json};
 
-/// Looks the ids up.
+/// Returns those of the request's order ids that the cluster already has.
 pub(crate) async fn look_up<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = run(&caller, request).await;
     caller.respond(outcome.map(|known| json_answer(StatusCode::OK, &known)))

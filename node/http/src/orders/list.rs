@@ -120,7 +120,7 @@ async fn respond<P: Port>(
     Ok(response)
 }
 
-/// Up to `limit` held and confirmed orders of a buyer with a SKU, newest first, and whether there may be more.
+/// Returns up to `limit` held or confirmed orders of `buyer` for `sku` or its goods, newest first, and whether there may be more.
 pub(crate) async fn live_orders<P: Port>(
     caller: &Caller<P>,
     buyer: &str,
@@ -185,7 +185,7 @@ async fn current_page<P: Port>(
     Err(find::behind())
 }
 
-/// Runs `work` on a blocking thread, and charges its time to the lane of `turn`, if any.
+/// Runs `work` on a blocking thread. If there is a `turn`, the time taken counts against the time budget that limits costly reads.
 async fn blocking<T: Send + 'static>(
     turn: Option<&Turn<'_>>,
     work: impl FnOnce() -> std::io::Result<T> + Send + 'static,
@@ -270,13 +270,14 @@ impl Row {
 #[derive(Default)]
 struct CurrentPage {
     orders: Vec<Row>,
-    /// Indexes into `orders` of forgotten orders that must be read again, because their cancel slot is newer than the order log was.
+    /// Indexes into `orders` of the forgotten orders that must be read again. Their cancel slot shows a cancel that the order log had not
+    /// stored yet when the page was read.
     doubtful: Vec<usize>,
     /// Orders that may have changed in one of `gaps`, with the last status that the order log has.
     unknown: Vec<Row>,
     gaps: Vec<HistoryGap>,
     next: Option<OrderRef>,
-    /// Log index of the statuses.
+    /// The applied log index at which the statuses were taken from the state.
     index: LogIndex,
     /// Whether the order log was still behind a partial return or a payment that the state has applied.
     is_old: bool,
@@ -284,8 +285,10 @@ struct CurrentPage {
 }
 
 /// Updates a page from the order log with the newer statuses of the state. `None` if a status may depend on history that is still to be
-/// fetched. If an order's lines still differ from the state's at the last attempt, a partial return was lost in a gap. Capture `logged` and
-/// `lacks` before reading the page.
+/// fetched. Capture `logged` and `lacks` before reading the page.
+///
+/// `is_last` marks the last attempt to read the page. If an order's lines then still differ from the state, and an accepted gap may hide a
+/// partial return, the order is listed as unknown.
 fn with_current_status<P: Port>(
     app: &App<P>,
     page: ListPage,
@@ -341,7 +344,7 @@ async fn query<P: Port>(app: &App<P>, asked: &OrderSearch) -> Result<Query, Repl
     Ok(Query { skus, buyer: None, reference: asked.reference.clone(), statuses, before, limit, lost: Vec::new() })
 }
 
-/// Adds the newest order of the buyer to the query. Returns the log position of the state that it was read from.
+/// Adds the buyer's newest order to the query, as the start of the search. Also returns the state's log index and cluster time.
 fn with_head<P: Port>(app: &App<P>, query: Query, buyer: Option<&str>) -> (Query, LogIndex, Stamp) {
     let inventory = app.port.inventory();
     let chain = |name: &str| BuyerChain { hash: inventory.buyer_hash(name), name: name.to_owned(), head: inventory.buyer_latest(name) };

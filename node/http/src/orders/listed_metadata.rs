@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 
 /// A request with the value `all` in this header gets all metadata. It is not a query parameter, because older nodes refuse unknown ones.
 const HEADER: &str = "holdfast-metadata";
-/// `serde_json` reads an object that begins with this key as the JSON in its string.
+/// A JSON key that `serde_json` treats specially: if an object begins with it, its string value is parsed as JSON and replaces the object.
 const PRIVATE_KEY: &str = "$serde_json::private::RawValue";
 
 /// The metadata that a caller gets in a list.

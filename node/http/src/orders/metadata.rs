@@ -17,7 +17,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 #[derive(Debug)]
 pub(super) struct MetadataText(pub(super) Text);
 
-/// A value as JSON, or the bound that it exceeds.
+/// The canonical JSON text of a value, or the limit that the value exceeds.
 type Text = Result<String, Excess>;
 
 /// A bound that metadata exceeds.
@@ -42,7 +42,7 @@ impl<'de> Deserialize<'de> for MetadataText {
     }
 }
 
-/// Accepts only an object.
+/// The serde visitor for the top level of metadata, which must be a JSON object.
 struct Object;
 
 impl<'de> Visitor<'de> for Object {
@@ -57,7 +57,7 @@ impl<'de> Visitor<'de> for Object {
     }
 }
 
-/// Reads a value that may take this many bytes, and this many levels of objects and lists.
+/// A serde visitor that converts a value to canonical JSON of at most `bytes` bytes, nested at most `levels` deep.
 #[derive(Clone, Copy)]
 struct Room {
     bytes: usize,
@@ -91,7 +91,7 @@ impl Room {
         Ok(self.fit(text + "]"))
     }
 
-    /// Reads an object, and skips its rest when its keys alone exceed the bound.
+    /// Reads an object. Once its field names alone exceed the size limit, skips the rest.
     fn fields<'de, A: MapAccess<'de>>(self, mut map: A) -> Result<Text, A::Error> {
         let (mut fields, mut key_bytes) = (BTreeMap::new(), 0);
         while let Some(key) = map.next_key_seed(Key { bytes: self.bytes })? {
@@ -164,7 +164,7 @@ impl<'de> Visitor<'de> for Room {
     }
 }
 
-/// Reads a key, and copies it only if it has at most this many bytes.
+/// A serde visitor for a field name. It returns `None` instead of copying a name that is longer than `bytes`.
 struct Key {
     bytes: usize,
 }

@@ -28,7 +28,7 @@ pub(crate) struct OrderView<'a> {
     pub(crate) node: NodeId,
     pub(crate) index: LogIndex,
     pub(crate) options: &'a OrderOptions,
-    /// The retired SKUs of its lines.
+    /// Those of the order's SKUs that were retired or removed.
     pub(crate) retired: &'a [SkuId],
     /// Encodes the ids in `replaces` and `replaced_by`. It is `None` only before the cluster is bootstrapped, when no order exists.
     pub(crate) id_codec: Option<&'a IdCodec>,
@@ -189,7 +189,7 @@ fn put_text(out: &mut impl BufMut, start: &[u8], text: &str) {
     out.put_u8(b'"');
 }
 
-/// Writes text without control characters: of the characters that JSON escapes, it can have only quotation marks and backslashes.
+/// Appends `text` with JSON escapes for quotation marks and backslashes. `text` must have no control characters, which are not escaped.
 fn put_escaped(out: &mut impl BufMut, text: &str) {
     if !text.bytes().any(|b| matches!(b, b'"' | b'\\')) {
         return out.put_slice(text.as_bytes());

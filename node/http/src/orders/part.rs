@@ -32,7 +32,7 @@ pub(super) struct PartLines {
     pub(super) named: NamedSeats,
 }
 
-/// Reads the body of a step. Without lines the step is for the whole order.
+/// Reads the body of a release or a cancel. If the body has no `lines`, the step applies to the whole order.
 pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap, content: Body) -> Result<StepBody, Reply> {
     let bytes = body::read(content, app.limits.max_body_bytes).await?;
     if asked::is_absent(&bytes) {
@@ -89,7 +89,7 @@ impl Returned {
         })
     }
 
-    /// The Desk's request.
+    /// Builds the Desk's request for this partial release or cancel.
     pub(super) fn request(&self, step: Step, transition: Transition<'static>, lines: Lines) -> Request<'static> {
         let part = Part { step: transition, caller: ANONYMOUS.into(), key: self.key.clone().into(), lines };
         if step == Step::Cancel { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
@@ -133,7 +133,7 @@ impl PartLines {
     }
 }
 
-/// The order without the `returned` units. Not for an order that the return has ended, which keeps its last lines.
+/// Returns `order` without the `returned` units. Do not call it if all units were returned, because an ended order keeps its last lines.
 pub(super) fn rest(order: &Order, returned: &[Line]) -> Order {
     let returned = |line: &Line| returned.iter().find(|returned| returned.sku == line.sku).map_or(0, |returned| returned.units);
     let kept = order.lines.iter().map(|line| Line { units: line.units.saturating_sub(returned(line)), ..*line });

@@ -41,7 +41,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<OrderOptions, Reply> {
     }
 }
 
-/// The options of a confirm that names this payment.
+/// Validates the payment id of a confirm, if it has one, and converts it to order options.
 pub(super) fn options(payment: Option<&str>) -> Result<OrderOptions, Reply> {
     let Some(id) = payment else { return Ok(OrderOptions::NONE) };
     if !(1..=MAX_PAYMENT_BYTES).contains(&id.len()) || !id.bytes().all(|byte| byte.is_ascii_graphic()) {
@@ -54,9 +54,9 @@ pub(super) fn options(payment: Option<&str>) -> Result<OrderOptions, Reply> {
 pub(super) enum Notice {
     /// The chain does not matter: confirm the order as usual.
     Own,
-    /// Another order has the payment, so this one must not keep it.
+    /// Another order of the chain already has this payment id, so the order being confirmed must not record it.
     Repeated,
-    /// The order was replaced. It may record the payment if the given last order of its chain is still confirmed.
+    /// The order was replaced, and the field is the last order of its chain. The payment is recorded only if that last order is confirmed.
     Late(OrderRef),
 }
 
@@ -79,7 +79,7 @@ pub(super) fn takes_late_payment<P: Port>(app: &App<P>, order: OrderRef) -> bool
         && !planted::is(Planted::ReplacedDropsPayment)
 }
 
-/// Looks for the payment in the order's chain. Another node may have acknowledged it a moment ago, so this node first catches up.
+/// Looks for the payment in the order's chain. This node first catches up, because another node may just have acknowledged the payment.
 pub(super) async fn in_chain<P: Port>(caller: &Caller<P>, order: OrderRef, payment: &str) -> Result<Notice, Reply> {
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     let chain = Chain::read(caller, order).await?;
@@ -135,7 +135,8 @@ async fn payment_verdict<P: Port>(
     Ok(of_chain(caller, &Chain::read(caller, order).await?, payment).or(own))
 }
 
-/// Decides from the other orders of the chain whether to refund a payment that this order lacks. `None` if they do not matter.
+/// Decides from the other orders of the chain whether to refund a payment that `chain.own` lacks. `None` if they do not affect the
+/// decision.
 fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdict> {
     let own = &chain.own;
     let has_none = own.options().payment().is_none() && !own.order.is_erased() || takes_late_payment(app, own.order.at);
@@ -161,7 +162,7 @@ fn has_ended(newest: &Found) -> bool {
 struct Paid {
     /// Whether the confirm names the payment that the order has. `None` if the order has no payment.
     has_same_id: Option<bool>,
-    /// Whether its payment was erased, if it had one.
+    /// Whether the order's buyer was erased, which also removed any payment id.
     is_erased: bool,
     is_replaced: bool,
 }

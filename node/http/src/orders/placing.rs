@@ -24,7 +24,7 @@ pub(crate) struct Prepared {
     pub(crate) content: Content,
 }
 
-/// The content of an order, and what else its answer may need.
+/// The content of a new order, and the other parts of its request that are needed to build the response.
 pub(crate) struct Content {
     /// The buyer's name in UTF-8. In a batch it borrows from the body, unless it has JSON escapes.
     buyer: Bytes,
@@ -36,7 +36,7 @@ pub(crate) struct Content {
 /// The order of a successful request.
 pub(super) enum Settled {
     New(Created),
-    /// An earlier request with the same key has made it.
+    /// An earlier request with the same idempotency key created the order.
     Replayed(Box<Found>),
 }
 
@@ -81,8 +81,8 @@ impl Prepared {
         }
         let is_entered = terms.options.entered().is_some();
         if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? || is_entered {
-            // Mark the order only if the level allows it. Raising the level fails while a member is down, and the box office must still
-            // work then.
+            // Mark the order as entered only if the cluster's level already supports that. Raising the level fails while a member is down,
+            // and the box office must still work then.
             if !is_entered && terms.options.replaces().is_none() && caller.port.inventory().level() >= Level::L13_JOURNALS {
                 self.content.purchase.terms.options.set(Entered::default().into());
             }
@@ -100,7 +100,7 @@ impl Content {
         &self.purchase.terms
     }
 
-    /// Refuses an order that is shed or over a limit.
+    /// Applies load shedding and the rate limits to the order.
     pub(super) fn admit<'a, P: Port>(
         &self,
         caller: &'a Caller<P>,

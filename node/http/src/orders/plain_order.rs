@@ -12,18 +12,18 @@ use super::metadata::MetadataText;
 use super::received::ReceivedOrder;
 use crate::limits::{FLAT_METADATA_FIELDS, MAX_BODY_TEXT_BYTES};
 
-/// Reads an order of a batch: the key, and the order without it.
+/// Parses one order of a batch into its idempotency key and its other fields. `None` means that serde must parse it.
 pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
     let (key, order) = read_with_any_key(piece)?;
     Some((key?.into(), order))
 }
 
-/// Reads the body of a single order, whose key is in a header.
+/// Parses the body of a single order, whose idempotency key is in a header. `None` means that serde must parse it.
 pub(super) fn read_single(body: &[u8]) -> Option<ReceivedOrder<'_>> {
     read_with_any_key(body).and_then(|(key, order)| key.is_none().then_some(order))
 }
 
-/// Reads the body of a confirm that names a payment.
+/// Returns the payment id in the body of a confirm. `None` means that serde must parse the body.
 pub(super) fn read_payment(body: &[u8]) -> Option<&str> {
     let (mut rest, mut payment) = (Rest(std::str::from_utf8(body).ok()?), None);
     rest.object(|name, rest| if name == "payment" { once(&mut payment, rest.text()?) } else { None })?;

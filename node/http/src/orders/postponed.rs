@@ -26,7 +26,7 @@ pub(super) struct Postponed {
     pub(super) form: Form,
     bounds: OrderBounds,
     refusals: Vec<Refusal>,
-    /// The read index that `unknown-sku` requires, or why there is none.
+    /// The result of waiting for a read index, which must precede an `unknown-sku` refusal. `None` if no order needed a read index.
     pub(super) read_index: Option<Result<ReachedReadIndex, Reply>>,
 }
 
@@ -35,17 +35,17 @@ struct Refusal {
     /// The order's byte range in the body.
     piece: Range<usize>,
     kind: ProblemKind,
-    /// The SKU ids from the first validation. The second one reuses them, because the state may have changed.
+    /// The SKU ids that were found when the order was refused. Generating its problem later reuses them, because the state may change.
     skus: Box<[SkuId]>,
 }
 
 impl Postponed {
-    /// No refusal yet.
+    /// Creates an empty list of refusals for the batch `body`.
     pub(super) fn new(body: Bytes, form: Form, bounds: OrderBounds) -> Self {
         Self { body, form, bounds, refusals: Vec::new(), read_index: None }
     }
 
-    /// Adds the order at `index`. `piece` is a slice of the body.
+    /// Records that the order at `index` was refused. `piece` is the order's JSON, and must be a slice of the batch's body.
     pub(super) fn push(&mut self, index: usize, piece: &[u8], kind: ProblemKind, skus: &[SkuId]) {
         let start = piece.as_ptr().addr() - self.body.as_ptr().addr();
         self.refusals.push(Refusal { index, piece: start..start + piece.len(), kind, skus: skus.into() });

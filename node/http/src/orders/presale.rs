@@ -60,7 +60,8 @@ impl Entitlement {
         }
     }
 
-    /// Replaces `not-open` with `stale` if the presale was dropped and the level has risen since. A retry may then succeed.
+    /// Replaces `not-open` with `stale` if the order's presale was left out because the cluster's level was too low, and the level has
+    /// risen since. A retry may then succeed.
     pub(super) fn explain<P: Port>(self, app: &App<P>, refusal: Reply) -> Reply {
         if self.is_left_out && refusal.kind == ProblemType::NotOpen && app.port.inventory().level() >= Level::L7_SALES {
             return Reply::new(ProblemType::Stale, "A presale may have been set a moment ago. Repeat the request with the same key.");

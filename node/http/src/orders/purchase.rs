@@ -27,9 +27,10 @@ use crate::request::seats::NamedSeats;
 pub(super) struct Purchase {
     key: Option<KeyHash>,
     pub(super) terms: Terms,
-    /// Its lines as they were written. Empty if none has a seat preference.
+    /// The order lines as the request wrote them. Empty if no line has a seat preference.
     asked: Box<[NewLine<'static>]>,
-    /// The seats that the request names. An error is kept here if they do not fit the current SKUs, but the request may be a retry.
+    /// The seats that the request names, or the problem if they do not fit the current SKUs. The problem is deferred, because the request
+    /// may be the retry of an order that was accepted before the SKUs changed.
     pub(super) named: Result<NamedSeats, Box<Reply>>,
 }
 
@@ -52,7 +53,8 @@ impl Purchase {
         Ok((Self { key: submitted.key, terms, asked, named }, submitted))
     }
 
-    /// Admits the order or refuses it. One whose seat preferences could not be read never goes to the Desk, which would pick any seats.
+    /// Admits or refuses the order. If its seat preferences are invalid, it must not reach the Desk, because it would get arbitrary seats.
+    /// It is answered with `KeyReused` instead, which starts the check for an equivalent earlier order.
     pub(super) fn admit<'a, P: Port>(
         &self,
         caller: &'a Caller<P>,
@@ -68,7 +70,7 @@ impl Purchase {
         Ok(Admitted::Answered(Box::new(Answer::Refused { refusal: Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })))
     }
 
-    /// After a "key reused" refusal, returns the key's order if this request is equivalent to the original one.
+    /// After a `KeyReused` refusal, returns the existing order with this idempotency key, if its request was equivalent to this request.
     pub(super) async fn find<P: Port>(&self, caller: &Caller<P>, buyer: &str, lines: &[Line]) -> Result<Option<Found>, Reply> {
         let Some(owned) = self.key.and_then(|key| caller.port.inventory().find_key(key)) else { return Ok(None) };
         let found = find_whole(caller, owned.order).await?;

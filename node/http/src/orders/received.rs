@@ -32,7 +32,8 @@ macro_rules! received_orders {
             #[serde(borrow)]
             idempotency_key: Cow<'a, str>,
             $($(#[$($attribute)*])* $field: $type,)*
-            // Declared in each struct, to keep the sequence in which the "unknown field" error lists them. That differs for single orders.
+            // The next three fields are declared separately in both structs, because their "unknown field" errors list them in different
+            // sequences.
             #[serde(default)]
             house: bool,
             #[serde(default)]
@@ -41,7 +42,7 @@ macro_rules! received_orders {
         }
 
         impl<'a> ReceivedKeyed<'a> {
-            /// The key, and the order without it.
+            /// Separates the idempotency key from the order's other fields.
             pub(super) fn split(self) -> (Cow<'a, str>, ReceivedOrder<'a>) {
                 let Self { idempotency_key, $($field,)* house, any_age, restock } = self;
                 (idempotency_key, ReceivedOrder { $($field,)* any_age, restock, house })

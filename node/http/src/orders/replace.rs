@@ -1,7 +1,7 @@
 //! Orders that replace another order (`replaces`) or sell house seats (`house`).
 //!
-//! Apply reads no disk, so the request carries the old order as this node has read it. The node does not check its status: a retry finds it
-//! already replaced, and must still get the new order.
+//! Apply reads no disk, so the request carries the old order as this node has read it. The node does not check the old order's status,
+//! because a retry finds that order already replaced, and must still get the new order.
 //!
 //! The node checks what apply cannot: `if_units`, the names of retired SKUs, and the length of the chain. Apply refuses the request if the
 //! old order has changed since the read, so these checks are still valid then.
@@ -83,7 +83,7 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
     Err(find::behind())
 }
 
-/// Reads and checks the order that `lines` are to replace. Returns what apply needs of it.
+/// Reads and checks the order that `lines` are to replace. Returns the options that describe the old order to apply.
 async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
     let mut old = read_old(caller, order, terms.any_age).await?;
     // An order never gains units. If this node sees more than the caller did, it must catch up.
@@ -147,8 +147,8 @@ fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[Line]) -> Result<(),
     Err(Reply::unknown_sku(&name).with(|problem| problem.detail = detail.into()))
 }
 
-/// Explains a refusal caused by the old order's status. It reads the order log, because the state may have forgotten the order, and never
-/// knows its replacement.
+/// Builds the problem for a refusal that the old order's status caused. Reads the order log, because the state may have forgotten the old
+/// order, and does not store which order replaced it.
 async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, answer: Answer) -> Reply {
     let refusal = create::refused(caller, &answer);
     let (Ok(found), Answer::Refused { refusal: why, index, stamp }) = (find::find_whole(caller, old).await, answer) else {

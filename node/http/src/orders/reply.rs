@@ -18,7 +18,7 @@ const STAMP: HeaderName = HeaderName::from_static(HOLDFAST_STAMP);
 const REPLAYED: HeaderName = HeaderName::from_static(IDEMPOTENCY_REPLAYED);
 const TRUE: HeaderValue = HeaderValue::from_static("true");
 
-/// 200 with the order and its options.
+/// Builds the 200 response to a read: the order with its options.
 pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
     let id = app.id_codec()?.order_id(found.order.at);
     let mut response = json_bytes(StatusCode::OK, json(app, &view_whole(app, &id, found, found.index)));
@@ -26,7 +26,7 @@ pub(crate) fn found<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Re
     Ok(response)
 }
 
-/// 200 with the order after a step.
+/// Builds the 200 response to a confirm, release, cancel or extension.
 pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Response, Reply> {
     let id = app.id_codec()?.order_id(stepped.order.at);
     let mut response = json_bytes(StatusCode::OK, json(app, &view_stepped(app, &id, stepped)));
@@ -34,7 +34,7 @@ pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Respon
     Ok(if stepped.replayed { marked_replayed(response) } else { response })
 }
 
-/// 201 for a replay: the order with its current status, and the index at which it was accepted.
+/// Builds the 201 response to a retry: the existing order with its current status, and the log index at which it was accepted.
 pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
     let id = app.id_codec()?.order_id(found.order.at);
     let body = json(app, &view_whole(app, &id, found, found.order.at.index));
@@ -47,7 +47,7 @@ fn marked_replayed(mut response: Response) -> Response {
     response
 }
 
-/// 201 with `Location`.
+/// Builds the 201 response for the order `id`, with its URL in `Location`.
 pub(crate) fn created(id: &str, body: BytesMut, stamp: Stamp) -> Response {
     let mut response = json_bytes(StatusCode::CREATED, body);
     let headers = response.headers_mut();
@@ -119,7 +119,7 @@ pub(crate) fn to_api<P: Port>(
     Ok(view.to_api(&view.names(app)))
 }
 
-/// The order that a path names.
+/// Parses the order id from a URL path.
 pub(crate) fn named<P: Port>(app: &App<P>, id: &str) -> Result<OrderRef, Reply> {
     app.id_codec()?.parse_order_id(id)
 }

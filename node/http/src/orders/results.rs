@@ -16,9 +16,9 @@ use crate::reply::{Reply, direct, json_bytes};
 /// The results so far.
 pub(super) struct Results {
     body: BytesMut,
-    /// Where the postponed problems belong in `body`.
+    /// The byte offsets in `body` at which problems are inserted later, while the response is streamed.
     holes: Vec<usize>,
-    /// The lowest stamp of all definite answers.
+    /// The earliest cluster time among the results that have one. It becomes the header `Holdfast-Stamp`.
     stamp: Option<Stamp>,
 }
 
@@ -44,7 +44,7 @@ impl Results {
         put_problem(app, reply, &mut self.body);
     }
 
-    /// Leaves room for a postponed problem. It is never the first result.
+    /// Records the offset for a problem that is generated later, while the response is streamed. Never call this for the first result.
     pub(super) fn hole(&mut self, outline: &Reply) {
         self.begin(outline.stamp);
         self.holes.push(self.body.len());
@@ -57,7 +57,7 @@ impl Results {
         self.stamp = self.stamp.into_iter().chain(stamp).min();
     }
 
-    /// The answer. `postponed` has the problems for the holes.
+    /// Builds the response. `postponed` generates the problems that are inserted at the offsets in `holes`.
     pub(super) fn finish<P: Port>(mut self, app: &Arc<App<P>>, postponed: Option<Postponed>) -> Response {
         self.body.put_slice(b"]}");
         let body = self.body.freeze();

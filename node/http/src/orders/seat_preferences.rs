@@ -16,7 +16,7 @@ use crate::request::text::normalized;
 /// One order line of a party. A party is all lines of an order that use the same seat map.
 struct Share {
     map: SkuId,
-    /// What the party must agree on: the journey, `apart`, and whether it names seats.
+    /// What must be equal for all lines of a party: the journey, `apart`, and whether the line names its seats.
     requests: (Journey, bool, bool),
     seats: usize,
 }

@@ -15,7 +15,7 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    /// The step with this name in the path.
+    /// Parses the last segment of a step's URL path, such as `confirm`.
     pub(crate) fn named(step: &str) -> Option<Self> {
         match step {
             "confirm" => Some(Self::Confirm),
@@ -53,7 +53,7 @@ impl Step {
             (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),
             (Self::Confirm, Status::Expired) => Err(Refusal::HoldExpired { refund_required: true }),
             (Self::Extend, Status::Expired) => Err(Refusal::HoldExpired { refund_required: false }),
-            // Too old to cancel. A held order is never forgotten.
+            // The confirmed order is too old to cancel. The second pattern cannot occur, because the state never forgets a held order.
             (Self::Cancel, Status::Confirmed) | (_, Status::Held { .. }) => Err(Refusal::UnknownOrder),
             _ => Err(Refusal::OrderState { status }),
         }

@@ -14,17 +14,17 @@ use crate::request::text::normalized;
 #[derive(Clone, Default)]
 pub(super) struct Terms {
     pub(super) confirm: bool,
-    /// Empty for a plain order, as nearly all are.
+    /// The order's optional fields, such as its hold time, reference and metadata.
     pub(super) options: OrderOptions,
     pub(super) entitlement: Entitlement,
-    /// Whether it may replace an order of any age.
+    /// Whether the order may replace an order whose cancel window has ended.
     pub(super) any_age: bool,
     /// The number of units that the caller expects the replaced order to have.
     pub(super) if_units: Option<u16>,
 }
 
 impl Terms {
-    /// The terms of the order at the pointer `at`.
+    /// Validates the optional fields of `order`, and collects them. `at` is the order's JSON pointer, for problems.
     pub(super) fn of(at: &str, order: &ReceivedOrder<'_>) -> Result<Self, Reply> {
         let mut options = OrderOptions::NONE;
         if let Some(ttl) = order.hold_ttl_ms {

@@ -62,7 +62,7 @@ pub(crate) struct StepBody {
     pub(super) hides_payment: bool,
 }
 
-/// Replaces the body of a confirm whose payment belongs to another order of the chain.
+/// A body without a payment. It is used instead of a confirm's own body if another order of the chain already has that payment.
 static REPEATED: StepBody = StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
 
 impl StepBody {
@@ -80,7 +80,7 @@ pub(crate) struct Stepped {
     pub(crate) status: Status,
     /// Whether the step changed anything.
     pub(crate) changed: bool,
-    /// Whether an earlier request with the same key returned these units.
+    /// Whether this is the retry of a partial return that was already applied under the same idempotency key.
     pub(super) replayed: bool,
     /// The order's options that the response repeats, such as its reference, and the request's payment.
     pub(super) options: OrderOptions,
@@ -141,7 +141,7 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
         match caller.port.submit(submitted).await.answer {
             // A partial return or an erasure changed the order after the read. Retry, within the deadline.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
-            // The order was replaced after this node had read it.
+            // The order was replaced after this node had read it. Retry, so that the payment is checked against the order's chain.
             Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, .. }
                 if found.status != Status::Cancelled && body.options.payment().is_some() && payment::takes_late_payment(caller, order) => {}
             answer => return settled(caller, found, answer, deadline, step, returned, body).await,
@@ -150,7 +150,8 @@ async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline
     Err(find::behind())
 }
 
-/// The Desk's request for one attempt of a step, and what [`settled`] needs for its answer. The caller may have found the `hold` already.
+/// Builds the Desk's request for one attempt of a step. The other returned values are arguments for [`settled`]. Pass `hold` if the held
+/// order was already looked up.
 pub(super) async fn prepare<'s, P: Port>(
     caller: &Caller<P>,
     (order, hold): (OrderRef, Option<Found>),
@@ -208,7 +209,8 @@ async fn read<'s, P: Port>(
     Ok((found, body, options))
 }
 
-/// Masks the options of a step on an erased order. Fails if a peer's masked history arrived before this node applied the erasure.
+/// Masks the options of a step on an erased order. Fails with `stale` if this node has not applied the erasure yet, which is possible if it
+/// fetched the masked history from a peer.
 fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Result<OrderOptions, Reply> {
     let inventory = app.port.inventory();
     inventory.erased().contains(order).then(|| inventory.masked_options(order, options)).ok_or_else(find::behind)

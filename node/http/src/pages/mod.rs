@@ -1,7 +1,7 @@
-//! The pages for browsers: the console, the shop page, and a signpost at `/`. They are files that are compiled in.
+//! The pages for browsers: the console, the shop page, and a landing page at `/`. Their files are compiled into the program.
 //!
-//! Pages are not calls. They contain nothing of the cluster, so they need no key, and they ignore the parameters that newsletters add to
-//! links. The scripts in `tests/pages` try them in a browser.
+//! Pages are not API endpoints. They contain no data of the cluster, so they need no API key. They ignore query parameters, such as those
+//! that newsletters add to links. The scripts in `tests/pages` test them in a browser.
 
 mod console;
 mod shop;
@@ -17,7 +17,7 @@ use crate::spec::Listener;
 const HTML: &str = "text/html; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// For pages that are one file with their script and styles.
+/// The Content Security Policy for a page with inline scripts and styles.
 const ONE_FILE_POLICY: &str = "default-src 'self' 'unsafe-inline'; img-src 'self' data:; base-uri 'none'; frame-ancestors 'self'";
 
 /// The page that a request asks for, if any.
@@ -39,7 +39,7 @@ pub(crate) fn find(listener: Listener, head: &Parts) -> Option<Response> {
     })
 }
 
-/// Other clients get `not-found`: a health check of `/` must not pass.
+/// Whether the client accepts HTML. Other clients get `not-found` at `/`, so that a health check that calls `/` by mistake fails.
 fn is_browser(head: &Parts) -> bool {
     head.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).is_some_and(|accept| accept.contains("text/html"))
 }

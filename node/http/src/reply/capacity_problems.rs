@@ -75,7 +75,8 @@ impl Reply {
 mod tests {
     use super::*;
 
-    /// The tests of the calls hold every problem to this length, but cannot fill every capacity.
+    /// The endpoint tests check the length of every problem that they get. They cannot fill every capacity, so these texts are checked
+    /// here.
     #[test]
     fn every_text_is_short() {
         let others = [disks(), orders_of_buyer(), of_return(true, true), tickets_of_line()];

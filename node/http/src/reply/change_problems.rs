@@ -1,11 +1,11 @@
-//! The texts of the problems that only replacements and returns without a restock have.
+//! The problems that occur only when an order is replaced, or when returned units are written off.
 
 use holdfast_api::{OrderStatus, ProblemKind, ProblemType};
 use holdfast_inventory::{Refusal, SkuId};
 
 use super::Reply;
 
-/// `name` returns a SKU's name.
+/// Builds the problem for a refused replacement or write-off. `name` returns a SKU's name.
 pub(super) fn of(refusal: Refusal, name: impl Fn(SkuId) -> String) -> Reply {
     let no_write_off =
         |detail: String| Reply::new(ProblemKind::NoWriteOff, detail).with(|problem| problem.pointer = Some("/restock".into()));

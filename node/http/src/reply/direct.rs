@@ -9,14 +9,15 @@ use http::{HeaderMap, HeaderValue};
 /// The standard headers from which a web page can detect a proxy.
 pub(crate) const EVIDENCE: [&str; 3] = ["Connection", "Server", "Via"];
 
-/// Marks the response of a handler.
+/// Adds the headers from which a client can tell that a response has not passed through a proxy.
 pub(crate) fn mark(headers: &mut HeaderMap) {
     for name in [HOLDFAST_DELIVERY, KEEP_ALIVE] {
         headers.insert(name, HeaderValue::from_static("direct"));
     }
 }
 
-/// Marks a response of the fast path. The `last` one of a connection gets `connection: close` anyway.
+/// Writes the same headers as `mark`, for the fast path. Also writes `connection: keep-alive`, unless this is the connection's `last`
+/// response, which gets `connection: close` elsewhere.
 pub(crate) fn write_head(last: bool, out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\nholdfast-delivery: direct\r\nkeep-alive: direct");
     if !last {

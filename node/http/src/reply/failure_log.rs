@@ -1,4 +1,4 @@
-//! Logs failed requests with their ids, so that a shop can follow a purchase into the node.
+//! Logs failed requests with their request and trace ids, so that a shop can find a failed purchase in the node's log.
 //!
 //! Internal errors are always logged. Of other 5xx responses only a few are logged each second, because they come in bursts when the node
 //! is busiest.
@@ -17,7 +17,7 @@ use crate::limits::FAILURES_LOGGED_A_SECOND;
 pub(crate) struct FailureLog(AtomicU64);
 
 impl FailureLog {
-    /// Logs a problem of the request in progress, if it is a failure.
+    /// Logs the problem of the current request if its status is 5xx. Only internal errors are exempt from the limit on log lines.
     pub(crate) fn note(&self, reply: &Reply, now: impl FnOnce() -> Stamp) {
         let request_id = reply.problem.request_id.as_deref();
         if reply.kind == ProblemType::Internal {

@@ -126,7 +126,7 @@ fn hold_expired(refund_required: bool) -> Reply {
     Reply::new(ProblemType::HoldExpired, detail).with(|problem| problem.refund_required = Some(refund_required))
 }
 
-/// The problem for an answer of the Desk that is neither an order nor a refusal; `None` for those.
+/// Converts an error from the Desk, such as overload, to a problem. Returns `None` if `answer` is a success or a refusal.
 pub(crate) fn of_answer(answer: &Answer) -> Option<Reply> {
     let (kind, detail) = match answer {
         Answer::KeyInProgress => (
@@ -255,7 +255,7 @@ mod tests {
         of_refusal(refusal, LogIndex(7), Stamp(99), |sku| format!("sku-{sku}"), |_| Some(Stamp(5)), |_, seat| format!("A-{}", seat.0))
     }
 
-    /// One of each, in their order of precedence.
+    /// Examples of refusals in their order of precedence, each with its expected problem type.
     fn refusals() -> Vec<(Refusal, ProblemType)> {
         vec![
             (Refusal::KeyReused, ProblemType::IdempotencyKeyReused),

@@ -39,7 +39,7 @@ pub(crate) struct Reply {
     pub(crate) stamp: Option<Stamp>,
     /// For `rate-limited`: the exhausted limit, from which the `RateLimit` headers are made.
     pub(crate) allowance: Option<Allowance>,
-    /// Whether the only cause is that this node is drained, stops or starts.
+    /// Whether the request failed only because this node is drained, stopping or starting.
     pub(crate) is_not_selling: bool,
 }
 
@@ -51,7 +51,7 @@ impl Reply {
         Self { kind, problem: Box::new(Problem::of_kind(kind, detail)), stamp: None, allowance: None, is_not_selling }
     }
 
-    /// The node has not finished its start.
+    /// The problem for a request that arrives while the node is still starting.
     pub(crate) fn starting() -> Self {
         let detail = "This node is starting. The request had no effect. Repeat it, here or at another node.";
         Self { is_not_selling: true, ..Self::new(ProblemType::Stale, detail) }
@@ -137,7 +137,7 @@ impl Reply {
         }
     }
 
-    /// Appends the same headers as [`into_response`](Self::into_response) but the id, each with a line break before it.
+    /// Appends the headers that [`into_response`](Self::into_response) sets, except the request id. Each is preceded by a line break.
     pub(crate) fn write_head(&self, last: bool, out: &mut Vec<u8>) {
         let mut field = |name: &HeaderName, write: &dyn Fn(&mut Vec<u8>)| {
             out.extend_from_slice(b"\r\n");

@@ -11,11 +11,11 @@ use http::{Request, StatusCode};
 /// The header that redirects the request to the location `@reroute` in `deploy/nginx`.
 const REDIRECT: (&str, &str) = ("x-accel-redirect", "@reroute");
 
-/// An extension of a response: the request had no effect, and only because this node does not sell.
+/// A response extension that says: the request had no effect, and failed only because this node is not selling at present.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NotSelling;
 
-/// Whether the request is a write whose proxy can reroute it. A proxy repeats a read after any 503.
+/// Whether the request is a write from a proxy that can reroute it. Reads need no rerouting, because a proxy retries them after any 503.
 pub(crate) fn is_wanted<B>(request: &Request<B>) -> bool {
     !request.method().is_safe() && request.headers().contains_key(HOLDFAST_REROUTE)
 }

@@ -73,7 +73,7 @@ pub(crate) fn party_differs(sku: &str, pointer: &str) -> Reply {
 
 /// The problem for an order or a return that was refused for its seats. `name` returns a seat's name.
 ///
-/// The handler has validated the request, so most of these occur only if the SKU has entered or left a sale since.
+/// The handler has validated the request, so most of these refusals occur only if the SKU has entered or left a sale since.
 pub(crate) fn of_order(refusal: SeatRefusal, sku: &str, name: impl Fn(Seat) -> String) -> Reply {
     match refusal {
         SeatRefusal::Taken(seat) => {
@@ -110,7 +110,7 @@ pub(crate) fn of_order(refusal: SeatRefusal, sku: &str, name: impl Fn(Seat) -> S
     }
 }
 
-/// The problem for a command on a SKU that was refused for its map. `name` returns a seat's name.
+/// The problem for a SKU command that was refused because of seats, stops or the seating plan. `name` returns a seat's name.
 pub(crate) fn of_command(refusal: MapRefusal, sku: &str, name: impl Fn(Seat) -> String) -> Reply {
     let malformed = |pointer, detail| pointed(ProblemType::Malformed, sku, pointer, detail);
     let taken = |detail| about(ProblemKind::SeatTaken, sku, detail);

@@ -13,7 +13,7 @@ use crate::limits::REPORT_READ_BYTES;
 use crate::port::Port;
 use crate::skus::presales;
 
-/// Counts the next events. Afterwards `job.next` is the first one that is not counted, also after an error.
+/// Reads the next chunk of history, and adds its events to the report. Even after an error, `job.next` is the first uncounted event.
 pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
     let log = app.port.orders();
     // Capture the gaps before reading, so that a range that a snapshot has just skipped is not mistaken for the end of history.
@@ -169,7 +169,7 @@ impl Job {
         self.subject.paths.iter().any(|path| path.contains(&sku))
     }
 
-    /// The order lines that belong to this sale, each as the index of its goods and its units.
+    /// For each order line that belongs to this sale, returns the index of its SKU in `subject.paths`, and its units.
     fn units(&self, lines: &[Line]) -> Vec<(usize, u32)> {
         let item = |line: &Line| self.subject.paths.binary_search_by_key(&line.sku, |path| path[0]).ok().map(|item| (item, line.units));
         lines.iter().filter_map(item).collect()

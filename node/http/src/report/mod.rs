@@ -3,7 +3,7 @@
 //! There is no background task. Each request reads more history for a moment and returns the progress, so the work stops when nobody asks.
 //! One request reads at a time, on a blocking thread and without locking the state. It pauses while orders come in.
 //!
-//! History has no index of a SKU's adjustments or of its orders' later events. So the first report of a sale reads all of it.
+//! History has no index of a SKU's adjustments or of its orders' later events. So the first report of a sale reads the whole history.
 
 mod count;
 mod show;
@@ -98,7 +98,8 @@ fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
     jobs.push(job);
 }
 
-/// Continues the last job. The lock guard moves into each blocking read, so that a cancelled request leaves the job consistent.
+/// Continues computing the last report in `jobs`, for a limited time. The lock guard moves into each blocking read, so that a cancelled
+/// request leaves the job consistent.
 async fn work<T: Port>(caller: &Caller<T>, mut jobs: OwnedMutexGuard<Vec<Job>>) -> Result<OwnedMutexGuard<Vec<Job>>, Reply> {
     let (began, mut seen) = (Instant::now(), jobs.last().map_or(LogIndex(0), |job| job.goal.0));
     loop {

@@ -30,7 +30,7 @@ pub(crate) fn has_tags(request: &Request<Body>) -> bool {
     request.headers().get_all(IF_MATCH).iter().any(|value| value != "*")
 }
 
-/// Returns the request if its call understands all of it. `limit` bounds the body that is read to find out.
+/// Refuses a request with a query, `If-Match` or a body that the endpoint `call` would ignore. Reads at most `limit` bytes of such a body.
 pub(crate) async fn understood(call: &Call, request: Request<Body>, limit: usize) -> Result<Request<Body>, Reply> {
     if call.query.is_none() {
         check_query(request.uri().query().unwrap_or_default())?;
@@ -81,7 +81,7 @@ pub(crate) fn is_absent(body: &[u8]) -> bool {
     }
 }
 
-/// The field of an object that is first in the alphabet. Values are skipped.
+/// The alphabetically first field name of a JSON object. Parsing skips the values.
 struct FirstField(Option<String>);
 
 impl<'de> Deserialize<'de> for FirstField {

@@ -37,7 +37,7 @@ pub(crate) async fn receive(request: Request, limit: usize) -> Result<(HeaderMap
     Ok((head.headers, bytes))
 }
 
-/// What Windows tools write before UTF-8 text.
+/// The UTF-8 byte order mark, which some Windows tools write before text.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads a body of at most `limit` bytes, without its byte order mark.
@@ -68,8 +68,8 @@ pub(crate) async fn discard(body: Body, limit: usize) {
     while let Some(Ok(_)) = body.frame().await {}
 }
 
-/// Copies each piece of a body as it arrives. A kept piece would keep its whole read buffer, so that a body sent byte by byte would take
-/// thousands of times the memory that the listener counts.
+/// Collects a body by copying each chunk as it arrives. Keeping a chunk would keep its whole read buffer alive. A body sent byte by byte
+/// would then take thousands of times the memory that the listener counts.
 async fn gather(mut body: Limited<Body>) -> Result<Bytes, axum::BoxError> {
     let mut bytes = Vec::new();
     while let Some(frame) = body.frame().await {

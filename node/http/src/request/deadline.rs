@@ -1,4 +1,4 @@
-//! `Apply-Before`: the cluster time from which on a request has no effect.
+//! The header `Apply-Before`: a deadline in cluster time. A request that is not applied before then has no effect.
 //!
 //! A request that expires while it waits indicates overload. One that has expired on arrival does not: the caller sent seconds instead of
 //! milliseconds, or its clock is wrong. Both get `overloaded`, but the second has its own message and metric label.
@@ -12,7 +12,7 @@ use crate::reply::Reply;
 /// The deadline of a request in cluster time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Deadline {
-    /// The first time at which the request has no effect: that of the caller, but at most `ttl` after its arrival.
+    /// The request takes effect only before this time. It is the caller's `Apply-Before`, capped at the arrival plus the request's TTL.
     pub(crate) apply_before: Stamp,
     arrived: Stamp,
 }
@@ -25,7 +25,7 @@ impl Deadline {
         Ok(Self { apply_before, arrived: now })
     }
 
-    /// Whether it had passed when the request arrived.
+    /// Whether the deadline had already passed when the request arrived.
     pub(crate) fn was_missed(self) -> bool {
         self.apply_before <= self.arrived
     }

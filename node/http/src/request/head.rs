@@ -1,4 +1,4 @@
-//! The check of the head of every request.
+//! Checks the `Host` header of every request.
 
 use http::header::HOST;
 use http::{HeaderMap, Request, Version};

@@ -99,7 +99,7 @@ fn malformed<'a, T: Deserialize<'a>>(at: &str, body: &'a [u8], error: &serde_jso
     }
 }
 
-/// What is wrong, without the line and column: the pointer is more exact.
+/// Returns the message of a parse error without its line and column, because the problem's JSON pointer locates the error better.
 fn reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let reason = text.rsplit_once(" at line ").map_or(&*text, |(reason, _)| reason);
@@ -142,7 +142,7 @@ fn wrong_type(reason: &str) -> Option<String> {
     Some(format!("it is {found}, and must be {expected}"))
 }
 
-/// A field's name as a part of a JSON pointer. A name that is longer than any of the API is cut.
+/// Escapes a field name for use in a JSON pointer. Truncates it to `MAX_POINTED_BYTES`, which no valid field name exceeds.
 pub(crate) fn escaped(field: &str) -> String {
     field[..field.floor_char_boundary(MAX_POINTED_BYTES)].replace('~', "~0").replace('/', "~1")
 }

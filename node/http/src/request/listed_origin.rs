@@ -1,7 +1,7 @@
 //! An origin whose pages may call the api listener.
 //!
-//! It is kept as browsers write it in `Origin`, so that a comparison of bytes decides. A text that no browser sends is refused, because it
-//! would silently match nothing.
+//! An origin is stored as browsers write it in the header `Origin`, so it can be compared byte by byte. A configured value that no browser
+//! would send is refused, because it would silently match nothing.
 
 use std::net::Ipv6Addr;
 
@@ -14,12 +14,12 @@ use super::origin::split_port;
 #[serde(try_from = "String", into = "String")]
 pub struct Origin(String);
 
-/// Marks a request whose `Origin` is listed, which exempts it from the cross-site check.
+/// Marks a request whose `Origin` is in `http.cors_origins`, which exempts the request from the cross-site check.
 #[derive(Clone, Copy)]
 pub(crate) struct FromListedPage;
 
 impl Origin {
-    /// Whether this is the value of an `Origin` header.
+    /// Whether `header`, the value of an `Origin` header, names this origin.
     pub(crate) fn is(&self, header: &[u8]) -> bool {
         self.0.as_bytes() == header
     }

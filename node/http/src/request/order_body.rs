@@ -7,7 +7,7 @@ use holdfast_inventory::{Line, Lines, Params, SkuId, check_visible};
 use super::text::normal;
 use crate::reply::Reply;
 
-/// Bounds of one order: those of the API, or narrower ones of the cluster.
+/// The size limits of one order: the API's limits, or the cluster's settings if they are lower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OrderBounds {
     lines: usize,
@@ -56,7 +56,7 @@ pub(crate) fn check_lines(
         let sku = find(&line.sku).ok_or_else(|| Reply::unknown_sku(&line.sku))?;
         match summed.iter_mut().find(|known| known.sku == sku) {
             None => summed.push(Line { sku, units: line.quantity }),
-            // Both are bounded by now: 16 lines of 1,000 units do not overflow.
+            // The sum cannot overflow, because both quantities were checked against `bounds.units`.
             Some(known) if known.units + line.quantity <= bounds.units => known.units += line.quantity,
             Some(_) => {
                 let detail = format!("The lines with {} ask for more than {} units together. Ask for fewer.", line.sku, bounds.units);

@@ -88,13 +88,13 @@ fn refusal(pointer: &str, detail: impl Into<std::borrow::Cow<'static, str>>) -> 
     Reply::new(ProblemType::ForeignOrigin, detail).with(|problem| problem.pointer = Some(pointer.to_owned()))
 }
 
-/// The value of a header that is there exactly once.
+/// Returns the value of the header `name`. `None` if the header is missing, repeated or not ASCII text.
 fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
     let mut values = headers.get_all(name).iter();
     values.next().filter(|_| values.next().is_none())?.to_str().ok()
 }
 
-/// Whether two hosts are the same. Either may leave out the port of its scheme.
+/// Whether `origin` and `host` have the same host name and port. A missing port counts as `usual`, the scheme's default port.
 fn is_same(origin: &str, host: &str, usual: &str) -> bool {
     let ((one, port), (other, other_port)) = (split_port(origin), split_port(host));
     !one.is_empty() && one.eq_ignore_ascii_case(other) && port.unwrap_or(usual) == other_port.unwrap_or(usual)

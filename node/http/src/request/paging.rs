@@ -9,7 +9,7 @@ pub(crate) fn bad_cursor() -> Reply {
     Reply::malformed_at("query/cursor", "This is not a cursor of this cluster. Start the list again without a cursor.")
 }
 
-/// Checks the number of entries that the caller asks for.
+/// Validates the parameter `limit`, and returns the page size to use.
 pub(crate) fn page_limit(asked: Option<u32>) -> Result<usize, Reply> {
     match asked.unwrap_or(DEFAULT_PAGE) {
         limit @ 1..=MAX_PAGE => Ok(limit as usize),

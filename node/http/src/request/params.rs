@@ -1,4 +1,4 @@
-//! Parameters of path and query. Unreadable ones become a problem of the API.
+//! Extracts path and query parameters. An invalid parameter gives the problem `malformed`.
 
 use std::borrow::Cow;
 use std::convert::Infallible;

@@ -1,4 +1,4 @@
-//! Checks the text of a body for what serde does not: sizes that would take much memory, and lists in the place of objects.
+//! Checks raw JSON for two faults that serde accepts: sizes that would take too much memory, and arrays where objects are expected.
 //!
 //! Both checks leave invalid JSON to the parser. They skip the [`UNCHECKED`] fields, which have their own limits.
 
@@ -12,7 +12,7 @@ const UNCHECKED: [&[u8]; 2] = [b"\"metadata\"", b"\"orders\""];
 pub(crate) enum Excess {
     /// A string is too long. A parser error would quote it, and escaping can make it six times longer.
     Text(usize),
-    /// The lists and objects have too many entries. A parsed entry takes ten times its shortest text.
+    /// The arrays and objects have too many entries. A parsed entry can take ten times as much memory as its JSON text.
     Entries(usize),
 }
 
@@ -33,7 +33,8 @@ pub(crate) fn excess(body: &[u8], most_entries: usize) -> Option<Excess> {
     })
 }
 
-/// Returns false if the body is a list, or a list in it has a list: serde accepts a list of the field values for a struct.
+/// Returns false if the body is an array, or if a top-level field is an array of arrays. Objects are expected there, but serde would also
+/// accept an array of field values for a struct.
 pub(crate) fn holds_objects(body: &[u8]) -> bool {
     // Shortcut for an object with at most one array, such as a common order.
     if body.starts_with(b"{") && memchr::memchr_iter(b'[', body).nth(1).is_none() {
@@ -82,7 +83,7 @@ impl<'a> Tokens<'a> {
         Self { body, at: 0, depth: 0, key: &[] }
     }
 
-    /// Moves past the text whose quotation mark was just read, and returns its length.
+    /// Skips the string whose opening quotation mark was just read, and returns its length in bytes.
     #[inline]
     fn pass_text(&mut self) -> usize {
         let (start, mut end) = (self.at, self.at);

@@ -1,4 +1,4 @@
-//! `POST /v1/plans`: adds a seating plan. Its id is a hash of its rows, so a repetition needs no key and writes nothing.
+//! `POST /v1/plans`: adds a seating plan. Its id is a hash of its content, so a retry needs no idempotency key and writes nothing.
 
 use axum::extract::Request;
 use axum::response::Response;

@@ -1,6 +1,7 @@
 //! `GET /v1/skus/{sku}/map`: which seats are free for a journey.
 //!
-//! It follows the rules of `availability`: caches may keep a map with a free seat for a second, and a full one is read from fresh state.
+//! As with `availability`, caches may keep the response for a second if a seat is free. "No seat is free" is reported only from fresh
+//! state.
 
 use std::future::ready;
 
@@ -20,7 +21,7 @@ use crate::request::params::{PathParam, QueryOf};
 use crate::request::seats::Ends;
 use crate::skus::{command, name_of};
 
-/// Reads a map.
+/// Returns which seats of a SKU are free.
 pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<MapQuery>) -> Response {
     let outcome = async { run(&caller, name.text()?, &query.get()?).await }.await;
     caller.respond(outcome)
@@ -36,7 +37,7 @@ async fn run<P: Port>(app: &App<P>, name: &str, query: &MapQuery) -> Result<Resp
     Ok(response)
 }
 
-/// `complete_until` is a cluster time up to which the state is known to be complete.
+/// Reads the seat map from this node's state, which includes everything acknowledged up to the cluster time `complete_until`.
 fn look<P: Port>(app: &App<P>, sku: SkuId, query: &MapQuery, complete_until: Stamp) -> Result<SeatMap, Reply> {
     let inventory = app.port.inventory();
     let name = name_of(&inventory, sku);

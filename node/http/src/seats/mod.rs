@@ -1,4 +1,4 @@
-//! The calls for seating plans and maps. Orders take their seats in `orders`, and `skus` gives a SKU its plan and blocks seats.
+//! The endpoints for seating plans and seat maps. The module `orders` sells seats, and the module `skus` assigns plans and blocks seats.
 
 mod add_plan;
 mod map;

@@ -1,4 +1,4 @@
-//! `GET /v1/exports/…`: a page of a list as CSV. An export costs what its list costs, and a caller can repeat any page.
+//! `GET /v1/exports/…`: returns one page of a list as CSV. A page costs as much as the same page in JSON, and can be requested again.
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;

@@ -1,4 +1,4 @@
-//! Files for the console: previews of uploads, and exports. Both come from the code of the command line.
+//! The console's endpoints for files: previews of uploads, and CSV exports. Both share their code with the command line.
 
 mod export;
 mod preview;

@@ -19,12 +19,12 @@ use crate::request::body;
 
 const BUSY: &str = "This node is reading another file. Repeat the request in a moment.";
 
-/// Reads a list of items.
+/// Parses an uploaded list of SKUs, and returns a preview.
 pub(crate) async fn items<P: Port>(caller: Caller<P>, request: Request) -> Response {
     caller.respond(run(&caller, request, "items", "sku import").await)
 }
 
-/// Reads a file of seats.
+/// Parses an uploaded seating plan, and returns a preview.
 pub(crate) async fn plan<P: Port>(caller: Caller<P>, request: Request) -> Response {
     caller.respond(run(&caller, request, "plan", "plan import").await)
 }

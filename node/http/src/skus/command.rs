@@ -10,7 +10,8 @@ use crate::port::Port;
 use crate::reply::{Reply, capacity_problems, problem};
 use crate::request::text::normal;
 
-/// Runs a command on the SKU called `name`: raises the cluster's level if it needs that, sends it to the leader and waits until this node has applied it.
+/// Runs a command on the SKU called `name`. Raises the cluster's level if necessary, sends the command to the leader, and waits until this
+/// node has applied it.
 pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Command<'static>) -> Result<SkuDone, Reply> {
     let (index, stamp, done) = send(caller, command).await?;
     done.map_err(|refusal| refused(caller, name, refusal, index, stamp))
@@ -50,7 +51,7 @@ pub(super) async fn send<P: Port>(
     Ok((index, stamp, done))
 }
 
-/// The id of the SKU in the path.
+/// Looks up the id of the SKU whose `name` came from the URL path.
 pub(crate) async fn named<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
     known(app, name, "path").await
 }

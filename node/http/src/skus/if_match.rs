@@ -17,7 +17,7 @@ use crate::reply::Reply;
 use crate::reply::problem::of_unavailable;
 
 /// Checks the optional `If-Match` of a write that does not change the SKU's settings. The check is linearizable. Apply need not repeat it,
-/// because such a write cannot overwrite a concurrent change of settings. So it works at every cluster level.
+/// because such a write cannot overwrite a concurrent change of settings. So the check needs no particular cluster level.
 ///
 /// The retry of an adjustment, identified by `adjustment_key`, passes even if the version has changed. Returns the version that matched.
 pub(crate) async fn require<P: Port>(
@@ -89,7 +89,7 @@ impl IfMatch {
 /// A version that no SKU has. Sending it causes a refusal that names the current version.
 const NO_VERSION: Version = Version(0);
 
-/// The texts of a list of entity tags; `None` if it is not one.
+/// Splits a list of entity tags, and returns each without its quotation marks. `None` if the list is malformed or too long.
 fn tags(list: &str) -> Option<Vec<&str>> {
     let mut tags = Vec::new();
     let mut rest = list.trim_matches([' ', '\t', ',']);

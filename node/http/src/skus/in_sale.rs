@@ -1,7 +1,7 @@
 //! Validates the SKU settings that concern sales: kind, parent sale and presales.
 //!
-//! Apply validates them. Below level 7, which introduced sales, this module refuses invalid settings and drops those without effect. So
-//! only a request that really uses sales raises the level.
+//! Apply validates these settings too. But below level 7, which introduced sales, this module must itself refuse invalid settings and drop
+//! those without effect. So only a request that really uses sales raises the cluster's level.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::reply::{Reply, sale_problems};
 
 const _: () = assert!(MAX_PATH == core::MAX_PATH && MAX_SALE_SKUS == core::MAX_SALE_SKUS as usize);
 
-/// The options of a new SKU.
+/// Validates the kind, parent sale and presales of a new SKU, and returns them as options.
 pub(super) async fn of_new<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<Vec<SkuOption>, Reply> {
     let (mut options, presales) = (Vec::new(), presales::checked(&body.presales)?);
     if !body.kind.is_goods() {
@@ -38,7 +38,7 @@ pub(super) async fn of_new<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result
     Ok(options)
 }
 
-/// The options that a patch of the SKU called `name` changes.
+/// Validates the parent sale and presales in a patch of the SKU called `name`, and returns them as options.
 pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, body: &SkuPatch) -> Result<Vec<SkuOption>, Reply> {
     let presales = body.presales.as_deref().map(presales::checked).transpose()?;
     if caller.port.inventory().sku(sku).is_some_and(core::Sku::is_sale) {

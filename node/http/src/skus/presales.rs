@@ -1,4 +1,4 @@
-//! Checks the presales of a SKU's settings, and shows them.
+//! Validates the presales in a SKU's settings, and converts them for responses.
 
 use std::sync::Arc;
 
@@ -44,7 +44,7 @@ fn one(presale: &Presale, earlier: &[Presale]) -> Result<core::Presale, Reply> {
     Ok(core::Presale { name: name.as_str().into(), opens_at, closes_at, up_to, per_buyer_limit })
 }
 
-/// Refuses a new presale outside mode `keys`, where it would keep nobody out, unless `any_name` accepts that.
+/// Refuses a new presale unless the access mode is `keys`, because otherwise anybody could order in it. `any_name` skips this check.
 pub(super) fn check_mode<P: Port>(
     caller: &Caller<P>,
     wanted: &[core::Presale],
@@ -65,8 +65,11 @@ pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale]
     presales.iter().any(|presale| clock < presale.ends_at(opening))
 }
 
-/// The settings from whose presale times an order's presale is guessed. Only below level 12, where history does not record the presale.
-/// Later it is never guessed: the times may have changed, and nothing records when the level was raised.
+/// Returns the settings of the top sale of `sku`, so that an order's presale can be guessed from the order's time. That is needed below
+/// level 12, where history does not record the presale.
+///
+/// `None` if there are no presales, or from level 12 on. A guess could then be wrong: the presales' times may have changed, and nothing
+/// records which orders are older than the level.
 pub(crate) fn hours_to_guess_by(inventory: &core::Inventory, sku: core::SkuId) -> Option<&Arc<core::Settings>> {
     let settings = &super::upwards(inventory, sku).last()?.settings;
     (inventory.level() < core::Level::L12_CHAINS && !settings.options.presales().is_empty()).then_some(settings)
@@ -79,7 +82,7 @@ pub(crate) fn running_at(settings: &core::Settings, stamp: Stamp) -> Option<Stri
     (!names.is_empty()).then(|| names.join(" or "))
 }
 
-/// Converts it to the API's type.
+/// Converts a presale to its API type.
 pub(super) fn to_api(presale: &core::Presale) -> PresaleInfo {
     let mut shown = Presale::new(&*presale.name, Time(presale.opens_at.0));
     shown.closes_at = presale.closes_at.map(|stamp| Time(stamp.0));

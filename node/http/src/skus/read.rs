@@ -64,7 +64,8 @@ pub(crate) async fn page<P: Port>(app: &App<P>, query: &SkuQuery) -> Result<(Sku
     Ok((page, stamp))
 }
 
-/// The first `most` of these SKUs that exist and have the kind of the query. Reads them in groups, so that no apply waits long for the lock.
+/// Returns up to `most` of the `ids` whose SKUs exist and match `query.kind`. Releases the state's lock regularly, so as not to delay
+/// apply.
 fn find<P: Port>(app: &App<P>, ids: impl Iterator<Item = SkuId>, query: &SkuQuery, most: usize) -> Vec<SkuId> {
     let (mut ids, mut found) = (ids.peekable(), Vec::new());
     while found.len() < most && ids.peek().is_some() {

@@ -40,8 +40,8 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     Ok(response)
 }
 
-/// Refuses to remove a SKU for which buyers wait in line. Needed below level 6, where apply does not check that. It can miss a concurrent
-/// join.
+/// Refuses to remove a SKU for which buyers wait in line. From level 6 on, apply does that instead. The check here can miss a buyer who
+/// joins at the same moment.
 async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
     if app.port.inventory().level() >= Level::L6_SAFEGUARDS {
         return Ok(());

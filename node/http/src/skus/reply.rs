@@ -23,7 +23,7 @@ pub(crate) fn current<P: Port>(app: &App<P>, sku: SkuId, status: StatusCode) -> 
     answer(app, sku, status, None)
 }
 
-/// 200 for a replay: the current SKU, with the index of the entry that made the adjustment.
+/// Builds the 200 response to a retried adjustment: the current SKU, with the log index of the original adjustment.
 pub(crate) fn replayed<P: Port>(app: &App<P>, done: &SkuDone) -> Result<Response, Reply> {
     answer(app, done.sku, StatusCode::OK, Some(done.index))
 }
@@ -110,19 +110,19 @@ pub(crate) fn name_of(inventory: &Inventory, sku: SkuId) -> String {
     inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned()
 }
 
-/// Whether reading the availability of all SKUs under this one is too slow for an async worker. One train is enough, because its seat map
-/// is scanned.
+/// Whether reading the availability of all SKUs under `sku` is too slow for an async worker. That is the case if there are many, or if any
+/// is a train, whose seat map must be scanned.
 pub(crate) fn is_large_sale(inventory: &Inventory, sku: SkuId) -> bool {
     let under = inventory.skus_under(sku);
     under.len() > MAX_INLINE_SKUS || under.iter().any(|sku| is_on_train(inventory, *sku))
 }
 
-/// Whether a SKU is a train, or lies in a sale that is one.
+/// Whether the SKU, or a sale above it, is a train: a SKU with seats and stops.
 pub(crate) fn is_on_train(inventory: &Inventory, sku: SkuId) -> bool {
     inventory.path(sku).into_iter().filter_map(|id| inventory.sku(id)).any(core::Sku::is_train)
 }
 
-/// Whether the stock means "unlimited". The maximum stock means that only for sales, SKUs in a sale, and trains.
+/// Whether the SKU's stock is unlimited. That is stored as `max_stock`, and is possible only for sales, SKUs in a sale, and trains.
 pub(crate) fn is_unlimited(view: &core::SkuView, inventory: &Inventory) -> bool {
     (view.is_sale || view.sale.is_some() || view.has_plan) && view.stock == inventory.params().max_stock
 }

@@ -1,4 +1,4 @@
-//! `POST /v1/skus/{sku}/retire`: frees the name and the line of a SKU whose sale is over. Its orders stay, and can be cancelled.
+//! `POST /v1/skus/{sku}/retire`: ends a SKU for good, and frees its name and its waiting line. Its orders stay, and can be cancelled.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -15,7 +15,7 @@ use crate::reply::{Reply, json_answer};
 use crate::request::params::PathParam;
 use crate::request::{asked, body, json};
 
-/// Retires a SKU, or says what that would do.
+/// Retires a SKU. With `dry_run`, only reports what retiring it would do.
 pub(crate) async fn retire<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = run(&caller, &name, request).await;
     caller.respond(outcome.map(|retirement| json_answer(StatusCode::OK, &retirement)))

@@ -1,4 +1,4 @@
-//! The seats of a SKU: the plan and the stops that it is created with, its picture, and how answers show them.
+//! Validates a SKU's seating plan, stops and venue picture, and converts its seating for responses.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use crate::port::Port;
 use crate::reply::{Reply, seat_problems};
 use crate::request::text::normalized;
 
-/// The options of a new SKU. What the log would refuse is refused here too, so that a wrong request raises no level.
+/// Validates the seating plan and stops of a new SKU, and returns them as options. Apply checks them too, but by then an invalid request
+/// would have raised the cluster's level.
 pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<SkuOption>, Reply> {
     let stops = stops(&body.stops)?.map(SkuOption::Stops);
     match &body.plan {
@@ -47,7 +48,7 @@ fn stops(names: &[String]) -> Result<Option<Stops>, Reply> {
     Ok((!stops.is_empty()).then(|| stops.into()))
 }
 
-/// The plan with this id; `pointer` locates the id in the request. A node that does not know it gets a read index first.
+/// Looks up the seating plan `id`. Waits for a read index before it answers `unknown-plan`. `pointer` locates the id in the request.
 pub(crate) async fn known_plan<P: Port>(app: &App<P>, id: &str, pointer: &str) -> Result<Arc<Plan>, Reply> {
     let id: PlanId =
         id.parse().map_err(|_| Reply::malformed_at(pointer, "This is not the id of a plan. Copy its 32 hexadecimal digits."))?;
@@ -64,7 +65,7 @@ pub(crate) fn own(sku: &Sku, inventory: &Inventory) -> Option<holdfast_api::Seat
     inventory.seating(sku.id).filter(|_| sku.has_plan()).map(|seating| to_api(&seating, inventory))
 }
 
-/// Converts it to the API's type.
+/// Converts a SKU's seating to its API type.
 pub(crate) fn to_api(seating: &Seating, inventory: &Inventory) -> holdfast_api::Seating {
     let mut shown = holdfast_api::Seating::default();
     (shown.sku, shown.plan) = (name_of(inventory, seating.map), seating.plan.id().to_string());

@@ -35,11 +35,11 @@ pub(crate) struct Call {
     pub(crate) headers: &'static [Header],
     /// The request body, usually declared with [`takes`].
     pub(crate) body: Body,
-    /// Status of success.
+    /// The HTTP status of a successful response.
     pub(crate) status: u16,
     /// The body of a successful response, usually declared with [`json`].
     pub(crate) answer: Answer,
-    /// Headers of success, besides `Cache-Control`.
+    /// The headers of a successful response, besides `Cache-Control`.
     pub(crate) sends: &'static [ResponseHeader],
     /// Problem types of this call, besides those that [`Call::all_problems`] adds.
     pub(crate) problems: &'static [P],
@@ -106,7 +106,7 @@ pub(crate) enum Body {
     Required(Schema),
 }
 
-/// The body of a success.
+/// The body of a successful response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Answer {
     Nothing,
@@ -140,17 +140,17 @@ impl Schema {
     }
 }
 
-/// A required body of this type.
+/// Declares a required JSON request body of type `T`.
 pub(crate) const fn takes<T: ToSchema>() -> Body {
     Body::Required(Schema::of::<T>())
 }
 
-/// An answer of this type.
+/// Declares a JSON response of type `T`.
 pub(crate) const fn json<T: ToSchema>() -> Answer {
     Answer::Json(Schema::of::<T>())
 }
 
-/// The fields of this type as parameters of the URL.
+/// Declares the fields of `T` as query parameters.
 #[allow(clippy::unnecessary_wraps, reason = "the value of a field")]
 pub(crate) const fn query<T: IntoParams>() -> Option<fn() -> Vec<Parameter>> {
     Some(|| T::into_params(|| Some(ParameterIn::Query)))

@@ -1,4 +1,4 @@
-//! Rewrites derived schemas into equivalent ones from which generators make usable clients. The scripts in `tests/api` run them.
+//! Rewrites derived schemas into equivalent ones from which code generators make usable clients. `tests/api` tests those clients.
 
 use std::collections::BTreeMap;
 
@@ -45,8 +45,8 @@ fn name_returned_lines(schemas: &mut Schemas) {
     }
 }
 
-/// A struct with a flattened enum, as a union of one named object for each variant. openapi-python-client drops an `allOf` with a `oneOf` in
-/// it, and every schema that refers to that.
+/// Rewrites a struct with a flattened enum as a union with one named object for each variant. `None` for any other schema. Without this,
+/// openapi-python-client drops the `allOf` that contains a `oneOf`, and every schema that refers to it.
 fn as_union(name: &str, schema: &RefOr<Schema>, all: &Schemas) -> Option<Schemas> {
     let RefOr::T(Schema::AllOf(AllOf { items, description, .. })) = schema else { return None };
     let [RefOr::Ref(flattened), RefOr::T(Schema::Object(common))] = items.as_slice() else { return None };
@@ -64,18 +64,19 @@ fn as_union(name: &str, schema: &RefOr<Schema>, all: &Schemas) -> Option<Schemas
     Some(named)
 }
 
-/// The only value of a variant's `type`.
+/// Returns the tag of an enum variant: the constant value of its property `type`.
 fn tag(variant: &Object) -> Option<&str> {
     let RefOr::T(Schema::Object(tag)) = variant.properties.get("type")? else { return None };
     tag.enum_values.as_ref()?.first()?.as_str()
 }
 
-/// `OrderHeld` for `order-held`.
+/// Converts a tag such as `order-held` to a type name such as `OrderHeld`.
 fn capitalized(tag: &str) -> String {
     tag.split('-').filter_map(|word| word.split_at_checked(1)).map(|(first, rest)| first.to_uppercase() + rest).collect()
 }
 
-/// Says that an object without properties may have any. That is the default, but openapi-typescript takes it for an empty one.
+/// Sets `additionalProperties` on each object that declares no properties. Any are allowed by default, but openapi-typescript would
+/// generate the type of an empty object.
 fn open_objects(schema: &mut RefOr<Schema>) {
     match schema {
         RefOr::T(Schema::Object(object)) => {

@@ -80,7 +80,7 @@ fn operation(call: &Call) -> Operation {
     };
     let mut operation = OperationBuilder::new().operation_id(Some(call.id)).tag(tag).summary(Some(call.summary));
     if call.reads_credential() {
-        // Optional, because nobody needs a key in mode `open`.
+        // The API key is optional, because nobody needs one in mode `open`.
         let securities = [SecurityRequirement::default(), SecurityRequirement::new(KEY, [""; 0])];
         let modes = if call.may == Permission::Buyer { "every mode" } else { "mode `keys`" };
         operation = operation.securities(Some(securities)).description(Some(format!("In {modes} for {}.", call.may.callers())));

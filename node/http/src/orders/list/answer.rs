@@ -1,4 +1,4 @@
-//! The answer with a page of orders.
+//! Writes the response that contains one page of an order list.
 
 use axum::response::Response;
 use bytes::{BufMut, BytesMut};
@@ -16,7 +16,7 @@ use crate::orders::search::Searched;
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
 
-/// Writes an [`OrderPage`](holdfast_api::OrderPage) by hand, because metadata is written as it is stored.
+/// Writes an [`OrderPage`](holdfast_api::OrderPage) without serde, so that stored metadata can be copied into it unparsed.
 pub(super) fn answer<P: Port>(
     app: &App<P>,
     asked: &OrderSearch,

@@ -40,7 +40,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     (asked.cursor, asked.limit) = (cursor, Some(MAX_REFUND_ORDERS));
     let mut query = query(caller, &asked).await?;
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
-    // Read the progress before the orders. If it shows no units left, the orders then include every cancel.
+    // Read the call-off's progress before the orders. If it shows no units left, the orders read afterwards include every cancel.
     let mut page = progress(&caller.port.inventory(), sku);
     query.skus = super::with_goods(caller, sku);
     query.skus.extend(removed_under(&caller.port.inventory(), sku));
@@ -85,7 +85,7 @@ fn removed_under(inventory: &Inventory, sale: SkuId) -> Vec<SkuId> {
     (0..inventory.sku_numbers()).map(SkuId).filter(is_removed).filter(is_under).collect()
 }
 
-/// An empty page that shows how far the call-off is.
+/// Builds a page without refunds, which shows the sale's call-off, if any, and how many units are still held or sold.
 fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
     let mut page = RefundPage::default();
     let call_offs = upwards(inventory, sku).filter(|sku| sku.is_called_off()).filter_map(|sku| Some((sku, sku.halt?.began())));

@@ -16,14 +16,15 @@ use axum::response::Response;
 
 use super::{HTML, SCRIPT, file};
 
-/// The console has a key that can change things: it runs only its own files, and no page may frame it.
+/// The Content Security Policy. The console holds an API key with write access, so it may load only its own files, and no page may frame
+/// it.
 const POLICY: &str = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 macro_rules! files {
     ($($name:literal,)*) => { &[$((concat!("/", $name), include_str!($name)),)*] };
 }
 
-/// Path behind `/console`, and content.
+/// The console's files: each one's URL path after `/console`, and its content.
 const FILES: &[(&str, &str)] = files![
     "address.js",
     "api.js",
@@ -111,7 +112,7 @@ const FILES: &[(&str, &str)] = files![
     "ui/zones.js",
 ];
 
-/// The file at this path behind `/console`, if any.
+/// Returns the console's file for `path`, the part of the URL after `/console`. `None` if there is no such file.
 pub(super) fn find(path: &str) -> Option<Response> {
     let (kind, content) = match path.rsplit_once('.') {
         None if path.is_empty() => (HTML, include_str!("index.html")),

@@ -1,8 +1,8 @@
 //! The shop page. Its sources are modules, but a buyer gets one file.
 //!
-//! So a crowd makes one request each, no cache mixes two builds, a shop's saved copy outlasts an upgrade, and a proxy that answers every
-//! path under `/shop/` with the page, as `shop.conf` does, needs no change. The modules in `seats` become a second file, which the page
-//! loads only for a SKU with a plan.
+//! With one file, each buyer makes one request, no cache mixes two builds, and a shop's saved copy still works after an upgrade. A proxy
+//! can also answer every path under `/shop/` with the page, as `shop.conf` does. The modules in `seats` become a second file, which the
+//! page loads only for a SKU with a seating plan.
 //!
 //! `.ci/bundle` makes both files with esbuild. They are checked in, so that Cargo alone builds the program.
 
@@ -10,15 +10,15 @@ use axum::response::Response;
 
 use super::{HTML, SCRIPT, file};
 
-/// A shop's pictures may lie on another host.
+/// The Content Security Policy. It allows images from any HTTPS host, because a shop may keep its pictures elsewhere.
 const POLICY: &str = "default-src 'self' 'unsafe-inline'; img-src 'self' https: data:; base-uri 'none'; frame-ancestors 'self'";
 const CACHED: &str = "max-age=300";
 
-/// The file for a path behind `/shop/`. No SKU's page has a second segment.
+/// Returns the file for `path`, the part of the URL after `/shop/`. A single segment is a SKU's name, and gets the shop page.
 pub(super) fn find(path: &str) -> Option<Response> {
     let sku = path.strip_suffix('/').unwrap_or(path);
     match path {
-        // A shop's proxy answers this itself.
+        // Empty settings. A shop that configures the page serves this path from its own proxy.
         "page/settings.json" => Some(file("application/json", "{}", POLICY, CACHED)),
         "page/line.js" => Some(file(SCRIPT, include_str!("../line.js"), POLICY, CACHED)),
         "page/seats.js" => Some(file(SCRIPT, include_str!("dist/seats.js"), POLICY, CACHED)),
