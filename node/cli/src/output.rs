@@ -81,7 +81,7 @@ pub fn counted(number: u64, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// A buyer's name, or `(buyer erased)` if it is empty. Real names have no spaces, so they cannot be confused with that.
+/// A buyer's name, or `(buyer erased)` if it is empty. Real names have no spaces, so they cannot be confused with this placeholder.
 pub(crate) fn buyer(name: &str) -> String {
     if name.is_empty() { "(buyer erased)" } else { name }.to_owned()
 }
@@ -91,7 +91,7 @@ pub(crate) fn or_dash(value: Option<impl ToString>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
-/// A name as one word of a command line: in quotes if a shell would take it apart.
+/// Quotes a name if necessary, so that a shell reads it as one argument.
 pub fn word(name: &str) -> Cow<'_, str> {
     let is_plain = |c: char| c.is_alphanumeric() || "-._:/@%+,=".contains(c);
     if !name.is_empty() && name.chars().all(is_plain) { name.into() } else { format!("'{}'", name.replace('\'', "'\\''")).into() }

@@ -115,7 +115,8 @@ async fn list(client: &Client, name: Option<&str>, json: bool) -> Result<(), Fai
     output::lines(&table(&sales.iter().zip(availabilities.iter().map(Some)).collect::<Vec<_>>()))
 }
 
-/// A table of these SKUs' presales. State and units are shown where the availability is given.
+/// Formats these SKUs' presales as a table. The columns `STATE` and `AVAILABLE` are filled only for SKUs that come with an
+/// `AvailabilityInfo`.
 pub(crate) fn table(sales: &[(&SkuInfo, Option<&AvailabilityInfo>)]) -> Vec<String> {
     let row = |sale: &SkuInfo, availability: Option<&AvailabilityInfo>, presale: &PresaleInfo| {
         let now = availability.and_then(|availability| availability.presales.iter().find(|now| now.name == presale.name));

@@ -8,8 +8,8 @@ use jiff::tz::TimeZone;
 const FORMS: [&str; 5] =
     ["%a %Y-%m-%d %H:%M:%S%.f", "%a %b %d %H:%M:%S %Y", "%a %b %d %I:%M:%S %p %Y", "%a %d %b %Y %H:%M:%S", "%a %d %b %Y %I:%M:%S %p"];
 
-/// Parses a time; `None` if it has none of the formats. Zone abbreviations are ambiguous, so only UTC and that of the `local` zone are
-/// accepted.
+/// Parses a time; `None` if it has none of the formats. Zone abbreviations are ambiguous, so only UTC and the abbreviation of the `local`
+/// zone are accepted.
 pub(crate) fn read(text: &str, local: impl FnOnce() -> TimeZone) -> Option<Result<Time, TimeError>> {
     let is_zone = |word: &&str| word.starts_with(['+', '-']) || (word.len() > 2 && word.bytes().all(|byte| byte.is_ascii_uppercase()));
     let (zones, words): (Vec<&str>, Vec<&str>) = text.split([' ', ',']).filter(|word| !word.is_empty()).partition(is_zone);

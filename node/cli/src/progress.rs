@@ -1,4 +1,4 @@
-//! Shows on standard error how far a long command is, if that is a terminal. Nothing is left on the screen afterwards.
+//! Shows the progress of a long command on standard error, if that is a terminal. Nothing is left on the screen afterwards.
 
 use std::io::{self, Read};
 
@@ -11,12 +11,12 @@ use crate::limits::PROGRESS_PAUSE;
 pub struct Progress(ProgressBar);
 
 impl Progress {
-    /// For work that cannot be counted: shows the time that it has taken.
+    /// Starts a spinner with the elapsed time, for work that cannot be counted.
     pub fn of_time(what: &'static str) -> Self {
         Self::start(what, None, "{spinner} {msg}, {elapsed}")
     }
 
-    /// For a number of things, which may be unknown.
+    /// Starts a progress bar that counts items, or a spinner with a count if `total` is `None`.
     pub fn of_items(what: &'static str, total: Option<u64>) -> Self {
         let known = "{msg} [{bar:24}] {human_pos} of {human_len}, {eta} left";
         Self::start(what, total, if total.is_some() { known } else { "{spinner} {msg}: {human_pos}, {elapsed}" })
@@ -27,13 +27,13 @@ impl Progress {
         Self::start(what, Some(100), "{msg} [{bar:24}] {pos} %, {elapsed}")
     }
 
-    /// For a number of bytes, which may be unknown.
+    /// Starts a progress bar that counts bytes, or a spinner with a count if `total` is `None`.
     pub fn of_bytes(what: &'static str, total: Option<u64>) -> Self {
         let known = "{msg} [{bar:24}] {bytes} of {total_bytes}, {elapsed}";
         Self::start(what, total, if total.is_some() { known } else { "{spinner} {msg}: {bytes}, {elapsed}" })
     }
 
-    /// Shows nothing: for a command whose results fill the terminal meanwhile.
+    /// Creates a progress bar that is never drawn, for example for a command that prints results while it works.
     pub(crate) fn hidden() -> Self {
         Self(ProgressBar::hidden())
     }
@@ -60,7 +60,7 @@ impl Progress {
         self.0.set_position(done);
     }
 
-    /// Clears the line before it is dropped, so that another can take its place.
+    /// Clears the progress line without waiting for the drop, so that other output can take its place.
     pub fn clear(&self) {
         self.0.finish_and_clear();
     }

@@ -1,4 +1,4 @@
-//! Shows a report again and again: in place on a terminal, otherwise one after the other.
+//! Prints a report repeatedly. On a terminal each report replaces the previous one. In a pipe or file they are appended.
 //!
 //! It changes no mode of the terminal, so nothing is left to restore however the process ends, and the last report stays visible.
 
@@ -12,9 +12,9 @@ const HOME: &str = "\x1b[H";
 const CLEAR_LINE_END: &str = "\x1b[K";
 const CLEAR_BELOW: &str = "\x1b[J";
 
-/// Standard output.
+/// Writes successive reports to standard output.
 pub(crate) struct Screen {
-    /// Whether a program reads the reports: they are written as they are.
+    /// Whether the output is meant for a program. Reports are then never fitted to the terminal or redrawn in place.
     is_raw: bool,
     is_first: bool,
 }

@@ -1,4 +1,4 @@
-//! Seats and journeys as several commands read and show them.
+//! Parses and formats seats and journeys for several commands.
 
 use clap::Args;
 use holdfast_client::api::{LineInfo, NewSku, PlanRow, Seating, SkuInfo};
@@ -9,12 +9,12 @@ use unicode_normalization::UnicodeNormalization as _;
 use crate::failure::Failure;
 use crate::output::counted;
 
-/// A list of names has an empty one.
+/// A comma-separated list contains an empty name.
 #[derive(Debug, PartialEq, Eq, Error)]
 #[error("a name is empty: write the names with one comma between two")]
 pub(crate) struct EmptyName;
 
-/// The names in one argument.
+/// The comma-separated names in one command-line argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Names(Vec<String>);
 
@@ -54,7 +54,7 @@ pub(crate) fn read_names(text: &str) -> Result<Names, EmptyName> {
     if names.iter().any(String::is_empty) { Err(EmptyName) } else { Ok(Names(names)) }
 }
 
-/// The names of a flag that may be repeated.
+/// Collects the names from all occurrences of a repeatable flag.
 pub(crate) fn all(flags: &[Names]) -> Vec<String> {
     flags.iter().flat_map(|names| names.0.clone()).collect()
 }
@@ -87,7 +87,7 @@ pub(crate) fn ends(rows: &[PlanRow]) -> String {
     ends.collect::<Vec<_>>().join(" | ")
 }
 
-/// The id of a plan, and its seats.
+/// Formats a seating plan's id, its number of seats, and how many are blocked.
 pub(crate) fn plan(seating: &Seating) -> String {
     format!("{} with {}, {} blocked", seating.plan, counted(seating.seats.into(), "seat"), seating.blocked)
 }
@@ -101,7 +101,7 @@ pub(crate) fn left_plans<'a>(ended: impl IntoIterator<Item = &'a SkuInfo>) -> Ve
     ended.into_iter().flat_map(left).flatten().collect()
 }
 
-/// The stops of a train.
+/// Formats a train's stops as a list. `None` if the SKU is not a train.
 pub(crate) fn stops(seating: &Seating) -> Option<String> {
     (!seating.stops.is_empty()).then(|| list(&seating.stops))
 }

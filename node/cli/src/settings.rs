@@ -74,7 +74,7 @@ impl SettingsArgs {
     }
 }
 
-/// Prints the settings that the cluster has afterwards.
+/// Runs the subcommand, and prints the resulting settings.
 pub(crate) async fn run(args: SettingsArgs) -> Result<(), Failure> {
     let settings = match &args.command {
         SettingsCommand::Show(endpoints) => endpoints.client()?.settings().await,
@@ -135,7 +135,7 @@ fn show(settings: &ClusterSettings) -> Result<(), Failure> {
     let row = |name: &str, value: u64, note: String| {
         [short(name).to_owned(), if name == short(name) { value.to_string() } else { time(value) }, note]
     };
-    // An older node does not have these.
+    // An older node does not report these settings.
     let newer =
         [settings.max_plans_bytes.map(bytes), settings.max_maps_bytes.map(bytes), settings.max_erased_orders.map(|most| most.to_string())];
     let newer = NAMES[changeable.len()..].iter().zip(newer).filter_map(|(name, value)| Some([(*name).to_owned(), value?, String::new()]));
@@ -161,7 +161,7 @@ fn time(ms: u64) -> String {
     format!("{}{unit}", ms / size)
 }
 
-/// A number of bytes, with or without a binary unit.
+/// Parses a number of bytes, with or without a binary unit.
 fn read_bytes(text: &str) -> Option<u64> {
     let (number, size) = BYTE_UNITS.iter().find_map(|(unit, size)| Some((text.strip_suffix(unit)?, *size))).unwrap_or((text, 1));
     number.trim_end().replace('_', "").parse::<u64>().ok()?.checked_mul(size)

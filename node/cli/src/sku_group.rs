@@ -1,4 +1,5 @@
-//! All subcommands of `holdfast sku`. A call-off cancels orders, so it is in `order`, which itself uses `sku`.
+//! Combines the subcommands in the module `sku` with `sku call-off`, which is in the module `order` because it cancels orders. Doing this
+//! in `sku` would create a dependency cycle, because `order` uses `sku`.
 
 use clap::{Args, Subcommand};
 

@@ -25,8 +25,8 @@ pub struct ListArgs {
     /// Only orders with this reference, as `holdfast buy --reference` notes it.
     #[arg(long, value_name = "TEXT")]
     reference: Option<String>,
-    /// Only orders with this text in their buyer, reference or payment, in any case, or with a seat whose name ends so. It reads the
-    /// orders one by one, so --sku makes it faster.
+    /// Only orders whose buyer, reference or payment contains this text, ignoring case, or with a seat name that ends in it. The search
+    /// reads the orders one by one, so --sku makes it faster.
     #[arg(long, value_name = "TEXT", conflicts_with = "key")]
     find: Option<String>,
     /// Only the order that was placed with this idempotency key. Requires --buyer, because each buyer has keys of its own.

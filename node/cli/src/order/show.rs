@@ -33,17 +33,17 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
     output::fields(&fields)
 }
 
-/// The lines as `holdfast buy` takes them.
+/// Formats order lines as `SKU:QUANTITY`, the syntax of `holdfast buy`.
 pub(super) fn lines(lines: &[LineInfo]) -> String {
     lines.iter().map(|line| format!("{}:{}", output::word(&line.sku), line.quantity)).collect::<Vec<_>>().join(" ")
 }
 
-/// Like [`lines`], with a mark on those of `retired` SKUs: other SKUs may have their names.
+/// Like [`lines`], but marks the lines of `retired` SKUs, because a new SKU may have the same name by now.
 pub(super) fn marked_lines(all: &[LineInfo], retired: &[String]) -> String {
     all.chunks(1).map(|one| lines(one) + if retired.contains(&one[0].sku) { " (retired)" } else { "" }).collect::<Vec<_>>().join(" ")
 }
 
-/// The order that an order has replaced, and the one that has replaced it.
+/// Formats an order's links in its chain of replacements, as "replaces ID, replaced by ID".
 pub(super) fn links(replaces: Option<&String>, replaced_by: Option<&String>) -> String {
     let links = [replaces.map(|id| format!("replaces {id}")), replaced_by.map(|id| format!("replaced by {id}"))];
     links.into_iter().flatten().collect::<Vec<_>>().join(", ")

@@ -1,5 +1,5 @@
-//! Sorts runs of adjacent seats so that the best come first. The cluster sells in the plan's sequence, but files list each row from the
-//! wall.
+//! Sorts runs of adjacent seats so that the best come first. The cluster prefers the seats that a plan lists first, but files list each row
+//! from one end to the other.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ pub(super) fn middle_first(runs: Vec<Run>, mut place: impl FnMut(&mut [Run])) ->
 
 /// Guesses the position of the stage: on the hall's centre line, in front of the first run. `None` if the seats have no coordinates.
 ///
-/// It uses no function whose result may differ between machines, because the id of a plan depends on it.
+/// Avoids floating-point functions whose results may differ between machines, because the plan's id depends on this position.
 pub(super) fn likely_stage(runs: &[Run]) -> Option<Point> {
     let (middle, first) = (centre(runs)?, centre(runs.get(..1)?)?);
     // Average the rows' directions with doubled angles, so that rows numbered in opposite directions do not cancel out.

@@ -22,11 +22,11 @@ const REASON: &str = "sold or kept back in the imported file";
 /// The sold or reserved seats found in a file so far.
 #[derive(Debug, Default)]
 pub(super) struct Blocked {
-    /// Whether to leave them out of the plan, as releases up to 0.5.0 did.
+    /// Whether to leave sold and reserved seats out of the plan, as releases up to 0.5.0 did.
     pub(super) is_left_out: bool,
-    /// The statuses of `--blocked`, and whether the file has each.
+    /// Each status given with `--blocked`, and whether it has been found in the file.
     named: Vec<(String, bool)>,
-    /// Their full names.
+    /// The full names of the seats to block.
     pub(super) seats: HashSet<String>,
     /// A status whose seats were left out of the plan. It is suggested as a value for `--blocked`.
     pub(super) other_status: Option<String>,
@@ -37,7 +37,7 @@ impl Blocked {
         Self { is_left_out, named: named.iter().map(|name| (name.clone(), false)).collect(), ..Self::default() }
     }
 
-    /// Whether `--blocked` names this status. Remembers that the file has it.
+    /// Whether `--blocked` names this status. If so, marks the status as found in the file.
     pub(super) fn is_named(&mut self, status: &str) -> bool {
         let named = self.named.iter_mut().filter(|(name, _)| !status.is_empty() && plain(name) == plain(status));
         named.map(|(_, is_found)| *is_found = true).count() > 0
@@ -69,7 +69,7 @@ fn names(category: &Category) -> impl Iterator<Item = String> {
     category.plan.rows.iter().flat_map(|row| row.seats.iter().map(|seat| row.full_name(seat)))
 }
 
-/// The seats that the file blocks, and that `sku` has on sale.
+/// Returns the seats that the file marks as sold or reserved, but that are still free in `sku`.
 pub(super) async fn still_free(client: &Client, sku: &str, category: &Category) -> Result<Vec<String>, ClientError> {
     let mut query = MapQuery::default();
     query.consistency = Consistency::Linearizable;

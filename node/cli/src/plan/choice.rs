@@ -7,7 +7,7 @@ use super::venue::{Category, Venue};
 use crate::sku::import::cells::{shown, shown_list};
 
 impl Venue {
-    /// The `wanted` category, or the only one.
+    /// Returns the category named `wanted`. Without a name, the venue must have exactly one category, which is returned.
     pub(super) fn one(&self, wanted: Option<&str>) -> Result<&Category, NoCategory> {
         let all = shown_list(&self.categories.iter().map(|category| category.name.clone()).collect::<Vec<_>>(), "; ");
         match (wanted, self.categories.as_slice()) {

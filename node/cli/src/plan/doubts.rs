@@ -9,7 +9,7 @@ use super::ranges::{self, numbered};
 use crate::sku::import::cells::{is_digits, shown};
 use crate::sku::import::sums;
 
-/// What people write between the ends of a range, or between two names, in lower case.
+/// Words and signs, in lower case, that people write between the ends of a range or between two names.
 const LINKS: &str =
     "to thru through till until bis a à au al até hasta do tm t/m tot til до по 至 到 and und et y e en x , ; & + ~ ～ 〜 …";
 
@@ -123,7 +123,7 @@ fn check_number(name: &str) -> Result<(), DoubtError> {
     }
 }
 
-/// Splits the end of a text such as `Row A to F` into first name, separator and last name.
+/// Finds two similar names at the end of a text, and the separator between them: `Row A to F` gives `("A", "to", "F")`.
 fn two_names(text: &str) -> Option<(&str, &str, &str)> {
     let (before, last) = last_word(text);
     let is_letters = |word: &str| (1..=2).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_uppercase());

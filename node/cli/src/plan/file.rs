@@ -17,7 +17,7 @@ use crate::sku::import::file::encoding;
 use crate::sku::import::file::workbook::{Workbook, WorkbookError};
 use crate::sku::import::read_file;
 
-/// Why a file gives no plans.
+/// Why a file cannot be parsed into seating plans.
 #[derive(Debug, Error)]
 pub(super) enum FileError {
     #[error(transparent)]
@@ -102,15 +102,15 @@ impl PlanFile {
         Self { omits_blocked: true, ..self.clone() }
     }
 
-    /// Parses the file as 0.5.0, 0.4.0 or 0.3.0 did, if that reproduces a `stored` plan which `venue` lacks. So an import made with an
-    /// older release can be repeated.
+    /// Parses the file by the rules of 0.5.0, 0.4.0 or 0.3.0, so that an import made with such a release can be repeated. `venue` is the
+    /// result of today's rules. Returns `None` unless older rules reproduce one of the `stored` plan ids that `venue` lacks.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
         let read = |aisles| Self { file_order: true, released: Some(aisles), ..self.without_blocked() };
         let readings = [self.without_blocked(), read(Aisles::Judged), read(Aisles::Usual)];
         let earlier = readings.into_iter().filter(|_| !others.is_empty()).filter_map(|file| file.parse(bytes).ok());
-        // Several releases may reproduce the same plan. Take the one that reproduces the most.
+        // Several releases may reproduce the same plan. Take the release that reproduces the most stored plans.
         let known = |earlier: &Venue| others.iter().filter(|plan| has(earlier, plan)).count();
         earlier.rev().max_by_key(known).filter(|earlier| known(earlier) > 0)
     }

@@ -1,4 +1,4 @@
-//! Finds the columns of a sheet of seats: by the options, then by the basic headings, then by other usual ones.
+//! Finds the columns of a sheet of seats. Options such as `--row-column` come first, then the headings in `BASIC`, then those in `USUAL`.
 
 use clap::Args;
 use thiserror::Error;
@@ -33,7 +33,8 @@ const BASIC: [&str; 8] = [
     "",
     "",
 ];
-/// Further headings in the shop page's languages: English, German and Chinese. If a sheet has two for one column, the earlier word wins.
+/// Further headings in the shop page's languages: English, German and Chinese. If a sheet has two headings with the same meaning, the one
+/// listed first here wins.
 const USUAL: [&str; 8] = [
     "rowno rownr rowlabel reihe reihen reihennummer 排 排号 排数 行 行号 table tables tisch 桌 桌号",
     "seatnumber seatno seatnr seatnum seatname seatlabel platz platznummer platznr sitz sitzplatz sitznummer 座 座号 座位 座位号 plätze sitze sitzplätze",
@@ -48,7 +49,7 @@ const USUAL: [&str; 8] = [
 /// Plural headings, under which `12` may mean twelve seats instead of seat 12.
 const PLURALS: &str = "seats seatnumbers seatrange plätze sitze sitzplätze";
 
-/// Two columns of a sheet say the same thing.
+/// Two columns of a sheet have the same meaning, so the user must choose one.
 #[derive(Debug, Error)]
 pub(super) enum AmbiguousColumns {
     #[error("the column {} means the same as another one: choose with --{}-column", shown(.heading), .option)]
@@ -99,7 +100,7 @@ pub(super) struct Header {
     pub(super) headings: Vec<String>,
     pub(super) columns: [Option<usize>; 8],
     pub(super) is_full: bool,
-    /// Which columns an option has named.
+    /// For each entry of `columns`, whether the user chose it with an option such as `--row-column`.
     is_named: [bool; 8],
 }
 
@@ -177,7 +178,7 @@ impl Header {
         is_among("coach carriage car wagen 车厢", &folded(self.heading(ZONE)))
     }
 
-    /// Whether a single name in the seat column may mean one seat, rather than a count.
+    /// Whether a lone value such as `12` in the seat column may mean seat 12, rather than twelve seats.
     pub(super) fn may_list_seats(&self) -> bool {
         self.is_full && self.columns[SEATS].is_some() && (self.is_named[SEATS] || !is_among(PLURALS, &folded(self.heading(SEATS))))
     }

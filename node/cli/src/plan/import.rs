@@ -51,7 +51,7 @@ pub(super) struct ImportArgs {
 #[derive(Serialize)]
 struct Report<'a> {
     skus: Vec<Entry<'a>>,
-    /// The picture that the sale gets, if that changes.
+    /// The id of the sale's new picture of the venue. `None` if the import leaves the picture unchanged.
     #[serde(skip_serializing_if = "Option::is_none")]
     picture: Option<&'a str>,
     notes: Vec<String>,
@@ -64,7 +64,7 @@ struct Entry<'a> {
     plan: &'a str,
     seats: u32,
     action: Action,
-    /// Whether its seats are still to be blocked.
+    /// Whether the import must still block the seats of this SKU that the file marks as sold or reserved.
     #[serde(skip)]
     is_unfinished: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -190,7 +190,7 @@ impl ImportArgs {
         Ok(())
     }
 
-    /// Stores all plans first, so that a cluster without room for them gets no SKU.
+    /// Applies the import. Stores all plans first, so that no SKU is created if the cluster has no room for the plans.
     async fn carry_out(&self, client: &Client, venue: &Venue, report: &mut Report<'_>) -> Result<(), Failure> {
         let broken_off = |sku: &str, failure: Failure| {
             Failure::Failed(format!(

@@ -1,4 +1,4 @@
-//! Reads a plan in JSON: that of the HTTP API here, and pretix's in `pretix`.
+//! Reads a seating plan in JSON. This module parses the format of the HTTP API, and passes files of pretix to the module `pretix`.
 //!
 //! Arrays are first split into raw entries. That gives each entry its position in the file for errors, and limits the array's length.
 

@@ -1,7 +1,7 @@
 //! Generates coordinates for the seats of a sheet, so that the venue can be drawn.
 //!
-//! Sections and rows are laid out in the file's sequence from the stage down, and a row's runs from left to right. Sections are placed side
-//! by side if one column would be much taller than wide. Seats that are not for sale leave a gap.
+//! Sections and rows are laid out in the file's sequence from the stage down, and a row's runs of adjacent seats from left to right.
+//! Sections are placed side by side if one column would be much taller than wide. Seats that are not for sale leave a gap.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -9,7 +9,7 @@ use std::hash::Hash;
 use super::list::rank;
 use super::venue::{Point, Run};
 
-/// The distance between adjacent seats. Half of it must be a whole number too, because centring can shift a row by that.
+/// The distance between adjacent seats. Half of it must be a whole number too, because centring can shift a row by half a seat.
 pub(super) const PITCH: f64 = 10.0;
 
 // These distances are in seat widths.
@@ -21,7 +21,7 @@ const MARGIN: [f64; 2] = [4.0, 2.8];
 /// The picture's target width, as a multiple of the square root of its area.
 const WIDTH: f64 = 1.2;
 
-/// The runs of one row, each with its number and the position of its first seat.
+/// The layout of one row. For each run of adjacent seats, `parts` has the run's index and its offset from the row's left end.
 struct Row {
     parts: Vec<(usize, f64)>,
     width: f64,
@@ -33,7 +33,7 @@ struct Section {
     size: [f64; 2],
 }
 
-/// The positions of the seats of each run. The coaches of a train all stand side by side.
+/// Generates coordinates for the seats of each run. With `is_train`, all sections (coaches) are placed side by side.
 pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run) -> &'a str) -> Vec<Vec<Point>> {
     let sections: Vec<Section> = grouped(0..runs.len(), |at| zone(&runs[*at])).into_iter().map(|(_, own)| Section::of(runs, own)).collect();
     let area: f64 = sections.iter().map(|section| section.size[0] * section.size[1]).sum();

@@ -35,7 +35,7 @@ impl SeatList {
     }
 
     pub(super) fn finish(self, draft: &mut Draft) -> Result<(), Fault> {
-        // If every row has only one line, its number may be a count of seats. Refuse that as ambiguous.
+        // If every row has only one line, the number in the seat column may be a count of seats. Refuse that as ambiguous.
         for Listed { seat, .. } in self.rows.iter().flat_map(|(_, seats)| seats).filter(|_| self.count == self.rows.len()) {
             ranges::seats(&seat.name).map_err(|reason| seat.location.fault(reason))?;
         }

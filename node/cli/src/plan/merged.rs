@@ -1,4 +1,4 @@
-//! Fills a column whose cells are merged: such a cell has its text in its first line only.
+//! Fills in the empty cells of a column with merged cells. A merged cell spans several lines, but only the first line has its text.
 
 use thiserror::Error;
 
@@ -18,7 +18,7 @@ pub(super) struct Merged {
     /// Whether the cell above had its own text, rather than being filled in.
     is_written: bool,
     has_repeat: bool,
-    /// The first line that was filled.
+    /// The first line whose empty cell was filled in from the cell above.
     pub(super) first_filled: Option<u64>,
 }
 

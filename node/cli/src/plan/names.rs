@@ -20,7 +20,7 @@ pub(super) enum BadName {
     Invalid { what: &'static str, text: String, error: NameError },
 }
 
-/// The name of a row, a seat or a category, as the cluster keeps it.
+/// Validates the name of a row, a seat or a category, and normalizes it to the form that the cluster stores.
 pub(super) fn name(what: &'static str, text: &str) -> Result<String, BadName> {
     let name: String = text.trim().nfc().map(|c| if c == '\u{a0}' { ' ' } else { c }).take(MAX_SEAT_NAME_BYTES + 1).collect();
     if name.is_empty() {
@@ -36,7 +36,7 @@ pub(super) fn name(what: &'static str, text: &str) -> Result<String, BadName> {
     Ok(name)
 }
 
-/// The name of a row in its zone, which may be empty.
+/// Builds a row's full name, `ZONE-ROW`, or only `ROW` if `zone` is empty.
 pub(super) fn row_name(zone: &str, row: &str) -> Result<String, BadName> {
     let row = name("row", row)?;
     if zone.trim().is_empty() { Ok(row) } else { name("row with its zone", &format!("{}-{row}", name("zone", zone)?)) }

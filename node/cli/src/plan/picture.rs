@@ -1,7 +1,7 @@
 //! The picture of a venue: one more plan, with the seats of all categories, their positions, the stage and the names of the sections.
 //!
-//! The picture is only drawn, never sold. So it can gain details that the categories' plans cannot, whose ids must stay the same across
-//! releases.
+//! The picture is only drawn, never sold. So a new release may add details to it. The categories' plans must not change, because their ids
+//! must stay the same across releases.
 
 use std::collections::{HashMap, HashSet};
 
@@ -27,7 +27,7 @@ pub(super) struct Signs {
     /// The zone of each row, by the row's name.
     zones: HashMap<String, String>,
     labels: Vec<PlanLabel>,
-    /// Texts at a position, of which one may be the stage.
+    /// The text labels that the file places at coordinates. One of them may mark the stage.
     written: Vec<PlanLabel>,
     pub(super) has_coaches: bool,
 }
@@ -62,7 +62,7 @@ impl Signs {
         }
     }
 
-    /// The picture of these runs, which are in the order of the file. `None` if they are too many for one plan.
+    /// Builds the venue's picture from `runs`, which must be in the file's sequence. `None` if there are too many seats for one plan.
     pub(super) fn picture(&self, runs: &[Run], focus: Option<Point>, stage: Option<&str>) -> Option<NewPlan> {
         let is_sold = |run: &Run| run.category != OFF_SALE;
         if runs.iter().filter(|run| is_sold(run)).map(|run| run.seats.len()).sum::<usize>() > MAX_PLAN_SEATS {
@@ -77,7 +77,7 @@ impl Signs {
         let pitch = Some(median(gaps.collect())).filter(|pitch| *pitch > 0.0).unwrap_or(layout::PITCH);
 
         let mut plan = NewPlan::new(sold.iter().map(|(run, at)| run.row(at)).collect());
-        // Do not draw the stage at the focus if that is among the seats.
+        // The stage is drawn at the point given by `--focus`, unless that point lies among the seats.
         let focus = focus.filter(|focus| seats().all(|seat| distance(seat, *focus) > 1.5 * pitch));
         plan.labels.extend(self.stage(focus.unwrap_or(Bounds::of(seats())?.above(4.0 * pitch)), stage));
         plan.labels.extend(self.sections(&sold, pitch));
@@ -103,7 +103,8 @@ impl Signs {
         self.zones.get(&run.row).map_or("", String::as_str)
     }
 
-    /// The stage's label, at its position in the file, or else at `usual`.
+    /// The stage's label, at its position in the file, or else at `usual`. `named` is the value of `--stage`. `None` if no stage is to be
+    /// drawn.
     fn stage(&self, usual: Point, named: Option<&str>) -> Option<PlanLabel> {
         if named.map_or(self.has_coaches, |name| name == NO_STAGE) {
             return None;
@@ -114,7 +115,7 @@ impl Signs {
         Some(stage)
     }
 
-    /// The section labels: those of the file, plus the name above each zone that has none.
+    /// Returns the file's section labels, and adds a label above each zone that the file does not label.
     fn sections(&self, runs: &[(&Run, &[Point])], pitch: f64) -> Vec<PlanLabel> {
         let mut labels: Vec<PlanLabel> = self.written.iter().filter(|label| label.kind == LabelKind::Section).cloned().collect();
         for (zone, runs) in layout::grouped(runs.iter(), |(run, _)| self.zone(run)) {
@@ -139,7 +140,7 @@ impl Bounds {
     }
 }
 
-/// The text of a label on one line, if the cluster takes it.
+/// Normalizes a label's text to one line. `None` if the cluster would refuse it.
 pub(super) fn text(written: &str) -> Option<String> {
     let text: String = written.split_whitespace().collect::<Vec<_>>().join(" ").nfc().collect();
     check_label(&text).is_ok().then_some(text)

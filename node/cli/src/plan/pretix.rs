@@ -16,7 +16,7 @@ use super::picture::Signs;
 use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, median};
 use crate::sku::import::cells::{shown, shown_list};
 
-/// A gap of this many times the usual one is an aisle.
+/// A gap between seats counts as an aisle if it is at least this many times the typical gap.
 const AISLE: f64 = 1.5;
 
 /// How aisles are detected.
@@ -24,9 +24,10 @@ const AISLE: f64 = 1.5;
 pub(super) enum Aisles {
     /// Any gap of at least this width is an aisle. All pieces of a row are joined first.
     Wide(f64),
-    /// By each row's typical gap. It also recognizes the layout 1-2-1, and joins pieces that continue a row.
+    /// A gap is an aisle if it is much wider than the row's typical gap. Also recognizes a pair between two single seats (1-2-1), and joins
+    /// adjacent pieces of a row that the file lists separately.
     Judged,
-    /// Only by each row's typical gap, as in 0.3.0. Needed to reproduce the plans of that release.
+    /// Only compares each gap with the row's typical gap, as 0.3.0 did. Needed to reproduce the plans of that release.
     Usual,
 }
 
@@ -163,7 +164,8 @@ pub(super) fn read(json: Json<'_>, aisles: Aisles, draft: &mut Draft) -> Result<
     rows.into_iter().try_for_each(|row| row.cut(usual, aisles, draft))
 }
 
-/// Adds each piece to the last row with the same name, if it `continues` that.
+/// Joins rows that the file lists in several pieces. A piece is appended to the latest row of the same name if `continues(row, piece)`
+/// holds.
 fn joined(pieces: Vec<Row>, continues: impl Fn(&Row, &Row) -> bool) -> Vec<Row> {
     let (mut rows, mut positions) = (Vec::<Row>::new(), HashMap::<String, usize>::new());
     for piece in pieces {
@@ -287,7 +289,7 @@ fn lined_up(mut seats: Vec<Placed>) -> Vec<Placed> {
         let by_axis = |one: &Placed, other: &Placed| one.at[axis].total_cmp(&other.at[axis]);
         let mut sorted: Vec<&Placed> = seats.iter().collect();
         sorted.sort_by(|one, other| by_axis(one, other));
-        // The margin keeps a row as it is if sorting would only reverse it.
+        // The factor 0.999 keeps a row as it is if sorting would only reverse it.
         if gaps(sorted.into_iter()).sum::<f64>() < 0.999 * gaps(seats.iter()).sum::<f64>() {
             seats.sort_by(by_axis);
         }

@@ -1,4 +1,5 @@
-//! `holdfast plan remove`: frees the room of a plan. Orders keep only the numbers of their seats, so the names are saved first.
+//! `holdfast plan remove`: deletes a seating plan to free its space. Orders store only seat numbers, and the plan has the seats' names. So
+//! the command can first save the plan to a file.
 
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};

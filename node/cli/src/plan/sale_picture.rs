@@ -11,7 +11,7 @@ use crate::sku;
 
 const ALONE: &str = "pages draw each category by itself";
 
-/// Why the sale keeps the picture that it has, or has none. The import shows the text as a note.
+/// Why an import does not set the sale's picture. The import shows the text as a note.
 #[derive(Debug, Error)]
 pub(super) enum NoPicture {
     #[error("The hall is too large for one picture, so {ALONE}.")]
@@ -40,7 +40,8 @@ pub(super) async fn wanted<'a>(
     if let Some(other) = existing.iter().find(is_left_out) {
         return Err(NoPicture::LacksSeats { sku: other.sku.clone(), sale: sale.sku.clone() });
     }
-    // Skip the picture rather than raise the level: an existing script must not make a rollback impossible.
+    // Storing a picture would raise the cluster's level, which rules out going back to an older release. An existing import script must not
+    // cause that, so skip the picture.
     let level = client.settings().await.ok().and_then(|settings| settings.level).unwrap_or(0);
     if level < Level::L11_CHANGES.0 {
         return Err(NoPicture::LevelTooLow);

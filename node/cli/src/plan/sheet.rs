@@ -1,4 +1,5 @@
-//! Reads a sheet with a line for each row of seats, best first, or for each seat. No line with a row or with seats is dropped silently.
+//! Reads a sheet of seats. Each line has either one row of seats, with the best rows first, or a single seat. No line that names a row or
+//! seats is dropped silently.
 
 use std::fmt::Display;
 
@@ -270,7 +271,7 @@ impl<'a> Reader<'a> {
             *name = if part == ROW { text } else { self.draft.spelled(what, names::name(what, &text)?) };
         }
         if !is_sold {
-            // Record a match of the category too, so that its `--off-sale` is not reported as a typo.
+            // If `--off-sale` names this category, mark it as found. Otherwise that value could be reported as a typo.
             self.draft.match_off_sale(&names[2]);
             OFF_SALE.clone_into(&mut names[2]);
         }
@@ -285,7 +286,7 @@ impl Header {
         doubts::whole_number(cell).filter(|_| self.is_full && part != CATEGORY).unwrap_or(cell)
     }
 
-    /// The seats of a line, with a note on them.
+    /// Parses a line's seats into runs of adjacent seats. Also returns a note for the user if the cell may mean something else.
     fn runs(&self, row: &Row<'_>, is_list: bool) -> Result<(Vec<Vec<String>>, Option<String>), SheetRowError> {
         let [seats, first, last, step] = [SEATS, FIRST, LAST, STEP].map(|part| self.cell(row, part));
         if is_list {

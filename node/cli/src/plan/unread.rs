@@ -1,4 +1,5 @@
-//! Refuses a line of a sheet if a column that is not read contradicts its seats: a step, a count, an exception or a status.
+//! Refuses a line of a sheet if an unused column contradicts the line's seats. Such a column may give an increment of seat numbers, a seat
+//! count, excluded seats or a status.
 
 use thiserror::Error;
 
@@ -26,7 +27,7 @@ pub(super) struct Contradiction {
     way_out: &'static str,
 }
 
-/// Whether a status or a category says that its seats are not sold.
+/// Whether a status or a category says that its seats are not for sale.
 pub(super) fn is_off_sale(text: &str) -> bool {
     [OFF_SALE, NOT_OPEN].iter().any(|words| is_among(words, &folded(text)))
 }
@@ -36,13 +37,14 @@ pub(super) fn is_gone(text: &str) -> bool {
     is_among(OFF_SALE, &folded(text))
 }
 
-/// Checks one cell against the `runs` of seats that each of the line's `rows` has.
+/// Checks that a cell of an unused column agrees with its line. The line describes `rows` rows, each with the seats in `runs`.
 pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize) -> Result<(), Contradiction> {
     let (column, word, number) =
         (folded(heading), folded(cell), cell.trim_end_matches(".0").parse::<isize>().ok().map(isize::unsigned_abs));
     let number_of = |seat: &String| numbered(seat).map(|(_, number, _)| number);
     let has_parity = |parity: u32| runs.iter().flatten().filter_map(number_of).any(|number| number % 2 == parity);
-    // Only a run that counts by one throughout contradicts a step of 2. A single such pair occurs where odd and even halves meet.
+    // An increment of 2 is contradicted only if all seats of a run are numbered consecutively. One consecutive pair is normal where odd and
+    // even halves meet, as in `3 1 2 4`.
     let counts_by_one = |run: &Vec<String>| {
         run.len() > 1 && run.windows(2).all(|pair| number_of(&pair[0]).zip(number_of(&pair[1])).is_some_and(|(a, b)| a.abs_diff(b) == 1))
     };
@@ -54,7 +56,7 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
     {
         "write them in a column seats, such as 1..9 odd, or name a step with --step-column"
     } else if (is_among(COUNTS, &column) && number.is_some_and(|number| number != count && number != count * rows))
-        // A larger number is fine, because the row may continue on another line.
+        // More seats per row than this line lists is fine, because the row may continue on another line.
         || (column == "seatsperrow" && number.is_some_and(|number| number < count))
     {
         "correct the seats or the number"

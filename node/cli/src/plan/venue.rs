@@ -17,7 +17,7 @@ use super::unread::is_off_sale;
 use crate::output::{counted, word};
 use crate::sku::import::cells::shown;
 
-/// The category of a file that has none.
+/// The category name that seats get if the file has no categories.
 pub(super) const NO_CATEGORY: &str = "seats";
 
 /// The category of seats that belong to no plan. It cannot collide, because real names are never empty.
@@ -67,16 +67,16 @@ pub(super) struct Run {
 /// How runs are ranked from best to worst, if `--focus` is not given.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Ranking {
-    /// As they are listed.
+    /// In the sequence of the file.
     #[default]
     File,
-    /// The parts of each row from its middle.
+    /// Within each row, the runs nearest to the middle come first.
     Middle,
     /// By their distance from the stage.
     Stage,
 }
 
-/// What has been read of a file.
+/// Collects the seats and notes while a file is parsed.
 #[derive(Debug, Default)]
 pub(super) struct Draft {
     runs: Vec<Run>,
@@ -85,9 +85,9 @@ pub(super) struct Draft {
     /// The first spelling of each zone and category, by its [`plain`] name.
     spellings: HashMap<(&'static str, String), String>,
     pub(super) ranking: Ranking,
-    /// Whether to repeat the misreadings of earlier releases, to recognize their plans.
+    /// Whether to parse as releases before 0.5.0 did, including their mistakes, to recognize the plans that they imported.
     pub(super) is_as_released: bool,
-    /// The categories and statuses of `--off-sale`, and whether the file has each.
+    /// Each category or status given with `--off-sale`, and whether it has been found in the file.
     off_sale: Vec<(String, bool)>,
     pub(super) blocked: Blocked,
     pub(super) signs: Signs,
@@ -104,7 +104,7 @@ pub(super) struct Venue {
     pub(super) picture: Option<Category>,
     /// Notes for the user about how the file was interpreted.
     pub(super) notes: Vec<String>,
-    /// Whether the seats were ranked by a stage that the file does not show.
+    /// Whether the file marks no stage, so that the best seats were chosen by a guessed stage position.
     #[serde(skip)]
     pub(super) guesses_stage: bool,
 }
@@ -128,7 +128,7 @@ impl FileLocation {
         Fault { location: Some(self), reason: reason.to_string(), first: None }
     }
 
-    /// Turns a byte of `text` into a line and a column.
+    /// Turns a byte offset in `text` into a line and a column.
     fn in_text(self, text: &str) -> Self {
         let Self::Byte(at) = self else { return self };
         let before = &text[..text.floor_char_boundary(at)];
@@ -181,7 +181,7 @@ pub(super) fn distance(one: Point, other: Point) -> f64 {
     ((one[0] - other[0]).powi(2) + (one[1] - other[1]).powi(2)).sqrt()
 }
 
-/// The lower median, because the upper one may be an aisle.
+/// The median gap between seats. Of two middle values it takes the smaller, because the larger may be an aisle.
 pub(super) fn median(mut gaps: Vec<f64>) -> f64 {
     gaps.sort_by(f64::total_cmp);
     gaps.get(gaps.len().saturating_sub(1) / 2).copied().unwrap_or(0.0)
@@ -197,7 +197,7 @@ impl Draft {
         Self { off_sale: off_sale.iter().map(|name| (name.clone(), false)).collect(), ..Self::default() }
     }
 
-    /// Whether `--off-sale` names this category or status. Remembers that the file has it.
+    /// Whether `--off-sale` names this category or status. If so, marks it as found in the file.
     pub(super) fn match_off_sale(&mut self, text: &str) -> bool {
         let named = self.off_sale.iter_mut().filter(|(name, _)| !text.is_empty() && plain(name) == plain(text));
         named.map(|(_, is_found)| *is_found = true).count() > 0
@@ -229,7 +229,7 @@ impl Draft {
         self.runs.last().is_some_and(|run| run.row == row && run.seats.len() == 1)
     }
 
-    /// Adds adjacent seats, whose names must be validated. A run that exceeds the limit on row length is split into equal parts.
+    /// Adds adjacent seats, whose names the caller has validated. A run that exceeds the limit on row length is split into equal parts.
     pub(super) fn add(&mut self, row: &str, category: &str, seats: Vec<Seat>) -> Result<(), Fault> {
         for seat in &seats {
             if self.places.len() == MAX_FILE_SEATS {

@@ -89,7 +89,7 @@ impl GoodsArgs {
     }
 }
 
-/// Why a SKU should not move from under the `old` sales to under the `new` ones.
+/// Why a SKU must not be moved, or `None` if it may. `old` and `new` are the sales above it before and after the move.
 fn obstacle(sku: &SkuInfo, old: &[SkuInfo], new: &[SkuInfo]) -> Option<String> {
     let to = new.first().map(|sale| sale.sku.as_str());
     let loses_limit = is_limitless(sku) && new.iter().all(is_limitless) && (new.is_empty() || !old.iter().all(is_limitless));

@@ -1,6 +1,7 @@
 //! `holdfast sale show` and `list`.
 //!
-//! Settings and stock come from the SKUs. What buyers can get depends on the whole path, so it comes from the availability.
+//! Settings and stock come from `SkuInfo`. The units that buyers can get also depend on the sales above a SKU, so they come from
+//! `AvailabilityInfo`.
 
 use holdfast_client::Client;
 use holdfast_client::api::{AvailabilityInfo, Consistency, SkuInfo, SkuKind, SkuQuery};
@@ -17,7 +18,7 @@ struct Shown {
     #[serde(flatten)]
     sale: SkuInfo,
     availability: AvailabilityInfo,
-    /// Only in `sale show`.
+    /// The SKUs under the sale. Set by `sale show`, but not by `sale list`.
     #[serde(skip_serializing_if = "Option::is_none")]
     skus: Option<Vec<SkuInfo>>,
 }
@@ -29,7 +30,7 @@ pub(super) async fn one(client: &Client, name: &str, endpoints: &Endpoints) -> R
         return output::json(&Shown { sale, availability, skus: Some(skus) });
     }
     let mut blocks = vec![output::field_lines(&fields(&sale, Some(&availability)))];
-    // Retired goods are in no list, and still count towards the sale.
+    // `skus` omits retired goods, but their sold units still count in the sale's total.
     let listed: u64 = skus.iter().filter(|sku| sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();
     let has_retired = listed < sale.confirmed && client.audit_info(name).await?.skus.iter().any(|sku| sku.retired);
     blocks.push(if skus.is_empty() {
@@ -72,7 +73,7 @@ pub(super) async fn all(client: &Client, json: bool) -> Result<(), Failure> {
     output::table(["SALE", "IN", "STATE", "SKUS", "CAPACITY", "AVAILABLE", "HELD", "CONFIRMED"], &rows)
 }
 
-/// The settings of a sale, and with its availability also its numbers.
+/// The fields to print for a sale: its settings and, if `availability` is given, its available, held and confirmed units.
 pub(super) fn fields(sale: &SkuInfo, availability: Option<&AvailabilityInfo>) -> Vec<(&'static str, String)> {
     let mut fields = vec![("sale", sale.sku.clone()), ("title", or_dash(sale.title.as_ref()))];
     fields.extend(sale.sale.clone().map(|above| ("in sale", above)));

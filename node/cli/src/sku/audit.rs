@@ -41,7 +41,8 @@ impl AuditArgs {
     }
 }
 
-/// Whether the units add up, and those of a sale are the sums under it. The node's own verdict is checked against its numbers.
+/// Whether the SKU's units add up and, for a sale, match the sums of its SKUs. Recomputes this instead of only trusting the node's
+/// `conserved` flag.
 pub(crate) fn conserved(audit: &AuditInfo) -> bool {
     audit.conserved && audit.adds_up()
 }

@@ -1,6 +1,7 @@
 //! Reads the audits of many SKUs.
 //!
-//! A few SKUs are audited by name, and more by pages. Nodes of older builds have no such pages, so they are always asked by name.
+//! For a few SKUs, each audit is a separate request. For more, the paged list of all audits is read. Older nodes lack that endpoint, so
+//! they always get one request per SKU.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use holdfast_client::api::limits::MAX_PAGE;
@@ -49,7 +50,7 @@ async fn by_pages(client: &Client) -> Result<Option<Vec<AuditInfo>>, ClientError
     }
 }
 
-/// Leaves out the SKUs that the node does not know: they may have been removed since they were listed.
+/// Requests each audit separately. Skips the SKUs that the node does not know: they may have been removed since they were listed.
 async fn by_names(client: &Client, names: &[String]) -> Result<Vec<AuditInfo>, Failure> {
     let asked = names.iter().map(|name| async move { unless(ProblemType::UnknownSku, client.audit_info(name).await) });
     let audits: Vec<_> = stream::iter(asked).buffered(AUDITS_AT_ONCE as usize).try_collect().await?;
@@ -79,7 +80,7 @@ mod tests {
     /// The SKU that is listed, and removed before it is audited by name.
     const REMOVED: usize = 7;
 
-    /// Has the fields of a SKU and those of its audit.
+    /// Builds JSON that parses both as a SKU and as its audit.
     fn sku(number: usize) -> Value {
         json!({ "sku": number.to_string(), "stock": 8, "available": 8, "pool": 8, "slices": [], "held": 0, "confirmed": 0, "mode": "sliced",
                 "state": "open", "hold_ttl_ms": 0, "late_confirm": "refuse", "version": 1, "index": 1, "conserved": true, "digest": "0" })
@@ -103,7 +104,7 @@ mod tests {
         }
     }
 
-    /// The numbers of the audited SKUs, and the requests that this took.
+    /// Audits a fake node with `skus` SKUs, named 0, 1 and so on. Returns the audited SKUs, and how many requests were sent.
     async fn audited(skus: usize, has_pages: bool) -> (Vec<usize>, usize) {
         let requests = Arc::new(AtomicUsize::new(0));
         let counted = Arc::clone(&requests);

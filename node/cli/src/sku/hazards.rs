@@ -19,7 +19,7 @@ use crate::sku;
 pub(crate) struct Survey {
     /// All SKUs of the sale, starting with the top sale itself.
     skus: Vec<SkuInfo>,
-    /// Only what concerns these SKUs is reported.
+    /// The names of the SKUs that the command has changed. Only warnings that concern them are reported.
     changed: Vec<String>,
     /// SKUs that are about to be created, with the names of their seats.
     pub(crate) planned: Vec<(String, Vec<String>)>,
@@ -27,13 +27,13 @@ pub(crate) struct Survey {
     pub(crate) planned_in: Option<String>,
 }
 
-/// Whether the SKU has neither seats nor a real stock limit. A huge stock counts too: "unlimited" is the maximum, which an adjustment can
-/// lower slightly.
+/// Whether the SKU has neither seats nor a real stock limit. A huge stock counts as no limit: "unlimited" is stored as `MAX_STOCK`, which
+/// an adjustment can lower slightly.
 pub(crate) fn is_limitless(sku: &SkuInfo) -> bool {
     sku.seating.is_none() && (sku.unlimited || sku.stock > MAX_STOCK / 2)
 }
 
-/// How to add seats to a sale whose categories are SKUs.
+/// Advice for the user on how to add seats to a sale whose categories are SKUs.
 pub(crate) fn way_to_add_seats(sale: &str) -> String {
     let import = format!("holdfast plan import FILE --sale {} --apply", word(sale));
     format!(
@@ -66,11 +66,12 @@ fn way_to_limit(sku: &SkuInfo) -> String {
 }
 
 impl Survey {
-    /// Reads the top sale of `member`.
+    /// Reads the top sale that contains the SKU `member`, and all SKUs under that sale.
     pub(crate) async fn read(client: &Client, member: &SkuInfo, changed: &[SkuInfo]) -> Result<Self, Failure> {
         let top = sku::path(client, member.clone()).await?.pop().unwrap_or_else(|| member.clone());
         let mut under = super::under(client, &top.sku).await?;
-        // Prefer the changed SKUs to the list, which may be stale. Put them last, so that a duplicate seat is reported against them.
+        // The list in `under` may be stale, so replace its entries with the `changed` SKUs. Put those last, so that the warning about a
+        // duplicate seat blames them.
         for sku in changed.iter().filter(|sku| sku.sku != top.sku) {
             under.retain(|listed| listed.sku != sku.sku);
             under.push(sku.clone());

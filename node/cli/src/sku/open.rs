@@ -5,7 +5,7 @@ use holdfast_client::{Client, ClientError};
 
 use crate::output::{self, word};
 
-/// Warns if opening this SKU ends its call-off. It cannot ask first, because scripts reopen a SKU after `order cancel --sku`.
+/// Warns if opening this SKU ends its call-off. It cannot ask for confirmation, because scripts reopen a SKU after `order cancel --sku`.
 pub(super) async fn warn_of_call_off(client: &Client, name: &str) -> Result<(), ClientError> {
     let sku = match client.sku_info(name).await {
         // Ignore the refusal here: the request to open the SKU will report it.
@@ -35,7 +35,8 @@ pub(super) async fn warn(client: &Client, sku: SkuInfo) {
     output::warning(&format!("warning: {name} is not on sale, because {cause}"));
 }
 
-/// Explains which closed sale or which time on the path prevents selling, and how to change it.
+/// Explains why the first SKU of `path` is not on sale, and how to change that: it or a sale above it is closed, halted, or outside its
+/// opening hours.
 fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
     if let Some(halt) = path.first()?.halt.as_ref().filter(|halt| halt.kind == HaltKind::CalledOff) {
         return Some(format!("the sale {} is called off", halt.sku));

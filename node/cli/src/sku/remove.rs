@@ -1,4 +1,4 @@
-//! `holdfast sku remove`, which drops the buyers in a SKU's line only when it is told to.
+//! `holdfast sku remove`: removes a SKU. If buyers wait in its line, that requires `--drop-waiting`.
 
 use clap::Args;
 use holdfast_client::Client;
@@ -20,7 +20,7 @@ pub(super) struct RemoveSkuArgs {
 }
 
 impl RemoveSkuArgs {
-    /// The cluster answers without a body, so there is no JSON to print.
+    /// Removes the SKU. The cluster responds without a body, so there is no JSON to print.
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let before = client.sku_info(&self.sku).await.ok();
         if let Err(error) = client.remove_sku(&self.sku).await {

@@ -33,7 +33,7 @@ impl RetireArgs {
         if self.endpoints.json { output::json(&retired) } else { self.show(&[retired], before.as_slice(), true) }
     }
 
-    /// Retires a sale after the SKUs `under` it, which are in order of creation.
+    /// Retires the SKUs in `under`, and then their sale. `under` must be in order of creation.
     pub(crate) async fn run_for_sale(&self, client: &Client, sale: SkuInfo, mut under: Vec<SkuInfo>) -> Result<(), Failure> {
         // Retire goods first, then sales from newest to oldest. A sale is always newer than its parent, but goods may be older.
         under.reverse();
@@ -51,7 +51,7 @@ impl RetireArgs {
         if self.endpoints.json { output::json(&retired) } else { self.show(&retired, &under, outcome.is_ok()) }.and(outcome)
     }
 
-    /// Prints the result. `before` has the same SKUs in the same sequence, as they were before.
+    /// Prints the result. `before` has the earlier state of each SKU in `retired`, in the same sequence.
     fn show(&self, retired: &[Retirement], before: &[SkuInfo], is_complete: bool) -> Result<(), Failure> {
         let row = |sku: &Retirement| {
             let part = super::part(sku.kind, sku.sale.as_deref());
@@ -73,7 +73,7 @@ impl RetireArgs {
     }
 }
 
-/// The number of places that wait in the line of a sale, if it has one that runs.
+/// The number of places that wait in a sale's line. `None` if the sale has no line of its own, or the line has ended.
 async fn running_line(client: &Client, sale: &SkuInfo) -> Result<Option<u32>, Failure> {
     if sale.sale.is_some() {
         return Ok(None);
@@ -84,8 +84,8 @@ async fn running_line(client: &Client, sale: &SkuInfo) -> Result<Option<u32>, Fa
     }
 }
 
-/// Makes a dry run for each SKU. Ignores refusals for the sale's line and its SKUs, which this command removes. The cluster checks those
-/// last, so they hide no other refusal.
+/// Makes a dry run for each SKU. Ignores the refusals `line-runs` and `has-skus`, because this command ends the line and empties each sale
+/// first. The cluster checks those two rules last, so they hide no other refusal.
 async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<Retirement>, Failure> {
     let (progress, mut plan) = (Progress::of_items("checking", Some(skus.len() as u64)), Vec::new());
     let will_pass = |rule: &str| rule == "has-skus" || (has_line && rule == "line-runs");
@@ -109,7 +109,7 @@ fn foreseen(sku: &SkuInfo) -> Retirement {
     retired
 }
 
-/// Returns what it has retired, also if it breaks off.
+/// Retires the SKUs one by one, and stops at the first failure. Returns the SKUs retired so far, together with any failure.
 async fn carry_out(client: &Client, skus: &[SkuInfo]) -> (Vec<Retirement>, Result<(), Failure>) {
     let (progress, mut retired) = (Progress::of_items("retiring", Some(skus.len() as u64)), Vec::new());
     for sku in skus {
@@ -131,7 +131,7 @@ fn failure(sku: &str, error: ClientError) -> Failure {
     maybe_retired(Failure::of_newer_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku))))
 }
 
-/// Adds to `unknown-sku` that the SKU may already be retired.
+/// If the failure is `unknown-sku`, adds a hint that the SKU may already be retired.
 pub(crate) fn maybe_retired(mut failure: Failure) -> Failure {
     if let Failure::Client(ClientError::Refused(problem)) = &mut failure
         && problem.kind() == Some(ProblemType::UnknownSku)

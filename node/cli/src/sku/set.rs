@@ -91,7 +91,7 @@ impl SetArgs {
 }
 
 impl Change {
-    /// Sets the stock, and then the settings. In the other order, an earlier opening time could put the old stock on sale.
+    /// Sets the stock, and then the settings. If the settings came first, a new opening time could put the old stock on sale.
     pub(crate) async fn send(self, client: &Client, sku: &str) -> Result<SkuInfo, Failure> {
         let Some(OrNone(stock)) = self.stock else { return patch(client, sku, &self.settings).await };
         self.set_stock(client, sku, stock).await?;

@@ -16,7 +16,8 @@ pub(super) struct Setter {
     /// Whether to send the new stock instead of a difference. That raises the cluster to level 11.
     sends_stock: bool,
     close_if_short: bool,
-    /// Whether `--if-stock` was given. Then any other current stock is refused, even if it equals the new one.
+    /// Whether `--if-stock` was given. The change then fails if the current stock differs from that value, even if it already equals the
+    /// new stock.
     is_strict: bool,
 }
 
@@ -27,7 +28,8 @@ impl Setter {
         Self { sends_stock, close_if_short, is_strict }
     }
 
-    /// Sets the stock, and returns it. If more than `to` units are held or sold, `close_if_short` keeps that many and closes the SKU.
+    /// Changes the stock from `from` to `to`, and returns the resulting stock. With `close_if_short`, if more than `to` units are held or
+    /// sold, the stock becomes their number and the SKU is closed.
     pub(super) async fn set(self, client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<u64, Failure> {
         if !self.sends_stock {
             return adjust(client, sku, from, to, reason).await.map(|()| to);
@@ -41,7 +43,7 @@ impl Setter {
             Err(error) => return Err(error.into()),
         };
         match problem.any_kind() {
-            // Two people may import one file at the same moment.
+            // Succeed if the stock is already `to`: two people may import the same file at the same moment.
             Some(ProblemKind::StockStale) if !self.is_strict => {
                 let now = client.audit(sku).await?.stock;
                 return if now == to { Ok(to) } else { Err(changed(from, now)) };
@@ -91,7 +93,7 @@ async fn adjust(client: &Client, sku: &str, from: u64, to: u64, reason: &str) ->
         match client.adjust_stock(sku, &key, &adjustment).await {
             Ok(adjusted) if adjusted.index > read.index => return Ok(()),
             Ok(_) => {}
-            // The key belongs to another change, or to a removed SKU of this name.
+            // Another change, or a removed SKU of this name, has used this idempotency key. Try the next counter.
             Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::IdempotencyKeyReused) => {}
             Err(error) => return Err(error.into()),
         }

@@ -52,7 +52,7 @@ struct Map {
     is_blocked: Vec<bool>,
 }
 
-/// A seat on some legs: the SKU with the plan, the seat's number, and the legs.
+/// A seat that an order takes: the name of the SKU with the seating plan, the seat's number, and a bit for each leg of the journey.
 type Claim = (String, usize, u64);
 
 impl Ledger {
@@ -118,7 +118,7 @@ impl Ledger {
         std::iter::successors(self.skus.get(name), |sku| self.skus.get(sku.sale.as_ref()?))
     }
 
-    /// Its own seats, or those of a sale above it.
+    /// The seating of the SKU `name`, or of a sale above it. `None` if the SKU is sold without seats.
     fn seating(&self, name: &str) -> Option<&Seating> {
         self.path(name).find_map(|sku| sku.seating.as_ref())
     }
@@ -145,7 +145,8 @@ impl Ledger {
         line.seats.iter().map(|seat| Ok((seating.sku.clone(), *map.numbers.get(seat).ok_or_else(|| unknown(seat))?, legs))).collect()
     }
 
-    /// Checks that an order can take a seat. `earlier` are its other seats, and `freed` those of the order that it replaces.
+    /// Checks that an order can take a seat. `earlier` has the order's seats that were already checked. `freed` has the seats of the order
+    /// that it replaces.
     fn check_seat(&self, (sku, seat, legs): &Claim, earlier: &[Claim], freed: &[Claim]) -> Result<(), String> {
         let (map, party) = (&self.maps[sku], || earlier.iter().filter(|other| other.0 == *sku));
         let own = freed.iter().filter(|own| (&own.0, own.1) == (sku, *seat)).fold(0, |legs, own| legs | own.2);
@@ -215,7 +216,7 @@ fn halted(halt: &Halt) -> String {
     }
 }
 
-/// A bit for each leg of the journey.
+/// Returns a bit mask of the legs between the order line's `from` and `to` stops.
 fn legs(line: &LineInfo, seating: &Seating) -> Result<u64, String> {
     let number = |stop: &String| {
         seating.stops.iter().position(|known| known == stop).ok_or_else(|| format!("{} has no stop {}", shown(&line.sku), shown(stop)))

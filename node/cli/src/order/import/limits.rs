@@ -1,24 +1,24 @@
-//! Bounds of `holdfast order import`. Those of cells and workbooks are the ones of `holdfast sku import`.
+//! Bounds of `holdfast order import`. For cells and workbooks, it uses the bounds of `holdfast sku import`.
 
 use std::time::Duration;
 
-/// Most orders of a file. A cluster keeps no more ids of imported orders.
+/// Most orders in one file. This is also the most ids of imported orders that a cluster stores.
 pub(super) const MAX_ORDERS: usize = 10_000_000;
 /// Most rows of one order.
 pub(super) const MAX_ORDER_ROWS: usize = 16_000;
 /// Concurrent order requests. Each takes one of the node's `http.max_admin_connections`, and some must stay free for the console.
 pub(super) const ORDERS_AT_ONCE: usize = 192;
-/// Orders that are sent again together after they got no definite answer. The others wait, which relieves an overloaded node.
+/// Most concurrent retries of orders that got no definite response. Further retries wait, which relieves an overloaded node.
 pub(super) const REPEATS_AT_ONCE: usize = 16;
 /// Pause before an order is retried.
 pub(super) const REPEAT_PAUSE: Duration = Duration::from_millis(200);
 /// An import gives up when no order has succeeded for this long.
 pub(super) const PATIENCE: Duration = Duration::from_mins(1);
-/// Orders that are compared with the cluster's to notice a wrong `--source`.
+/// How many of the file's orders are compared with orders in the cluster, to detect a wrong `--source`.
 pub(super) const COMPARED_ORDERS: usize = 8;
-/// Orders that are sampled to check that the payment column contains ids.
+/// How many orders are sampled to check that the payment column contains ids.
 pub(super) const SAMPLED_PAYMENTS: usize = 100;
 /// Most orders without a note or an error that the printed table shows.
 pub(super) const SHOWN_PLAIN: usize = 10;
-/// Most orders in the table with a note, and most wrong or refused ones.
+/// Most orders with a note that the printed table shows. The same limit applies separately to wrong or refused orders.
 pub(super) const SHOWN_NOTED: usize = 50;

@@ -1,7 +1,7 @@
 //! `holdfast order import`: enters the paid orders of another shop, or those that a restore has left out.
 //!
 //! Nothing changes without `--apply`, or while any order is wrong. The cluster keeps a hash of each order's id and of `--source`, so no run
-//! enters an order twice. Orders pass from step to step in temporary files, and memory holds little more than a hash of each id.
+//! enters an order twice. Orders pass between the phases below in temporary files, and memory holds little more than a hash of each id.
 //!
 //! | step | files |
 //! |---|---|
@@ -110,8 +110,8 @@ impl ImportArgs {
         fault.map_or(Ok(()), |fault| Err(Failure::Failed(format!("{} {fault}", self.file.display()))))
     }
 
-    /// Why the import failed, as a phrase that follows the file's name. An empty export of Holdfast is fine, because a restore may write
-    /// one.
+    /// Why the import failed, as a phrase that follows the file's name, or `None` on success. Holdfast's own export (`is_own`) may have no
+    /// orders, because a restore may write an empty file.
     fn fault(&self, report: &Report<'_>, is_own: bool) -> Option<String> {
         let usable = [Action::New, Action::Entered, Action::Exists].into_iter().any(|action| report.count(action) > 0);
         match (report.count(Action::Wrong), report.count(Action::Refused)) {

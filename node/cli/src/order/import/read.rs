@@ -30,13 +30,13 @@ pub(super) struct Orders {
 
 #[derive(Default)]
 struct Survey {
-    /// The last line of each order whose rows do not follow each other.
+    /// For each order whose rows are not adjacent, by id: the line number of its last row.
     scattered: HashMap<String, u64>,
-    /// For each order that was replaced: the one before it, and its payment.
+    /// Maps the id of each replaced order to the id of its own predecessor, and to its payment id.
     replaced: HashMap<String, (Option<String>, Option<String>)>,
 }
 
-/// `now` is the latest time at which an order may have been placed.
+/// Reads all orders of the sheet. `now` is the latest time at which an order may have been placed.
 pub(super) fn orders(sheet: &Sheet, hints: &Hints, now: Time) -> Result<Orders, SheetError> {
     let header = &sheet.header;
     let dates = Dates::new(hints.time_zone.clone().filter(|_| !header.is_own).or(header.is_own.then_some(TimeZone::UTC)), hints.date_order);
@@ -81,7 +81,7 @@ impl Survey {
     fn of(sheet: &Sheet, reader: &mut Reader<'_>) -> Result<Self, SheetError> {
         let (mut survey, mut seen, mut previous, mut payments) = (Self::default(), HashSet::new(), String::new(), Vec::new());
         sheet.each_row(|row| {
-            // The second pass reports the faults.
+            // Skip rows without a valid id. The second pass, in `orders`, reports them.
             let Ok(Some(id)) = id_of(reader, row) else {
                 previous.clear();
                 return Ok(());

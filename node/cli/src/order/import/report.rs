@@ -1,4 +1,5 @@
-//! The result of an import: every order in a file or as JSON, and a table of the first ones and of those that need a look.
+//! Reports the result of an import. A file or JSON gets every order. The printed table shows only the first few, and orders with a note or
+//! an error.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,7 @@ pub(super) struct Report<'a> {
 }
 
 impl<'a> Report<'a> {
-    /// Fails before the first change if the file cannot be written.
+    /// Starts the report. Opens the output file now, so that an unwritable file stops the import before any order is entered.
     pub(super) fn begin(target: &'a Target, is_json: bool, entries: u64) -> Result<Self, Failure> {
         let export = (is_json || target.is_given()).then(|| target.begin(&HEADINGS, is_json).map(Export::without_progress)).transpose()?;
         let progress = Progress::of_items("importing", Some(entries));
@@ -54,7 +55,7 @@ impl<'a> Report<'a> {
         self.counts.get(&action).copied().unwrap_or(0)
     }
 
-    /// With JSON, the last line has the counts, the stock and the remarks.
+    /// Completes the output file and prints the summary. With JSON, the last line has the counts, the stock and the remarks.
     pub(super) fn finish(mut self, method: &str, stock: &[Balance], remarks: &[String], is_preview: bool) -> Result<(), Failure> {
         self.progress.clear();
         let export = self.export.take();

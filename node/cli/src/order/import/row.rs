@@ -28,7 +28,7 @@ const RETIRED: &str = "its SKU was retired, and another may have the name now: i
 /// A row of an order.
 pub(super) struct OrderRow {
     pub(super) line: u64,
-    /// `None` if the cell is empty.
+    /// Whether the row's status means "paid". `None` if the status cell is empty, and an error if the status is unknown.
     pub(super) is_paid: Result<Option<bool>, String>,
     /// The parsed cells. An error is ignored if the row is unpaid.
     pub(super) content: Result<Content, String>,
@@ -43,7 +43,7 @@ pub(super) struct Content {
     pub(super) replaces: Option<String>,
     pub(super) placed_at: Option<Time>,
     pub(super) metadata: Option<Metadata>,
-    /// `None` in a row that only describes the order.
+    /// The order line in this row. `None` if the row has no SKU, and only gives details of the whole order.
     pub(super) item: Option<LineInfo>,
     pub(super) note: Option<String>,
 }
@@ -165,7 +165,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The text of a cell, unless a spreadsheet has damaged it. `None` if it is empty.
+    /// Returns the text of a cell, or `None` if the cell is empty. Fails if the text is truncated, or a spreadsheet has corrupted it.
     fn whole(&self, row: &Row<'_>, part: Part) -> Result<Option<String>, String> {
         let (Some(column), cell @ [_, ..]) = (self.header.column(part), self.cell(row, part).as_bytes()) else { return Ok(None) };
         let (is_ascii, cell) = (cell.is_ascii(), row.cell(column));
@@ -198,7 +198,8 @@ impl Reader<'_> {
     }
 }
 
-/// The digits of a whole number that may have a `#`, leading zeros, wide digits or separators of thousands.
+/// Normalizes a whole number: removes a `#`, leading zeros and thousands separators, and converts full-width digits. `None` if `text` is
+/// not such a number.
 fn plain_number(text: &str) -> Option<String> {
     let text: String = if text.is_ascii() { text.to_owned() } else { text.nfkc().collect() };
     let groups: Vec<&str> = text.strip_prefix('#').unwrap_or(&text).split([' ', ',', '.', '\'']).collect();

@@ -1,4 +1,4 @@
-//! Opens a file of orders, finds its header, and gives its rows as often as they are needed. A workbook is held in memory, and CSV is not.
+//! Opens a file of orders, finds its header, and allows several passes over its rows. A workbook is held in memory, while CSV is streamed.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};

@@ -1,4 +1,5 @@
-//! A file of orders is read as it was meant, or the line is named. `tests/tests/order_import.rs` has what needs a cluster.
+//! Tests that a file of orders is parsed correctly, or that the error names the wrong line. Tests that need a cluster are in
+//! `tests/tests/order_import.rs`.
 
 use std::fmt::Write as _;
 
@@ -19,7 +20,7 @@ use crate::sku::import::limits::BLOCK_BYTES;
 use crate::spreadsheet::Target;
 
 const HEAD: &str = "Order,Status,Email,SKU,Quantity\n";
-/// In the year 2033.
+/// The current time for these tests, in the year 2033.
 const NOW: Time = Time(2_000_000_000_000);
 
 #[derive(Parser)]

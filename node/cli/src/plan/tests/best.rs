@@ -1,4 +1,4 @@
-//! Which runs a file gets first without any option, and spellings that must not part neighbours.
+//! Tests which seats count as best by default, and that different spellings of a name do not separate adjacent seats.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! What the readers make of files, and where they say that one is wrong.
+//! Tests how files are parsed into seating plans, and that errors point to the right line.
 
 mod best;
 mod pictures;
@@ -12,14 +12,14 @@ use super::file::PlanFile;
 use super::limits::MAX_FILE_SEATS;
 use super::venue::{Point, Venue};
 
-/// In the order of the file. `best` tests the ranking.
+/// Parses a file with `--file-order`. The module `best` tests the default sorting, which puts the best seats first.
 fn parse(bytes: impl AsRef<[u8]>, focus: Option<Point>) -> Result<Venue, super::file::FileError> {
     let mut file = PlanFile::default();
     (file.focus, file.file_order) = (focus, true);
     file.parse(bytes.as_ref())
 }
 
-/// `category/row:seat seat` for each run.
+/// Formats each run of adjacent seats as `category/row:seat seat`.
 fn runs(venue: &Venue) -> Vec<String> {
     let rows = venue.categories.iter().flat_map(|category| category.plan.rows.iter().map(move |row| (&category.name, row)));
     rows.map(|(category, row)| format!("{category}/{}:{}", row.name, row.seats.join(" "))).collect()
@@ -33,7 +33,7 @@ fn refused(bytes: impl AsRef<[u8]>) -> String {
     parse(bytes, None).unwrap_err().to_string()
 }
 
-/// A row at `y`, with the number, the `x` and the category of each seat.
+/// Builds a row of a pretix plan at the coordinate `y`. Each seat is given as its number, x coordinate and category.
 fn row(number: &str, y: i32, seats: &[(&str, f64, &str)]) -> Value {
     let seat = |(number, x, category): &(&str, f64, &str)| json!({ "seat_guid": "same", "seat_number": number, "position": { "x": x, "y": 0 }, "category": category });
     json!({ "row_number": number, "position": { "x": 10, "y": y }, "seats": seats.iter().map(seat).collect::<Vec<_>>() })
@@ -208,7 +208,7 @@ fn what_has_two_likely_meanings_gets_a_note() {
     }
 }
 
-/// Otherwise an import could not be repeated after an upgrade.
+/// If the plan ids changed, an import could not be repeated after an upgrade.
 #[test]
 fn in_their_own_order_files_keep_the_ids_that_release_0_3_0_gave_them() {
     for (file, id) in [

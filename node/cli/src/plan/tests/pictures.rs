@@ -1,4 +1,4 @@
-//! What the picture of a file shows.
+//! Tests the picture of the venue that is generated from a file: seat positions and labels.
 
 use holdfast_api::NewPlan;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ fn picture(file: &str) -> NewPlan {
     parse(file, None).unwrap().picture.unwrap().plan
 }
 
-/// A line of text for each height that has seats, with two columns for a seat. Its sign is the last one of its name.
+/// Draws the venue's picture as text, with one line per y coordinate. A seat is two columns wide, and shows the last character of its name.
 fn drawn(file: &str) -> Vec<String> {
     let plan = picture(file);
     let mut seats: Vec<_> = plan.rows.iter().flat_map(|row| row.at.iter().zip(&row.seats)).map(|([x, y], name)| (*y, *x, name)).collect();

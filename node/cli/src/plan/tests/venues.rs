@@ -1,4 +1,4 @@
-//! Files as venues keep them, and the options that explain them.
+//! Tests the kinds of seating files that venues typically have, and the options that control how they are parsed.
 
 use clap::{Args as _, FromArgMatches as _};
 

@@ -1,7 +1,7 @@
 //! Applies the changes of an import. An interrupted import can be repeated.
 //!
 //! Concurrent changes are faster because they commit together, but their sequence is arbitrary. So only long sheets are imported
-//! concurrently. A sale's new goods never are, because buyers see them in the order of creation.
+//! concurrently. A sale's new goods are always created one at a time, because buyers see them in the order of creation.
 
 use std::cell::RefCell;
 use std::future::ready;
@@ -16,13 +16,14 @@ use crate::progress::Progress;
 use crate::sku::create::{Terms, add_missing};
 use crate::sku::stock::Setter;
 
-/// Begins no change after a failure, and waits for those in flight. The plan then shows what was done.
+/// Applies all changes in `plan`, and marks each completed one there. After a failure it starts no further change, but waits for the
+/// requests in flight.
 pub(super) async fn all(client: &Client, plan: &mut ImportPlan, terms: &Terms, sale: Option<&str>, setter: Setter) -> Result<(), Failure> {
     let changes = plan.count(Action::New) + plan.count(Action::Update);
     let keeps_order = changes <= MAX_CHANGES_IN_ORDER || (sale.is_some() && plan.count(Action::New) > 0);
     let job = Job { client, terms, sale, setter, progress: Progress::of_items("importing", Some(changes)) };
     let mut failed = job.run(plan, if keeps_order { 1 } else { CHANGES_AT_ONCE }).await;
-    // Retry one at a time, in case the node refused that many connections.
+    // Retry one at a time, in case the node refused the concurrent connections.
     if !keeps_order && failed.iter().all(|failed| matches!(failed.failure, Failure::Client(ClientError::Unavailable { .. }))) {
         failed = job.run(plan, 1).await;
     }

@@ -91,7 +91,7 @@ pub(crate) const FORMULA_ERRORS: [&str; 16] = [
     "#¡VALOR!",
 ];
 
-/// The name of a SKU, as the cluster keeps it. It stays text: `00123` keeps its zeros.
+/// Validates and normalizes a cell as a SKU name. Digits stay text, so `00123` keeps its zeros.
 pub(crate) fn name(cell: &str) -> Result<String, SkuError> {
     let name: String = unguarded(cell).nfc().map(|c| if c == '\u{a0}' { ' ' } else { c }).collect();
     if is_rounded(&name) {
@@ -163,7 +163,7 @@ pub(crate) fn flag(cell: &str) -> String {
     .to_owned()
 }
 
-/// Text of the file for a message: short, in quotes, and harmless to a terminal.
+/// Formats text from the file for a message: truncates it, quotes it, and escapes control characters.
 pub(crate) fn shown(text: &str) -> String {
     let start: String = text.chars().take(MAX_SHOWN_CHARS).collect();
     format!("{start:?}{}", if start.len() < text.len() { "…" } else { "" })

@@ -12,7 +12,7 @@ use super::sums;
 
 const VARIANTS_UNREAD: &str = "not for sale, but its list of variants is too long to be read: delete its row and theirs";
 
-/// An entry whose units are not read yet.
+/// A row of the import whose number of units has not been parsed yet.
 pub(super) struct Draft {
     pub(super) entry: Entry,
     /// The cell with the units.
@@ -32,7 +32,8 @@ pub(super) struct Drafts<'a> {
     title: String,
     /// The product that `title` belongs to. In a sorted file, a variant may follow the rows of another product.
     titled: String,
-    /// Why a product is not for sale. Only one of its rows says so, which need not be the first after sorting.
+    /// For each product that is not for sale, the reason. Only one of a product's rows has its status, and in a sorted file that row may
+    /// come after the variants.
     off_sale: HashMap<String, &'static str>,
     pub(super) text_bytes: usize,
 }
@@ -101,7 +102,7 @@ impl<'a> Drafts<'a> {
         })
     }
 
-    /// `None` if the row has no name.
+    /// Reads the row's SKU name, or builds one for `--name-by-handle`. `None` if the row has no name.
     fn name(&self, row: &Row<'_>) -> Option<Result<String, SkuError>> {
         let name = row.cell(self.header.sku);
         if name.is_empty() {
@@ -149,7 +150,7 @@ impl<'a> Drafts<'a> {
         self.reason(row, Effect::Uncounted).or(of_units)
     }
 
-    /// The reason of the first rule with this effect that applies to the row.
+    /// Finds the first import rule with this `effect` that matches the row, and returns its explanation for the user.
     fn reason(&self, row: &Row<'_>, effect: Effect) -> Option<&'static str> {
         let is_waived = self.hints.include_off_sale && matches!(effect, Effect::OffSale | Effect::SoldOut);
         let applies = |placed: &&PlacedRule| {

@@ -14,7 +14,7 @@ use super::list::Form;
 use super::plan::Action;
 use super::sheet;
 
-/// The parts of a small workbook, and their contents.
+/// The paths and contents of the files in a small workbook's ZIP archive.
 pub(super) const PARTS: [(&str, &str); 6] = [
     ("xl/worksheets/sheet1.xml", include_str!("fixtures/worksheet.xml")),
     ("xl/sharedStrings.xml", "<sst><si><t>SKU</t></si><si><r><t>tee</t></r><r><t>-m</t></r></si></sst>"),
@@ -54,7 +54,7 @@ pub fn sheet(bytes: &[u8]) {
     }
 }
 
-/// The workbook of [`PARTS`], with these contents in place of its first ones.
+/// Packs the files of [`PARTS`] into a workbook. The nth item of `contents` replaces the content of the nth file.
 pub(super) fn workbook<'a>(mut contents: impl Iterator<Item = &'a [u8]>) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     let written = PARTS.iter().try_for_each(|(name, usual)| -> io::Result<()> {
@@ -64,7 +64,7 @@ pub(super) fn workbook<'a>(mut contents: impl Iterator<Item = &'a [u8]>) -> Vec<
     written.and_then(|()| Ok(archive.finish()?)).expect("writing to memory cannot fail").into_inner()
 }
 
-/// The first inputs of the fuzzer.
+/// The seed inputs for the fuzzer.
 pub fn sheets() -> Vec<Vec<u8>> {
     let own = include_str!("fixtures/own.csv");
     let exports = [

@@ -1,4 +1,4 @@
-//! Finds the header of a sheet, and with it the separator, the source and the columns.
+//! Finds the header of a sheet, and with it the separator, the exporting program and the columns.
 
 use clap::ValueEnum;
 use thiserror::Error;
@@ -48,7 +48,8 @@ pub(super) struct PlacedRule {
 #[derive(Debug, Error)]
 #[error("{reason}")]
 pub(crate) struct Mismatch {
-    /// The numbers of recognized columns and of cells. The error of the row that scores highest is reported.
+    /// How much the row resembles a header: its count of recognized columns, then its count of cells. If no row is a header, the error of
+    /// the closest row is reported.
     pub(crate) closeness: (usize, usize),
     pub(crate) reason: String,
 }
@@ -101,7 +102,7 @@ impl Header {
     }
 }
 
-/// The first of the rows that names a column of SKUs and one of units.
+/// Finds the header: the first row with both a heading for SKUs and a heading for units.
 pub(super) fn find<'a>(rows: impl Iterator<Item = Row<'a>>, hints: &Hints) -> Result<Header, Mismatch> {
     let mut closest = Mismatch { closeness: (0, 0), reason: "the file is empty".into() };
     for row in rows {
@@ -158,7 +159,8 @@ impl Columns {
         4 + usize::from(self.0.get(3).is_some_and(|heading| heading.contains("gtin")))
     }
 
-    /// The columns that may have the units. Without a column of locations each location is a column, as in Shopify's short export.
+    /// Finds the columns that may contain the units. If the sheet has no location column, `--location` selects a column by its heading,
+    /// because some exports have one stock column per location.
     fn stocks(&self, source: Source, hints: &Hints) -> Vec<usize> {
         let layout = source.layout();
         let location = hints.location.as_deref().filter(|_| self.first(layout.location).is_none());

@@ -23,7 +23,7 @@ pub(crate) struct Target<'a> {
     pub(crate) sale: &'a SkuInfo,
     /// All SKUs of the cluster.
     existing: &'a [SkuInfo],
-    /// The sales among them, by name.
+    /// The sales in `existing`, by name.
     sales: HashMap<&'a str, &'a SkuInfo>,
 }
 
@@ -73,7 +73,7 @@ impl<'a> Target<'a> {
         self.path(self.sale).count() + 2 <= MAX_PATH
     }
 
-    /// The sale, or the one above it, that has a plan of seats.
+    /// Finds a sale with a seating plan: this sale, or a sale above it. `None` if neither has a plan.
     pub(crate) fn seated(&self) -> Option<&'a SkuInfo> {
         self.path(self.sale).find(|sale| sale.seating.is_some())
     }
@@ -82,7 +82,7 @@ impl<'a> Target<'a> {
         self.lack_of_room(plan.count(Action::New)).map(|reason| reason + "; nothing was changed")
     }
 
-    /// Why `new` more SKUs do not fit into the sale, as a phrase that follows the file's name.
+    /// Why `new` more SKUs do not fit into the sale, as a phrase that follows the file's name. `None` if they fit.
     pub(crate) fn lack_of_room(&self, new: u64) -> Option<String> {
         let top = self.path(self.sale).last()?;
         let room = MAX_SALE_SKUS.saturating_sub(self.under(top).len()) as u64;

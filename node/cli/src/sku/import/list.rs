@@ -1,6 +1,8 @@
-//! Finds the columns of a plain list, as people type or paste it into the console: without SKUs, under other headings, or without any.
+//! Finds the columns of a plain list that a user types or pastes into the console. Such a list may have no SKU column, no headings, or
+//! headings that `holdfast sku import` does not know.
 //!
-//! Without headings a row is `title, units` or `SKU, title, units`. If a column may be a price, the user must name that of the units.
+//! Without headings a row is `title, units` or `SKU, title, units`. If a column may be a price, the user must choose the column that has
+//! the units.
 
 use thiserror::Error;
 
@@ -109,7 +111,7 @@ fn width(top: &Row<'_>) -> usize {
     }
 }
 
-/// Whether a cell looks like money, or a second number could be the units.
+/// Whether the row may contain a price: a cell looks like money, or the row has two numbers, either of which could be the units.
 fn may_have_price(cells: &[String], width: usize) -> bool {
     let is_money = |cell: &String| {
         let bare = CURRENCIES.iter().fold(cell.clone(), |rest, sign| rest.replace(sign, ""));

@@ -23,7 +23,7 @@ pub(super) struct ImportPlan {
     pub(super) encoding: &'static str,
     #[serde(rename = "encoding_guessed")]
     pub(super) is_encoding_guessed: bool,
-    /// The sheet of a workbook.
+    /// The name of the worksheet that was read. `None` for a text file.
     pub(super) sheet: Option<String>,
     pub(super) sku_column: String,
     pub(super) stock_column: String,
@@ -40,7 +40,7 @@ pub(super) struct ImportPlan {
 pub(super) struct Entry {
     pub(super) line: u64,
     pub(super) action: Action,
-    /// Empty if the row has no valid name.
+    /// The SKU's name. Empty if the row has no valid name.
     pub(super) sku: String,
     pub(super) title: Option<String>,
     /// The stock in the file.
@@ -63,7 +63,7 @@ pub(super) struct Entry {
     /// The row is wrong for the reason in its note, unless an earlier import has created its SKU.
     #[serde(skip)]
     pub(super) is_doubtful: bool,
-    /// What the SKU would be called if no other row had that name.
+    /// The SKU's original name, if an event's name was appended to distinguish it from another row.
     #[serde(skip)]
     pub(super) shorter_name: Option<String>,
 }
@@ -276,7 +276,7 @@ impl ImportPlan {
             .collect()
     }
 
-    /// The last line of an import that did not fail.
+    /// The summary that is printed last after a successful import or preview.
     pub(super) fn summary(&self) -> String {
         let skipped = self.count(Action::Skipped);
         match [Action::New, Action::Update, Action::Created, Action::Updated].map(|action| self.count(action)) {

@@ -71,8 +71,8 @@ fn repeats<'a>(names: impl Iterator<Item = (usize, &'a str)>) -> Vec<Vec<usize>>
     repeats.into_values().collect()
 }
 
-/// Handles rows with the same SKU. In a shop's export, equal rows count once, because an article may be listed under several products. In
-/// other sheets their sum could be meant. If the numbers differ, all rows are wrong, because keeping one would be a guess.
+/// Handles rows with the same SKU. In a shop's export, rows with equal units count once, because an article may be listed under several
+/// products. Otherwise all the rows are marked wrong, because any one of them, or their sum, could be meant.
 fn settle_repeats(entries: &mut [Entry], rows: &[usize], source: Source) {
     let (first_line, second_line, stock) = (entries[rows[0]].line, entries[rows[1]].line, entries[rows[0]].stock);
     let other = rows.iter().map(|at| &entries[*at]).find(|entry| entry.stock != stock).map(|entry| entry.line);

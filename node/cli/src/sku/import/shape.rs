@@ -32,8 +32,8 @@ fn split_units(row: &Row<'_>, header: &Header) -> Option<String> {
 fn is_row(line: &str, separator: char, header: &Header) -> bool {
     let cells: Vec<&str> = line.split(separator).take(MAX_COLUMNS).collect();
     let Some(surplus) = cells.len().checked_sub(header.width) else { return false };
-    // Also try the position counted from the end, because earlier cells may contain separators. Ignore numbers after a space, as in
-    // `38, 39, 40`.
+    // Also look for the units column by counting from the line's end, because earlier cells may contain separators. Ignore numbers after a
+    // space, as in `38, 39, 40`.
     [header.stock, header.stock + surplus].iter().any(|at| !cells[*at].starts_with(' ') && cells::is_number(cells[*at].trim_matches('"')))
 }
 

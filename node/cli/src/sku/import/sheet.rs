@@ -47,7 +47,7 @@ pub(super) enum SheetError {
     NoLocationChosen { locations: Vec<String> },
 }
 
-/// What is known of a file, also if it is refused later.
+/// The header and locations found so far. The console's preview shows them even if the file is then refused.
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) header: Option<Header>,

@@ -25,7 +25,7 @@ pub(super) type Headings = &'static [&'static str];
 /// The headings of one program's export. An empty list means that it has no such column.
 pub(super) struct Layout {
     pub(super) name: &'static str,
-    /// Any of these shows that a sheet is from this source.
+    /// Headings that each suffice to identify a sheet as this program's export.
     pub(super) marks: Headings,
     /// Headings that identify the source only if all are present. A hand-made sheet may have some of them.
     pub(super) joint_marks: Headings,
@@ -34,18 +34,18 @@ pub(super) struct Layout {
     /// Set if each location has its own stock column. The heading is this prefix and the location's name.
     pub(super) stock_at: Option<&'static str>,
     pub(super) title: Headings,
-    /// Columns that tell the variants of a product apart. Only a product's first row may have its title.
+    /// Columns that tell the variants of a product apart. The product's title may be missing from all but its first row.
     pub(super) options: Headings,
     /// The date column, which distinguishes equal names in an event series.
     pub(super) date: Headings,
     /// The column with the name of each event in a series.
     pub(super) event: Headings,
     pub(super) location: Headings,
-    /// Names the product that a variant belongs to.
+    /// The column that names the product that a variant belongs to.
     pub(super) product: Headings,
-    /// The columns of a product's row with the values by which its variants refer to it in `product`.
+    /// The columns that link a product's row to its variants. A row is a variant if its `product` cell matches a name in these columns.
     pub(super) variants: Headings,
-    /// Whether the shop sells more than it has.
+    /// The column that says whether the shop accepts orders beyond its stock.
     pub(super) backorders: Headings,
     pub(super) rules: &'static [Rule],
 }
@@ -54,7 +54,7 @@ pub(super) struct Layout {
 #[derive(Debug)]
 pub(super) struct Rule {
     pub(super) column: Headings,
-    /// The heading ends with the name of the location.
+    /// Whether each location has its own such column, whose heading is `column` followed by the location's name.
     pub(super) is_by_location: bool,
     /// The values to match, normalized by [`flag`].
     values: &'static [&'static str],
@@ -73,7 +73,7 @@ pub(super) enum Effect {
     OffSale,
     /// The row's units are not for sale.
     SoldOut,
-    /// The row adds texts to an earlier one.
+    /// The row only adds texts, such as translations, to the product of an earlier row.
     Repeats,
 }
 
@@ -82,7 +82,7 @@ impl Rule {
         Self { column, is_by_location: false, values, is_for_others: false, unless: &[], effect, reason }
     }
 
-    /// A rule for every value but these and the empty one. So a status that is not known here keeps a product off sale.
+    /// Creates a rule that matches any non-empty cell that is not in `values`. So an unknown status keeps a product off sale.
     const fn other_than(column: Headings, values: &'static [&'static str], effect: Effect, reason: &'static str) -> Self {
         Self { is_for_others: true, ..Self::new(column, values, effect, reason) }
     }
@@ -101,7 +101,7 @@ const UNPUBLISHED: &str = "not published in the shop";
 const DISABLED: &str = "disabled in the shop";
 const MARKED_SOLD_OUT: &str = "marked as sold out in the shop";
 
-/// What exports have in place of a number for a product that is not counted, in lower case.
+/// What exports write in the stock column of a product whose stock is not tracked, in lower case.
 pub(super) const UNCOUNTED: Headings = &["", "infinite", "unendlich", "infinito", "illimité", "onbeperkt", "oneindig"];
 /// The values of [`Layout::backorders`] that allow backorders, normalized by [`flag`].
 pub(super) const BACKORDERS_ALLOWED: Headings = &["continue", "1", "2", "notify"];
@@ -148,7 +148,7 @@ const SHOPIFY_PRODUCTS: Layout = Layout {
 const SHOPIFY_INVENTORY: Layout = Layout {
     name: "Shopify inventory",
     marks: &["Available (not editable)", "Option1 Value"],
-    // Never `On hand`: it includes units that are sold and not yet shipped.
+    // Do not read the column `On hand`: it includes units that are sold and not yet shipped.
     stock: &["Available (not editable)", "Available"],
     options: SHOPIFY_PRODUCTS.options,
     product: HANDLE,
@@ -246,7 +246,8 @@ impl Source {
         }
     }
 
-    /// Whether this is a shop's export. That has the remaining units instead of the total, and also lists products without stock tracking.
+    /// Whether this is a shop's export. Such an export has the remaining units instead of the total, and also lists products without stock
+    /// tracking.
     pub(super) fn is_shop(self) -> bool {
         self != Self::Own
     }
@@ -260,7 +261,7 @@ impl Source {
         !matches!(self, Self::Own | Self::Pretix)
     }
 
-    /// What the only variant of a product is called.
+    /// The placeholder name that the shop gives to a product's only variant.
     pub(super) fn only_variant(self) -> &'static str {
         if self == Self::Square { "Regular" } else { "Default Title" }
     }

@@ -7,7 +7,7 @@ use super::source::Source;
 
 pub(super) const NOTE: &str = "a sum, not a SKU";
 
-/// What people and spreadsheets write before a sum, in lower case.
+/// Labels that mark a row as a total, in lower case.
 const LABELS: [&str; 39] = [
     "total",
     "totals",
@@ -55,8 +55,8 @@ pub(crate) fn is_label(text: &str) -> bool {
     text.len() < 32 && LABELS.contains(&text.to_lowercase().trim_end_matches([':', ' ']))
 }
 
-/// Skips the rows of totals. A name that only contains a label, such as `Total Recall`, counts only if its number is the sum of the rows
-/// above. In a shop's export that is required of every name.
+/// Marks rows of totals as skipped. In a user's own sheet, a name that is exactly a label such as `Total` is enough. In a shop's export, or
+/// for a longer name such as `Total Recall`, the row's units must also equal the sum of the rows above.
 pub(super) fn find(drafts: &mut [Draft], source: Source, mark: Option<DecimalMark>) {
     let (mut all, mut since_last, mut rows) = (0_i64, 0_i64, 0);
     let (last, has_titles) = (drafts.len().saturating_sub(1), drafts.iter().any(|draft| draft.entry.title.is_some()));
@@ -64,7 +64,7 @@ pub(super) fn find(drafts: &mut [Draft], source: Source, mark: Option<DecimalMar
         let units = cells::units(units, mark).ok();
         let adds_up = rows > 0 && units.is_some_and(|units| units == all || units == since_last);
         let has_label = is_label(&entry.sku) || entry.sku.split(' ').any(is_label);
-        // pretix lists limits that overlap, and one of them may be called `Total`.
+        // Never treat a row of pretix as a sum: its rows are overlapping ticket capacities, and a real one may be called `Total`.
         let is_sum = (is_label(&entry.sku) && !source.is_shop()) || (has_label && adds_up && source != Source::Pretix);
         if is_sum || entry.note == NOTE {
             entry.leave_out(Action::Skipped, NOTE);
@@ -77,7 +77,7 @@ pub(super) fn find(drafts: &mut [Draft], source: Source, mark: Option<DecimalMar
         if may_be_sum && entry.action == Action::New {
             entry.add_note("if this row is a sum, delete it");
         }
-        // A million rows of the most units that a SKU can have do not overflow.
+        // These sums cannot overflow: there are at most a million rows, each with at most `MAX_STOCK` units.
         (all, since_last, rows) = (all + units.unwrap_or(0), since_last + units.unwrap_or(0), rows + 1);
     }
 }

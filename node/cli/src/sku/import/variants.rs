@@ -1,4 +1,5 @@
-//! Finds the rows of an unknown export that stand for several variants: a list of their SKUs, or their parent with the sum of their units.
+//! Finds rows that stand for several variants, as exports of unsupported shops may have. Such a row either lists the variants' SKUs, or is
+//! their parent product with the sum of their units.
 
 use std::collections::HashMap;
 
@@ -7,7 +8,8 @@ use super::plan::{Action, Entry};
 const LIST: &str = "this may be a list of variants: give each a row with its own units";
 const PARENT: &str = "this may be the total of its variants: delete the row, or its units are on sale twice";
 
-/// Adds a note to each such row. With `is_strict`, a row recognized by its SKU name is refused unless that SKU already exists.
+/// Adds a note to each row that seems to stand for several variants. With `is_strict`, a row detected by its SKU name, rather than its
+/// title, is later refused unless that SKU already exists.
 pub(super) fn find(entries: &mut [Entry], is_strict: bool) {
     let counted = || entries.iter().enumerate().filter(|(_, entry)| entry.action == Action::New);
     let positions: HashMap<&str, usize> = counted().map(|(at, entry)| (entry.sku.as_str(), at)).collect();

@@ -11,11 +11,12 @@ use super::workbook::WorkbookError;
 
 /// Facts about a workbook that the library calamine does not report.
 pub(super) struct Survey {
-    /// A library wrote it and no spreadsheet has saved it since, so its formulas have no results.
+    /// Whether the formulas may lack results, because a library wrote the workbook and no spreadsheet program has saved it since.
     pub(super) is_uncalculated: bool,
 }
 
-/// Unpacks every part once, because the sizes that an archive states may be false. That also verifies their checksums.
+/// Checks the workbook's unpacked size. Unpacks every file in the archive, because the declared sizes may be false. That also verifies the
+/// checksums.
 pub(super) fn survey(bytes: &[u8]) -> Result<Survey, WorkbookError> {
     let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(damaged)?;
     if archive.len() > MAX_ARCHIVE_PARTS {

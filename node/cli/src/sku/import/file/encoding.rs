@@ -1,7 +1,7 @@
 //! Decodes a text file.
 //!
-//! A byte-order mark, `--encoding` or valid UTF-8 decide. Anything else is a guess, and a guess from a few words is often wrong. A SKU cannot
-//! be renamed, so a name that depends on a weak guess is refused.
+//! The encoding is certain if there is a byte-order mark or `--encoding`, or if the file is valid UTF-8. Otherwise it is guessed, and a
+//! guess from a few words is often wrong. A SKU cannot be renamed, so a name that depends on a weak guess is refused.
 
 use std::collections::HashSet;
 
@@ -86,7 +86,8 @@ pub(crate) fn decode(bytes: &[u8], named: Option<&'static Encoding>) -> Result<D
     Ok(Decoded { text, encoding, guess })
 }
 
-/// Refuses text with a NUL, or with bytes that were invalid in the encoding `damaged`. `lines_before` offsets the line number in the error.
+/// Refuses text that contains a NUL or had invalid bytes. `damaged` is the encoding if decoding found invalid bytes, and otherwise `None`.
+/// `lines_before` offsets the line number in the error.
 pub(super) fn check_text(text: &str, lines_before: usize, damaged: Option<&'static Encoding>) -> Result<(), EncodingError> {
     let line_with = |c: char| lines_before + text.lines().position(|line| line.contains(c)).unwrap_or(0) + 1;
     if text.contains('\0') {
@@ -105,7 +106,7 @@ impl Evidence {
         }
     }
 
-    /// `None` if all lines are UTF-8.
+    /// Guesses the encoding. Returns `None` if all lines are UTF-8, and fails if the file mixes UTF-8 with another encoding.
     pub(super) fn guess(self) -> Result<Option<Guess>, EncodingError> {
         let Self { utf8, other: Some(other), sample } = self else { return Ok(None) };
         if let Some(utf8) = utf8 {
@@ -113,7 +114,7 @@ impl Evidence {
         }
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
         detector.feed(&sample, sample.len() < MAX_GUESSED_BYTES);
-        // A word that each row repeats counts once.
+        // Count each distinct word once: a word repeated in every row adds no evidence.
         let words: HashSet<&[u8]> = sample.split(|byte| byte.is_ascii() && !byte.is_ascii_alphabetic()).collect();
         let evidence = words.into_iter().flatten().filter(|byte| !byte.is_ascii()).count();
         Ok(Some(Guess { encoding: detector.guess(None, Utf8Detection::Deny), has_much_text: evidence >= SURE_GUESS_BYTES }))

@@ -1,4 +1,5 @@
-//! Finds the rows of a worksheet that are hidden or filtered out. calamine reads them like any other, but their owner does not see them.
+//! Finds the rows of a worksheet that are hidden or filtered out. calamine reads them like any other, but the user does not see them in a
+//! spreadsheet.
 
 use std::collections::HashSet;
 use std::io::{BufReader, Cursor};

@@ -27,7 +27,7 @@ pub(crate) struct Row<'a> {
     pub(crate) line: u64,
     /// The cells, trimmed.
     pub(crate) cells: Vec<String>,
-    /// It has text beyond [`MAX_COLUMNS`](super::limits::MAX_COLUMNS), which `cells` lacks.
+    /// Whether the row has text beyond [`MAX_COLUMNS`](super::limits::MAX_COLUMNS), which `cells` lacks.
     pub(crate) is_too_wide: bool,
     /// The row's raw text. `None` in a workbook.
     pub(crate) written: Option<Written<'a>>,
@@ -59,7 +59,7 @@ pub(crate) enum Doubt {
 }
 
 impl Row<'_> {
-    /// Empty if the sheet has no such column, or the row ends before it.
+    /// The text in `column`. Empty if the sheet has no such column, or the row ends before it.
     pub(crate) fn cell(&self, column: impl Into<Option<usize>>) -> &str {
         column.into().and_then(|column| self.cells.get(column)).map_or("", String::as_str)
     }

@@ -26,9 +26,9 @@ pub(super) enum Quotes {
     Sound,
     /// The cell spans several lines, and both of its quotation marks could be ditto marks.
     Ditto,
-    /// It has several lines, and text follows its closing mark.
+    /// The cell spans several lines, and text follows its closing quotation mark.
     Stray,
-    /// The file ends inside it.
+    /// The file ends before the cell's closing quotation mark.
     Open,
 }
 
@@ -56,8 +56,8 @@ impl Quotes {
 }
 
 impl Row<'_> {
-    /// Refuses a row into which stray quotation marks have merged others, and returns a remark if that is only possible. `read` are the
-    /// columns in use. `is_row` says whether a line could be a row by itself.
+    /// Fails if stray quotation marks have merged several rows into this one. Returns a remark instead if that is uncertain. `read` lists
+    /// the columns in use. `is_row` says whether a line could be a row by itself.
     pub(crate) fn check_quotes(
         &self,
         read: impl IntoIterator<Item = usize>,

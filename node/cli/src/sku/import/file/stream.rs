@@ -34,7 +34,7 @@ struct Blocks<'a> {
     stream: &'a Stream,
     decoder: Decoder,
     follows_return: bool,
-    /// The lines that have ended so far.
+    /// The number of complete lines decoded so far.
     lines: usize,
 }
 
@@ -97,7 +97,7 @@ impl Stream {
 }
 
 impl Blocks<'_> {
-    /// Returns whether the file has ended.
+    /// Decodes the next block and appends it to `text`. Returns whether the file has ended.
     fn append_to(&mut self, text: &mut String) -> Result<bool, StreamError> {
         let mut bytes = Vec::with_capacity(BLOCK_BYTES);
         let is_last = (&self.stream.file).take(BLOCK_BYTES as u64).read_to_end(&mut bytes)? < BLOCK_BYTES;

@@ -1,4 +1,4 @@
-//! Reads the rows of an `.xlsx` file, cell by cell: a whole range would take memory for each empty cell in it.
+//! Reads the rows of an `.xlsx` file, cell by cell. Loading a whole worksheet at once would use memory for every empty cell too.
 
 use std::collections::HashSet;
 use std::io::Cursor;
@@ -11,7 +11,7 @@ use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_CELL_BYTES, MAX_COLUMNS, MAX_S
 use super::archive::{self, damaged};
 use super::{Doubt, Row, hidden, kept, trimmed};
 
-/// Numbers from here on are rounded, because a spreadsheet keeps only 15 digits.
+/// Numbers of this size or larger are rounded, because a spreadsheet keeps only 15 digits.
 const FIRST_ROUNDED: f64 = 1e15;
 
 const OLD_START: &[u8] = b"\xd0\xcf\x11\xe0";
@@ -55,7 +55,7 @@ impl<'a> Workbook<'a> {
         [OLD_START, ZIP_START].contains(&start)
     }
 
-    /// `None` for a file that is not a workbook.
+    /// Checks a workbook's size and opens it. `None` for a file that is not a workbook.
     pub(crate) fn open(bytes: &'a [u8]) -> Result<Option<Self>, WorkbookError> {
         if bytes.starts_with(OLD_START) {
             return Err(WorkbookError::OldFormat);
@@ -82,7 +82,7 @@ impl<'a> Workbook<'a> {
         }
     }
 
-    /// The rows of a worksheet, also hidden ones. The first error ends them.
+    /// Iterates over the rows of a worksheet, including hidden ones. The iterator ends after its first error.
     pub(crate) fn rows(
         &mut self,
         worksheet: &str,
@@ -125,7 +125,7 @@ struct Reader<'a, 'b> {
 }
 
 impl Reader<'_, '_> {
-    /// A row is complete when a cell of a later one is read.
+    /// Reads the next non-empty row, or `None` at the end. A row is known to be complete only when a cell of a later row is read.
     fn row(&mut self) -> Result<Option<Row<'static>>, WorkbookError> {
         while !self.has_ended {
             let Some((cell, style)) = self.cells.next_cell_with_style_id().map_err(damaged)? else {
@@ -171,7 +171,7 @@ impl Reader<'_, '_> {
     }
 }
 
-/// The text of a cell whose number format is `format`.
+/// Converts a cell to text, using its number `format`. Also returns a `Doubt` if the text may differ from what was entered.
 fn value(value: &DataRef<'_>, format: &str) -> (String, Option<Doubt>) {
     let text = |text: &str| kept(trimmed(&text[..text.floor_char_boundary(MAX_CELL_BYTES)]), text.len());
     match value {

@@ -1,4 +1,4 @@
-//! How many changes an import has under way, and where it stops.
+//! Tests how many requests an import sends concurrently, and where it stops after a failure.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -24,9 +24,9 @@ const _: () = assert!(LONG > MAX_CHANGES_IN_ORDER);
 
 /// A node that creates the SKUs `s0`, `s1` and so on.
 struct Node {
-    /// It answers only when so many requests wait.
+    /// Holds back responses until the barrier's number of requests are waiting, which proves that they are concurrent.
     together: Barrier,
-    /// The refusal of a SKU.
+    /// Given a SKU's number, returns the problem to refuse it with, or `None` to create it.
     refuses: fn(u64) -> Option<ProblemType>,
     created: Mutex<Vec<u64>>,
 }
@@ -40,7 +40,7 @@ impl Node {
         self.together.wait().await;
         let (number, mut created) = (sku.sku[1..].parse().unwrap(), self.created.lock().unwrap());
         if let Some(kind) = (self.refuses)(number) {
-            // A pause that is longer than the client's patience.
+            // Ask for a longer delay than the client will wait, so that it does not retry.
             let problem = Problem { retry_after_ms: Some(60_000), ..Problem::new(kind, "No.") };
             return Err((StatusCode::from_u16(problem.status).unwrap(), Json(problem)));
         }
@@ -49,7 +49,8 @@ impl Node {
     }
 }
 
-/// Returns what was created, in its order, and the failure. Checks that the plan shows the same.
+/// Imports `rows` SKUs. Returns the numbers of the created SKUs in order of creation, and any error message. Checks that the import marks
+/// exactly those SKUs as created.
 async fn import(node: Arc<Node>, rows: u64, sale: Option<&str>) -> (Vec<u64>, Option<String>) {
     let text = format!("sku,stock\n{}", (0..rows).map(|number| format!("s{number},8")).collect::<Vec<_>>().join("\n"));
     let mut plan = sheet::read(text.as_bytes(), &Hints::default()).unwrap();

@@ -1,4 +1,5 @@
-//! A name in any encoding is read as it was meant, or refused. Where its bytes spell two words, a note has the other one.
+//! Tests that a name in any encoding is decoded correctly or refused. If its bytes form different words in two encodings, a note must show
+//! the alternative.
 
 use encoding_rs::{
     BIG5, EUC_KR, Encoding, GBK, ISO_8859_2, KOI8_R, MACINTOSH, SHIFT_JIS, UTF_8, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253,

@@ -1,4 +1,4 @@
-//! An import into a sale says before any change what will not be in it.
+//! Tests that `sku import --sale` reports, before it changes anything, which SKUs will not end up in the sale.
 
 use holdfast_api::SkuInfo;
 use holdfast_api::limits::MAX_SALE_SKUS;
@@ -6,7 +6,7 @@ use holdfast_api::limits::MAX_SALE_SKUS;
 use super::super::into_sale::Target;
 use super::*;
 
-/// `more` are further fields in JSON.
+/// Builds a SKU. `more` has further JSON fields, each preceded by a comma.
 fn sku(name: &str, more: &str) -> SkuInfo {
     let rest =
         r#""stock":8,"available":8,"held":0,"confirmed":0,"mode":"pooled","state":"not_open","hold_ttl_ms":0,"late_confirm":"refuse""#;

@@ -1,4 +1,4 @@
-//! The console reads plain lists too, and asks where a number may be a price.
+//! Tests that the console reads plain lists, and asks the user to choose the units column if a number may be a price.
 
 use holdfast_api::ItemsPreview;
 

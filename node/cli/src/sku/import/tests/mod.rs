@@ -1,4 +1,4 @@
-//! Sheets are read as they were meant, or the line is named.
+//! Tests that sheets are parsed correctly, or that the error names the wrong line.
 
 mod applying;
 mod encodings;

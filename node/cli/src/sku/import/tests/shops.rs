@@ -1,4 +1,4 @@
-//! Exports of shops give what is left of what is for sale.
+//! Tests that importing a shop's export takes the remaining units, and only of products that are for sale.
 
 use super::*;
 
@@ -76,7 +76,7 @@ fn repeats_count_once_if_they_agree_and_are_all_wrong_if_not() {
     assert!(plan.fault().unwrap().contains("--skip-wrong-lines"));
     plan.skip_wrong();
     assert_eq!((plan.fault(), plan.count(Action::New)), (None, 1));
-    // In an own sheet they may be two deliveries.
+    // In a user's own sheet, two equal rows may be two deliveries, so both are refused.
     assert_eq!(outline("sku,stock\na,5\na,5", &Hints::default()), ["2 Wrong a -", "3 Wrong a -"]);
 }
 

@@ -1,4 +1,4 @@
-//! What people and spreadsheets do to a sheet of one's own.
+//! Tests the mistakes that people and spreadsheet programs make in a user's own sheet.
 
 use holdfast_api::SkuInfo;
 

@@ -1,4 +1,4 @@
-//! A workbook is read as a spreadsheet shows it, and bounded before that.
+//! Tests that a workbook's cells are read as a spreadsheet shows them, and that oversized workbooks are refused.
 
 use std::io::{Cursor, Write as _};
 
