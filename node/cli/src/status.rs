@@ -52,7 +52,7 @@ struct Status {
     #[serde(skip_serializing_if = "Option::is_none")]
     health: Option<ClusterHealth>,
     peer_traffic: PeerTraffic,
-    /// The nodes that were not cleaned since the last erasure.
+    /// The nodes whose files may still contain the texts of erased buyers.
     unscrubbed: Vec<Unscrubbed>,
 }
 

@@ -1,6 +1,7 @@
 //! `holdfast read-upload`: the internal child process in which a node parses a file for the console.
 //!
-//! Standard input has an [`Upload`], and standard output gets its preview. A wrong request gets one sentence there, and exit code 2.
+//! It reads an [`Upload`] from standard input, and writes the file's preview to standard output. For an invalid request it writes an error
+//! message instead, and exits with code 2.
 
 use std::io::{self, Write as _};
 

@@ -48,12 +48,12 @@ pub(crate) enum UnitsError {
     Stock,
 }
 
-/// An argument is none of these words.
+/// An argument is not one of the allowed words, which the field lists.
 #[derive(Debug, Error)]
 #[error("must be one of {}", .0.join(", "))]
 pub(crate) struct NotOneOf(pub(crate) Vec<&'static str>);
 
-/// Reads `SKU` or `SKU:UNITS`. The name of a SKU may contain colons, too: the last one counts.
+/// Parses `SKU` or `SKU:UNITS`. Splits at the last colon, because the name of a SKU may contain colons too.
 pub(crate) fn read_line(text: &str) -> Result<(String, Option<u32>), OrderLineError> {
     let (sku, units) = text.rsplit_once(':').map_or((text.trim(), None), |(sku, units)| (sku.trim(), Some(units.trim())));
     if sku.is_empty() {
@@ -67,37 +67,37 @@ pub(crate) fn read_key(text: &str) -> Result<IdempotencyKey, BadKey> {
     IdempotencyKey::new(text)
 }
 
-/// Reads a moment, such as `2027-03-14T19:30:00Z`, or as `date` and systemd print it.
+/// Parses a point in time, written like `2027-03-14T19:30:00Z` or in the format that `date` or systemd prints.
 pub fn read_time(text: &str) -> Result<Time, TimeError> {
     crate::printed_time::read(text, jiff::tz::TimeZone::system).unwrap_or_else(|| Time::read(text))
 }
 
-/// Reads a time such as `500ms`, `90s`, `1h30m` or `7d`. A day has 24 hours.
+/// Parses a duration such as `500ms`, `90s`, `1h30m` or `7d`. A day has 24 hours.
 pub fn read_duration(text: &str) -> Result<Duration, NotADuration> {
-    // `10:00` could be hours or minutes.
+    // Refuse text with a colon, because `10:00` could mean ten hours or ten minutes.
     let span = SpanParser::new().parse_span(text).ok().filter(|_| !text.contains(':'));
     let duration = span.and_then(|span| Duration::try_from(span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?).ok());
     let in_whole_millis = duration.filter(|duration| duration.subsec_nanos() % 1_000_000 == 0);
     in_whole_millis.ok_or_else(|| NotADuration { text: text.to_owned() })
 }
 
-/// Reads a number of milliseconds, or a time with its unit.
+/// Parses a plain number of milliseconds or a duration such as `90s`, and returns milliseconds.
 pub(crate) fn read_millis(text: &str) -> Result<u64, DurationError> {
     text.parse().or_else(|_| read_duration_as_millis(text))
 }
 
-/// Reads a time with its unit, and returns its milliseconds.
+/// Parses a duration such as `90s`, and returns milliseconds.
 pub(crate) fn read_duration_as_millis(text: &str) -> Result<u64, DurationError> {
     Ok(u64::try_from(read_duration(text)?.as_millis())?)
 }
 
-/// Reads a time with its unit, which must be whole seconds.
+/// Parses a duration such as `15m`, and returns seconds. Refuses a fraction of a second.
 pub(crate) fn read_seconds(text: &str) -> Result<u64, DurationError> {
     let duration = read_duration(text)?;
     if duration.subsec_nanos() == 0 { Ok(duration.as_secs()) } else { Err(DurationError::Fraction { text: text.to_owned() }) }
 }
 
-/// A setting, or the word `none`.
+/// An argument that is either a value or the word `none`, which becomes `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OrNone<T>(pub(crate) Option<T>);
 
@@ -105,7 +105,7 @@ pub(crate) fn or_none<T, E>(text: &str, read: impl Fn(&str) -> Result<T, E>) -> 
     if text.eq_ignore_ascii_case("none") { Ok(OrNone(None)) } else { read(text).map(|value| OrNone(Some(value))) }
 }
 
-/// Reads a limit of units. The cluster refuses 0.
+/// Parses a maximum number of units, or `none` for no limit. 0 is accepted here, and refused later by the cluster.
 pub(crate) fn read_limit(text: &str) -> Result<OrNone<u32>, UnitsError> {
     or_none(text, |text| text.parse().map_err(|_| UnitsError::Limit))
 }

@@ -18,7 +18,7 @@ pub struct WholeFile<'a> {
 impl<'a> WholeFile<'a> {
     /// Creates a temporary file beside `path`.
     pub fn create(path: &'a Path) -> io::Result<Self> {
-        // A rename would replace the device or the link itself.
+        // Refuse a device or a symbolic link: the final rename would replace it instead of writing to it.
         if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
             return Err(io::Error::other("it is not a regular file"));
         }
@@ -30,7 +30,7 @@ impl<'a> WholeFile<'a> {
         self.draft.as_file_mut()
     }
 
-    /// Syncs the content, renames, and syncs the name: a power cut leaves the old file or the new one.
+    /// Syncs the file, renames it to `path`, and syncs the folder. A power cut thus leaves either the old file or the new file.
     pub fn finish(self) -> io::Result<()> {
         self.draft.as_file().sync_all()?;
         self.draft.persist(self.path)?;

@@ -32,7 +32,7 @@ use crate::skus::{command, halt, is_large_sale, is_on_train, is_unlimited, kind,
 use crate::spec::response_headers::STAMP;
 use crate::spec::{Listener, Permission, json, query};
 
-/// The `Cache-Control` of an answer that has something to buy.
+/// The `Cache-Control` of a response that shows units on sale.
 pub(crate) const BRIEFLY: &str = "max-age=1";
 
 endpoints! {
@@ -56,12 +56,12 @@ async fn run<P: Port>(caller: &Caller<P>, name: &str, query: &JourneyQuery) -> R
     Ok(SharedResponse { cached_for: if is_local { now.cached_for } else { NO_STORE }, ..now }.into_response())
 }
 
-/// Whether the availability of a SKU costs no more than an order: it is neither a sale nor on a train.
+/// Whether reading the SKU's availability costs no more than an order does. True unless the SKU is a sale or is on a train.
 pub(crate) fn is_cheap(inventory: &Inventory, sku: SkuId) -> bool {
     inventory.sku(sku).is_some_and(|sku| !sku.is_sale()) && !is_on_train(inventory, sku)
 }
 
-/// Reads the availability of a SKU from this node's state. For a train, it is that of the whole route.
+/// Reads the availability of a SKU from this node's state. For a train, counts the seats that are free for the whole route.
 pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
     read_locally(app, |complete_until| ready(read(app, sku, Ends::default(), complete_until)), has_sold_out).await
 }
@@ -85,7 +85,8 @@ pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply
     Ok((read_locally(app, |complete_until| read(sku, complete_until), has_sold_out).await?, true))
 }
 
-/// Reads the node's own state. It may be slightly behind, except when it shows that nothing is left.
+/// Runs `read` on this node's state, which may be slightly behind. If the result shows something as sold out and the state is not known to
+/// be fresh, waits for a read index and reads again.
 async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     read: impl Fn(Stamp) -> F,

@@ -16,11 +16,11 @@ use crate::port::Port;
 pub(crate) struct Capacity {
     /// The capacity's name. Scripts and alerts depend on it.
     pub(crate) name: &'static str,
-    /// What it counts, in the plural.
+    /// What the capacity counts, as a plural noun for messages, such as "remembered orders".
     pub(crate) counts: &'static str,
-    /// What is refused at the limit, in the plural.
+    /// What is refused at the limit, as a plural noun for messages, such as "new orders".
     refuses: &'static str,
-    /// Whether buyers cannot order or join a waiting line when it is full. If so, a full capacity raises an alarm.
+    /// Whether reaching the limit keeps buyers from ordering or from joining a waiting line. If so, it raises an alarm.
     stops_sales: bool,
     /// The remedy, worded to complete the sentence "To make room, …".
     pub(crate) way_out: &'static str,

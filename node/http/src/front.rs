@@ -114,7 +114,8 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 }
 
-/// Whether the general public can read this path. Other reads, such as metrics and exports, must not queue behind those.
+/// Whether the general public can read this path. Only such reads share the bandwidth limit, so that a crowd cannot delay metrics or
+/// exports.
 fn is_for_the_public(listener: Listener, path: &str) -> bool {
     listener == Listener::Both || router::find(listener, &Method::GET, path).is_none_or(|call| call.may == Permission::Anyone)
 }

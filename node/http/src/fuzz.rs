@@ -17,8 +17,8 @@ pub use crate::orders::fuzz::{metadata, order_batch};
 use crate::request::order_body::{self, OrderBounds, Unchecked};
 use crate::request::{json, params};
 
-/// The node accepts a body as an order exactly if the JSON value has the fields of an order and no others. An accepted order survives a
-/// round trip, and its checked lines are within their bounds.
+/// Checks that the node accepts `body` as an order if and only if its JSON has the fields of an order and no others. An accepted order must
+/// survive a round trip, and its validated lines must be within their bounds.
 pub fn order_body(body: &[u8]) {
     let read = json::parse::<NewOrder<'_>>(body).ok();
     if let Some(order) = &read {
@@ -36,7 +36,7 @@ pub fn order_body(body: &[u8]) {
     if crate::request::shape::excess(body, MAX_BODY_ENTRIES).is_some() {
         return assert!(read.is_none());
     }
-    // A JSON value keeps the last of two fields with the same name, while an order refuses them: they cannot be compared.
+    // Compare with a generic JSON parser. The two may differ on a repeated field: `Value` keeps the last, while the node refuses the body.
     let value = str::from_utf8(body).ok().and_then(|text| parse_metadata(text).ok()).map(Value::Object);
     match (value.as_ref().and_then(plain_order), read) {
         (Some(plain), Some(order)) => assert_eq!(plain, order),
@@ -145,7 +145,7 @@ impl<'de> Visitor<'de> for TwiceVisitor {
     }
 }
 
-/// Checks that every other type of request body is either refused with a short problem or survives a round trip.
+/// Parses `body` as each request type other than an order. It must be refused with a short problem, or survive a round trip.
 pub fn request_body(body: &[u8]) {
     fn check<T: DeserializeOwned + Serialize + PartialEq + std::fmt::Debug>(body: &[u8]) {
         match json::parse::<T>(body) {

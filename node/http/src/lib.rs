@@ -12,7 +12,7 @@
 //! exception: all buyers' event streams share a task. Handlers reach the node only through [`Port`](port::Port), and that only through a
 //! `Caller`, which identifies the client.
 //!
-//! A module uses only those in its own row and below, and never one that uses it.
+//! In this table, a module may use only modules of its own row and of the rows below. No two modules use each other.
 //!
 //! | module | holds |
 //! |---|---|

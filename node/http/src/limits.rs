@@ -10,7 +10,7 @@ const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_OR
 /// Most metadata fields that the fast order parser sorts itself.
 pub(crate) const FLAT_METADATA_FIELDS: usize = 8;
 
-/// A node whose last read index is older does not reach a quorum: it is not ready, and reports no leader.
+/// If a node's last read index is older than this, the node counts as cut off from the quorum: it is not ready, and reports no leader.
 pub const READY_READ_INDEX_AGE: Millis = Millis(2_000);
 /// Longest body of every call except a batch and a plan, in bytes, unless configured.
 pub const MAX_BODY_BYTES: usize = 64 << 10;
@@ -18,27 +18,29 @@ pub const MAX_BODY_BYTES: usize = 64 << 10;
 pub const MAX_BATCH_BODY_BYTES: usize = 16 << 20;
 /// Longer bodies are parsed on a blocking thread, because milliseconds of parsing would delay the other requests of a worker.
 pub const PARSE_INLINE_BYTES: usize = 64 << 10;
-/// Longest text in a body outside of metadata, in bytes as it is written. The longest valid one fits with every character escaped.
+/// Longest JSON string in a body outside of metadata, in bytes before unescaping. Any valid string fits, even if fully escaped.
 pub const MAX_BODY_TEXT_BYTES: usize = 8 << 10;
 /// Most entries of all lists and objects in a body outside of metadata, or in one order of a batch.
 pub const MAX_BODY_ENTRIES: usize = 16_384;
-/// Most entries of all lists and objects in a plan: the name and two coordinates of each seat, also if each has a row of its own.
+/// Most entries of all JSON lists and objects in a seating plan. Enough for a name and two coordinates per seat, even with one seat per
+/// row.
 pub const MAX_PLAN_ENTRIES: usize = 6 * MAX_PLAN_SEATS;
-/// Longest time that an upload waits for the one before it.
+/// Longest time that an upload waits while the node parses another upload.
 pub const UPLOAD_WAIT: Duration = Duration::from_secs(5);
-/// Plans whose JSON a node keeps.
+/// Most seating plans whose JSON a node caches.
 pub const MAX_PLAN_BODIES: usize = 32;
-/// Most tags in `If-Match`. No more fit into a head of the default length.
+/// Most entity tags in `If-Match`. More would not fit within the default size limit of a request head.
 pub const MAX_ENTITY_TAGS: usize = 8_192;
 /// A field name in a problem's JSON pointer is cut to this many bytes.
 pub const MAX_POINTED_BYTES: usize = 128;
 /// A long parser error is shortened to this many bytes from its start and as many from its end.
 pub const REASON_END_BYTES: usize = 200;
-/// Orders for which a batch allocates space before it is validated. Clients join at most this many calls.
+/// Most orders for which memory is reserved before a batch is validated. Clients join at most this many calls into one batch.
 pub const USUAL_BATCH_ORDERS: usize = 256;
 /// Most problems that a batch keeps in memory. Further ones are generated while the response is sent.
 pub const MAX_KEPT_REFUSALS: usize = 64;
-/// Longest refused order whose problem is generated while the response is sent. A longer order takes more memory than its problem.
+/// Longest refused order of a batch, in bytes, that is kept so that its problem can be generated while the response is sent. For a longer
+/// order, keeping the problem takes less memory.
 pub const MAX_POSTPONED_BYTES: usize = 4 << 10;
 /// Chunk size of a streamed batch response, in bytes.
 pub const BATCH_CHUNK_BYTES: usize = 16 << 10;
@@ -59,7 +61,7 @@ pub const MAX_PLACE_POLLS: usize = 4_096;
 pub const POLL_PAUSE_EACH: Duration = Duration::from_micros(100);
 /// Time that a starting node asks clients to wait, in milliseconds. Short, because they go to another node.
 pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
-/// Attempts to change settings whose version changes meanwhile, if the caller allows any version.
+/// Most attempts to patch a SKU's settings while others change them too. Applies only if the caller requires no particular version.
 pub const MAX_PATCH_TRIES: u32 = 5;
 /// Attempts to read an order while the order log lags behind a change that the state has applied.
 pub const MAX_LOG_READS: u32 = 4;
@@ -67,11 +69,11 @@ pub const MAX_LOG_READS: u32 = 4;
 pub const MAX_REFUND_LINKS: usize = 1_000;
 /// Most orders in a page of refunds. Each needs its history, and a busy node must still respond within a client's timeout of 2 s.
 pub const MAX_REFUND_ORDERS: u32 = 200;
-/// Attempts of a step whose order is changed concurrently, for example by a partial return.
+/// Most attempts of a step, such as a cancel, while another request changes the same order, for example by a partial return.
 pub const MAX_STEP_TRIES: u32 = 5;
 /// Attempts of a cancel with `any_age`. An attempt fails if any order in the same cancel slot is cancelled concurrently.
 pub const MAX_ANY_AGE_TRIES: u32 = 64;
-/// Bytes of history that an event stream reads in one step.
+/// Bytes of history that an event stream reads at once.
 pub const EVENT_READ_BYTES: usize = 64 << 10;
 /// Maximum number of concurrent history reads of operators' event streams.
 pub const MAX_EVENT_READS: usize = 4;
@@ -79,20 +81,20 @@ pub const MAX_EVENT_READS: usize = 4;
 pub const MAX_CATCH_UPS: u32 = 2;
 /// Concurrent list requests without an API key, per worker thread. More than one, because they also wait for the disk.
 pub const LISTS_AT_ONCE: u32 = 2;
-/// A page with more orders is written on a blocking thread.
+/// A list response with more orders than this is serialized on a blocking thread.
 pub const MAX_INLINE_ORDERS: usize = 32;
-/// A sale with more SKUs is expensive to read, so requests for its availability and board are coalesced and throttled.
+/// A sale with more SKUs than this is expensive to read, so requests for its availability and board are coalesced and throttled.
 pub const MAX_INLINE_SKUS: usize = 16;
-/// New reads that are polled before other tasks get to run, per worker thread.
+/// Most new read requests that are polled before other tasks get to run, per worker thread.
 pub const READ_STEPS_AT_ONCE: usize = 4;
-/// Resumed reads that are polled before other tasks get to run, per worker thread. Fewer than new ones, because a read that waits, such as
-/// a linearizable one, costs several times as much.
+/// Like `READ_STEPS_AT_ONCE`, for read requests that resume after waiting. It is lower, because a read that waits, such as a linearizable
+/// read, costs several times as much.
 pub const LATER_READ_STEPS_AT_ONCE: usize = 2;
 /// Number of queues in a lane (`app/lane.rs`). A hash of what is read chooses the queue.
 pub const LANE_QUEUES: usize = 64;
-/// A lane of expensive reads may use its cores' time divided by this number.
+/// A lane of expensive reads (`app/lane.rs`) may use 1/`LANE_PART` of the time of its cores.
 pub const LANE_PART: u32 = 4;
-/// Most time that one read is charged in its lane. Otherwise a stall of the process or the disk would block reads long afterwards.
+/// Most time that one read takes from its lane's budget. Otherwise a stall of the process or the disk would block reads long afterwards.
 pub const MAX_LANE_CHARGE: Duration = Duration::from_millis(250);
 /// Responses to reads above this length count towards [`LARGE_ANSWER_BYTES_PER_SECOND`].
 pub const LARGE_ANSWER_BYTES: u64 = 16 << 10;
@@ -104,13 +106,13 @@ pub const READ_BURST: Duration = Duration::from_millis(50);
 pub const READ_WAIT: Duration = Duration::from_secs(2);
 /// Bytes of events that a buyer's stream buffers for a slow client. Beyond that, it reads them from history when the client is ready.
 pub const MAX_WAITING_BYTES: usize = 4 << 10;
-/// A buyer's event stream that starts in the past looks up this many of the buyer's orders to skip history without events for it.
+/// Most orders of a buyer that an event stream looks up to skip history without the buyer's events. With more orders it skips nothing.
 pub const MAX_LEAP_ORDERS: usize = 64;
-/// Time that a browser waits before it opens an ended event stream again. Each stream gets a random one.
+/// Range of the delay before a browser reconnects to an ended event stream, in milliseconds. Each stream gets a random value.
 pub const EVENT_RETRY_MS: std::ops::Range<u64> = 1_000..4_000;
 /// An idle event stream sends a comment at this interval, so that clients and proxies keep the connection.
 pub const EVENT_KEEP_ALIVE: Duration = Duration::from_secs(15);
-/// Maximum number of SKU names in a node's cache, which starts anew beyond it. A cached name needs no lock of the state.
+/// Most SKU names that a node caches, to look them up without locking the state. A full cache is cleared.
 pub const MAX_KNOWN_NAMES: usize = 1_000_000;
 /// An event stream collects new entries for this time before it reads them.
 pub const EVENT_PACE: Duration = Duration::from_millis(20);
@@ -119,7 +121,7 @@ pub const EVENT_HOLE_LOOK: Duration = Duration::from_millis(200);
 /// An open event stream checks at this interval whether its caller may still read it. The end of the credential and a change of the
 /// access policy are checked at once.
 pub const STREAM_CHECK: Duration = Duration::from_mins(1);
-/// Most events of an overview.
+/// Maximum number of events that `GET /v1/overview` returns.
 pub const LATEST_EVENTS: usize = 8;
 /// The overview searches backwards for recent events in steps of this many log entries.
 pub const LATEST_SPANS: [u64; 4] = [2, 8, 32, 256];
@@ -153,7 +155,7 @@ pub const MAX_HELD_SHOWN: usize = 20;
 pub const MAX_BACKUPS: usize = 1;
 /// Most incremental backups that a node sends at a time.
 pub const MAX_BACKUP_LOGS: usize = 4;
-/// The end of a backup waits this long for the cluster to record it.
+/// After sending a backup, a node waits at most this long for the cluster to record the backup, and then ends the response.
 pub const BACKUP_NOTED_WITHIN: Duration = Duration::from_secs(1);
 /// An availability is not cached if it says that a sale opens within this time: a cache would keep buyers waiting past the opening.
 pub const UNCACHED_BEFORE_OPENING: Millis = Millis(5_000);
@@ -167,17 +169,17 @@ pub const MAX_PAUSE_ALARMS: usize = 10;
 pub const MAX_NAMES_BODY_BYTES: usize = 1 << 20;
 /// Most reports whose sums a node keeps, so that the next request reads only newer history.
 pub const MAX_REPORTS: usize = 16;
-/// One request works on a report for this long.
+/// How long one request reads history for the report of a sale. The next request resumes there.
 pub const REPORT_WORK: Duration = Duration::from_millis(400);
-/// A request for a report waits this long for those before it.
+/// Longest time that a request for a report waits for earlier report requests to finish.
 pub const REPORT_WAIT: Duration = Duration::from_secs(2);
 /// An unfinished report counts as abandoned after this time without a request. The next request extends it to the newest entry.
 pub const REPORT_ABANDONED: Duration = Duration::from_secs(10);
 /// Bytes of history that a report reads at once.
 pub const REPORT_READ_BYTES: usize = 256 << 10;
-/// While orders come in, a report pauses after each read for so many times as long as the read took.
+/// While orders come in, a report pauses after each read of history. The pause is the read's duration multiplied by this factor.
 pub const REPORT_PAUSE_FACTOR: u32 = 4;
-/// SKUs for which a node counts refusals.
+/// Most SKUs for which a node counts refused orders.
 pub const REFUSAL_SLOTS: usize = 16_384;
 /// Slots that are probed to find a SKU's refusal counters.
 pub const REFUSAL_PROBES: usize = 8;

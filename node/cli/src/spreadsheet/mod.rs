@@ -24,7 +24,7 @@ use crate::output::{self, counted};
 use crate::progress::Progress;
 use crate::whole_file::{WholeFile, folder_of};
 
-/// An argument names no separator of cells.
+/// The value of `--separator` is not a known separator.
 #[derive(Debug, Error)]
 #[error("must be comma, semicolon or tab")]
 struct UnknownSeparator;
@@ -58,7 +58,7 @@ enum Format {
 }
 
 impl Target {
-    /// This file, or standard output.
+    /// A target that writes to the file `out`, or to standard output if `out` is `None`.
     pub(crate) fn of(out: Option<PathBuf>) -> Self {
         Self { out, separator: None }
     }
@@ -116,7 +116,7 @@ impl Export<'_> {
         Self { progress: Progress::hidden(), ..self }
     }
 
-    /// Writes `value` as a line of JSON, or `rows` into the sheet.
+    /// Writes one record: `value` if the export is JSON, or `rows` if it is CSV or a workbook.
     pub(crate) fn record<'c>(&mut self, value: &impl Serialize, rows: impl IntoIterator<Item = Vec<Cell<'c>>>) -> Result<(), Failure> {
         self.records += 1;
         self.progress.add(1);
@@ -140,7 +140,7 @@ impl Export<'_> {
         self.is_unread
     }
 
-    /// Completes the export. For a file it prints the number of records, which are called `noun`.
+    /// Completes the export. For a CSV file or a workbook, prints how many records were written. `noun` names a record, such as "order".
     pub(crate) fn finish(mut self, noun: &str) -> Result<(), Failure> {
         self.flush().map_err(|error| unwritable(self.path(), error))?;
         let Self { mut format, file, records, progress, .. } = self;
@@ -187,7 +187,7 @@ fn refuse_other_file(path: &Path, first_heading: &str) -> io::Result<()> {
     if path.try_exists()? {
         File::open(path)?.take(EXPORT_START_BYTES).read_to_end(&mut start)?;
     }
-    // The JSON of an order begins with its id, that of other records with their first column.
+    // In a JSON export, an order begins with the field `id`. Any other record begins with the field `first_heading`.
     let is_json = ["id", first_heading].iter().any(|field| start.starts_with(format!("{{\"{field}\":").as_bytes()));
     if start.is_empty() || start.starts_with(sheet.as_bytes()) || is_json || workbook::is_export(path, first_heading) {
         return Ok(());

@@ -30,7 +30,7 @@ pub(super) struct Workbook {
 }
 
 impl Workbook {
-    /// Keeps its temporary files in `folder`: the system's own folder may be in memory.
+    /// Creates a workbook that keeps its temporary files in `folder`, because the system's temporary folder may be in memory.
     pub(super) fn new(headings: &[impl AsRef<str>], folder: &Path) -> io::Result<Self> {
         let mut workbook = Self {
             book: rust_xlsxwriter::Workbook::new(),
@@ -99,7 +99,7 @@ fn author(first_heading: &str) -> String {
     format!("Holdfast {first_heading} export")
 }
 
-/// Whether the file is such an export, and nobody has saved it since.
+/// Whether `path` is a workbook that Holdfast exported with `first_heading` as its first column, and that nobody has saved since.
 pub(super) fn is_export(path: &Path, first_heading: &str) -> bool {
     let properties = || -> io::Result<String> {
         let mut text = String::new();

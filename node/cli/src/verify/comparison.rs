@@ -1,11 +1,11 @@
-//! Compares what several nodes report about one thing, for each log index.
+//! Compares the values, such as digests, that several nodes report for the same log index.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use crate::limits::MAX_DIGESTS_COMPARED;
 
-/// The reports of all nodes about one thing, for the latest log indices.
+/// The values that the nodes have reported for one subject, such as the digest, at the latest log indices.
 #[derive(Debug)]
 pub(super) struct Comparison<T> {
     /// Number of nodes. They agree only once all have reported.

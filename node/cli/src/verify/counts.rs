@@ -70,14 +70,14 @@ impl fmt::Display for Units {
     }
 }
 
-/// Counts and a hash of orders, newest first.
+/// A summary of the orders that a node lists: their number by status, and a hash.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Orders {
     pub(super) counts: BTreeMap<&'static str, u64>,
-    /// Hash of all ids, statuses, links and lines in their order.
+    /// A running hash of each order's id, status, replacement links and lines. It depends on the sequence of the orders.
     pub(super) hash: u64,
     pub(super) replaced: u64,
-    /// The accepted gaps among them. Orders of unknown status are not counted.
+    /// The accepted gaps in the listed history. Orders whose status is unknown because of a gap are not counted.
     pub(super) gaps: Vec<HistoryGap>,
     pub(super) begin: Option<HistoryBegin>,
 }

@@ -1,17 +1,17 @@
-//! Checks that the listed orders of a running node agree on which has replaced which.
+//! Checks the links between a running node's orders: a replaced order and its replacement must name each other.
 
 use std::collections::HashMap;
 
 use holdfast_client::api::{OrderInfo, OrderStatus};
 
-/// The links of one list. Orders come newest first, so a successor comes before the order that it has replaced.
+/// Checks `replaces` and `replaced_by` in a list of orders. The list is newest first, so a replacement precedes the order it replaced.
 #[derive(Default)]
 pub(super) struct Links {
     /// For each replaced order that has not been listed yet, the order that replaced it.
     successors: HashMap<String, String>,
     /// The first wrong link, in words.
     fault: Option<String>,
-    /// The first successor that the list lacks, in words.
+    /// An error message for the first replaced order whose replacement is not in the list.
     missing: Option<String>,
 }
 
@@ -37,7 +37,7 @@ impl Links {
         self.fault.get_or_insert(fault);
     }
 
-    /// The first broken link. A missing successor is no error if history has gaps.
+    /// Describes the first broken link, if there is one. A missing replacement is no error if history has gaps.
     pub(super) fn fault(self, has_gaps: bool) -> Option<String> {
         self.fault.or(self.missing.filter(|_| !has_gaps))
     }

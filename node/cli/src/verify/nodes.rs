@@ -52,7 +52,7 @@ impl Node {
         Ok(self.client.cluster().await?.digest.index)
     }
 
-    /// Fails if the units of one of its audits do not add up.
+    /// Fails if the units in `audit`, which this node reported, do not add up.
     fn ensure_conserved(&self, audit: &AuditInfo) -> Result<(), Failure> {
         if sku::conserved(audit) {
             return Ok(());
@@ -62,8 +62,8 @@ impl Node {
         Err(Failure::Unsound(format!("node {}: at index {index} the units of {name} do not add up{sums}: {units}", self.id)))
     }
 
-    /// Counts the newest orders. The result is a consistent view only if no entry was applied meanwhile. In that case, a seat sold twice or
-    /// a wrong link is an error.
+    /// Counts the node's newest orders, and fails on a seat that is sold twice or on a wrong replacement link. Returns `Listed::Moved`
+    /// instead if the node applied an entry meanwhile, because the list may then be inconsistent.
     async fn orders(&self, seatings: &Seatings) -> Result<Listed, Failure> {
         let before = self.index().await?;
         let (mut orders, mut owners, mut links) = (Orders::default(), Owners::new(seatings), Links::default());
@@ -113,7 +113,7 @@ fn ensure_one_cluster(nodes: &[Node], urls: &[String]) -> Result<(), Failure> {
 struct Reports {
     digests: Comparison<String>,
     skus: BTreeMap<String, Comparison<Units>>,
-    /// SKUs that a node did not know when last asked, with that node. They were removed meanwhile, or the node is wrong.
+    /// Each SKU that a node did not know when last asked, with the node's id. Either the SKU was just removed, or the node is wrong.
     unknown: BTreeMap<String, u64>,
     orders: Comparison<Orders>,
     /// A node that could not list its orders.
@@ -121,7 +121,7 @@ struct Reports {
 }
 
 impl Reports {
-    /// Starts without reports, for every SKU that any node lists.
+    /// Prepares an empty comparison for the digest, for the orders, and for every SKU that any node lists.
     async fn new(nodes: &[Node]) -> Result<Self, Failure> {
         let skus = listed(nodes).await?.into_iter().map(|name| (name, Comparison::new(nodes.len()))).collect();
         let (digests, orders) = (Comparison::new(nodes.len()), Comparison::new(nodes.len()));
@@ -169,8 +169,8 @@ impl Reports {
         }
     }
 
-    /// Asks until all nodes have listed their orders for a common index. Gives up without an error: during a sale the log grows
-    /// while a node lists its orders, and a node may still be fetching them.
+    /// Polls until all nodes have listed their orders at the same log index. A timeout is not an error: during a sale the log grows while a
+    /// node lists its orders, and a node may still be fetching history.
     async fn compare_orders(&mut self, nodes: &[Node]) -> Result<(), Failure> {
         let seatings = Seatings::of(&try_join_all(nodes.iter().take(1).map(|node| sku::all(&node.client))).await?.concat());
         let deadline = Instant::now() + VERIFY_ORDERS_WITHIN;
@@ -190,7 +190,7 @@ impl Reports {
 
     fn ensure_equal(&self) -> Result<(), Failure> {
         let of_skus = self.skus.iter().find_map(|(name, units)| units.difference(&format!("the units of {name}")));
-        // Different units also change the digest. The units come first because they say more.
+        // Different units also change the digest. Report a difference in units first, because it tells the operator more.
         let found = of_skus.or_else(|| self.orders.difference("its orders")).or_else(|| self.digests.difference("the digest"));
         found.map_or(Ok(()), |difference| Err(Failure::Unsound(format!("{difference}; stop these nodes and keep their data directories"))))
     }
@@ -249,11 +249,11 @@ async fn listed(nodes: &[Node]) -> Result<BTreeSet<String>, Failure> {
 
 /// What a node reported.
 enum Observed {
-    /// The digest at an index.
+    /// The node's id, a log index, and the node's digest at that index.
     Digest(u64, u64, String),
-    /// The units of a SKU, with the digest at the same index.
+    /// The node's id and its audit of a SKU, which includes the digest at the audit's index.
     Units(u64, Box<AuditInfo>),
-    /// It does not know the SKU of this name.
+    /// The node's id, and the name of a SKU that the node does not know.
     Unknown(u64, String),
 }
 

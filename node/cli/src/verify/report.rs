@@ -44,21 +44,21 @@ pub struct Report {
     pub result: String,
 }
 
-/// The units of one SKU. They add up.
+/// The units of one SKU. `stock` is the sum of `confirmed`, `held` and `available`.
 #[derive(Debug, Serialize)]
 pub struct SkuReport {
     /// Name of the SKU.
     pub sku: String,
-    /// Absent for goods. The held and sold units of a sale are the sums under it, so leave sales out of a total.
+    /// Whether the SKU is a sale; absent for goods. Leave sales out of a total, because their units repeat the units of their goods.
     #[serde(skip_serializing_if = "SkuKind::is_goods")]
     pub kind: SkuKind,
-    /// The sale directly above it.
+    /// The sale that this SKU directly belongs to, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sale: Option<String>,
-    /// Whether it has no stock of its own: `stock`, `available` and `pool` are then huge.
+    /// Whether the SKU's stock is unlimited. `stock`, `available` and `pool` are then huge numbers.
     #[serde(rename = "unlimited", skip_serializing_if = "std::ops::Not::not")]
     pub is_unlimited: bool,
-    /// Log index of the numbers.
+    /// The log index at which the units were counted.
     pub index: u64,
     /// Units added less units removed.
     pub stock: u64,
@@ -75,7 +75,7 @@ pub struct SkuReport {
     /// Adjustments of its stock; absent if the order log was not read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub adjusted: Option<Adjusted>,
-    /// Orders that contain it, by status; absent if the order log was not read.
+    /// Number of orders that contain the SKU, by status; absent if the order log was not read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub orders: Option<ByStatus>,
 }

@@ -1,4 +1,4 @@
-//! Checks that the listed orders of a running node give each seat one owner on each leg. The digest covers the maps themselves.
+//! Checks that no two orders of a running node have the same seat on the same leg. The seat maps are compared through the digest.
 
 use std::collections::HashMap;
 use std::iter::successors;
@@ -6,11 +6,11 @@ use std::ops::Range;
 
 use holdfast_client::api::{LineInfo, OrderInfo, OrderStatus, Seating, SkuInfo};
 
-/// The plan and stops on the path of each SKU that has any.
+/// The seating plan and stops of each SKU with seats, by SKU name. A SKU may inherit them from a sale above it.
 #[derive(Default)]
 pub(super) struct Seatings(HashMap<String, Seating>);
 
-/// The seats of the live orders of one list.
+/// Tracks which held or confirmed orders own each seat, to find a seat that is sold twice.
 pub(super) struct Owners<'a> {
     seatings: &'a Seatings,
     /// The owners of each seat, keyed by the seat map's SKU and the seat's name.
@@ -40,7 +40,7 @@ impl<'a> Owners<'a> {
         Self { seatings, tickets: HashMap::new(), twice: None }
     }
 
-    /// Adds an order. The seats of retired SKUs are skipped: another SKU may have their name.
+    /// Records the seats of an order. Skips lines of retired SKUs, because a new SKU may have reused the name.
     pub(super) fn add(&mut self, order: &OrderInfo) {
         let (seatings, is_live) = (self.seatings, matches!(order.status, OrderStatus::Held | OrderStatus::Confirmed));
         for line in order.lines.iter().filter(|line| is_live && !order.retired.contains(&line.sku)) {

@@ -20,7 +20,7 @@ impl Aside {
         aside.file().map(|_| aside)
     }
 
-    /// Order: append, sync the file, sync its folder. Only then may the cursor pass the event.
+    /// Appends the event, syncs the file, and then syncs its folder. Only afterwards may the cursor move past the event.
     pub(super) fn add(&self, event: &FeedEvent, cause: &str) -> io::Result<()> {
         let line = serde_json::json!({ "id": event.id().to_string(), "cause": cause, "body": payload(event) });
         self.append(&line.to_string()).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.0.display())))
@@ -37,7 +37,7 @@ impl Aside {
         sync_folder(folder_of(&self.0))
     }
 
-    /// Only its owner can read it: events name buyers.
+    /// Opens or creates the file. A new file is readable only by its owner, because events contain buyers' names.
     fn file(&self) -> io::Result<File> {
         File::options().read(true).append(true).create(true).mode(0o600).open(&self.0)
     }

@@ -1,6 +1,6 @@
 //! A circuit breaker that pauses the whole sender while the receiver is overloaded.
 //!
-//! No request is sent during a pause. Afterwards requests are sent one at a time, until one no longer reports overload.
+//! No request is sent during a pause. Afterwards requests are sent one at a time, as *probes*, until the receiver stops reporting overload.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub(super) struct Brake {
 #[derive(Clone, Copy)]
 struct Pause {
     until: Instant,
-    /// The backoff if the receiver asks for no longer pause. It doubles after each failed probe.
+    /// The length of the pause, unless the receiver asks for more. It doubles each time the receiver is still overloaded after a pause.
     usual: Duration,
 }
 
@@ -51,7 +51,7 @@ impl Brake {
 }
 
 impl Turn<'_> {
-    /// The receiver is overloaded, and has asked for this pause.
+    /// Starts or extends the pause, because the receiver is overloaded. `asked` is the receiver's `Retry-After`, or zero.
     pub(super) fn overloaded(self, asked: Duration) {
         self.brake.pause.send_modify(|pause| {
             // Only a failed probe doubles the backoff, so that concurrent failures count once.
@@ -65,7 +65,7 @@ impl Turn<'_> {
         });
     }
 
-    /// The attempt did not report overload. That ends the pause only if it was the probe, because other requests started earlier.
+    /// Records that this request found no overload. Only a probe ends the pause, because any other request was sent before the pause.
     pub(super) fn passed(self) {
         if self.probe.is_some() {
             self.brake.release();

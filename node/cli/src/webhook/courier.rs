@@ -17,12 +17,12 @@ pub(super) struct Courier {
     pub(super) pauses: Vec<Duration>,
     /// One permit for each request in flight. An event that waits for its retry holds none.
     pub(super) places: Semaphore,
-    /// After so many refusals an event is given up. Without it none ever is.
+    /// The number of refusals after which an event is given up. `None` retries for ever.
     pub(super) most_refusals: Option<u32>,
     pub(super) brake: Brake,
     /// Wakes all events that wait for a retry.
     pub(super) hurry: Notify,
-    /// Prevents further attempts. Those in flight are finished, so that a clean stop causes no duplicates of them.
+    /// Prevents further attempts. Requests in flight are finished, so that their events need not be sent again after a clean stop.
     pub(super) stop: CancellationToken,
 }
 
@@ -35,7 +35,7 @@ pub(super) enum Delivery {
 }
 
 impl Courier {
-    /// Ends all pauses.
+    /// Retries all waiting events now: ends their backoffs, and the sender's pause for overload.
     pub(super) fn hurry(&self) {
         self.brake.release();
         self.hurry.notify_waiters();
@@ -64,7 +64,7 @@ impl Courier {
             };
             let pause = pause_after(&self.pauses, step).max(asked_pause);
             failures += 1;
-            // A rate limit does not increase the backoff, or it could delay events by hours.
+            // A 429 from the receiver does not advance the backoff. Otherwise a rate limit could delay events by hours.
             step += usize::from(fault != Fault::RateLimited);
             refusals += u32::from(fault == Fault::Refused);
             if self.most_refusals.is_some_and(|most| refusals >= most) {

@@ -56,7 +56,7 @@ impl Saved {
 }
 
 impl Cursor {
-    /// Opens the file, or creates it at the log index `first`.
+    /// Opens and locks the cursor file. If it is missing, creates it with the log index `first` as its position.
     pub(super) fn open(path: &Path, cluster: &str, first: u64) -> io::Result<Self> {
         // Lock a separate file, because each save replaces the cursor file.
         let lock = File::create(path.with_added_extension("lock"))?;
@@ -78,7 +78,7 @@ impl Cursor {
         Ok(Self { path: path.to_owned(), saved, next, _lock: lock })
     }
 
-    /// Fails if it belongs to another cluster.
+    /// Fails if the cursor was saved for a cluster other than `cluster`.
     pub(super) fn check(&self, cluster: &str) -> io::Result<()> {
         self.saved.check(cluster)
     }

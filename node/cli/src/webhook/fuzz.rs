@@ -4,7 +4,8 @@
 use super::cursor::Saved;
 use super::signer::Signer;
 
-/// Checks the files that parse: a cursor survives a round trip, each secret gives a signature, and custom headers replace no signed one.
+/// Parses `bytes` as a cursor, as headers and as secrets. A valid cursor must survive a round trip, valid headers must not include
+/// `webhook-id`, and each valid secret must yield one signature.
 pub fn webhook_files(bytes: &[u8]) {
     if let Ok(saved) = Saved::read(bytes) {
         assert_eq!(Saved::read(&serde_json::to_vec(&saved).expect("a cursor is JSON")).ok(), Some(saved));

@@ -3,13 +3,13 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Most events that were read and are not yet accepted. Further ones wait in the cluster's history.
+/// Most events that the sender has read but the receiver has not accepted yet. At this limit the sender stops reading the feed.
 pub(super) const MAX_WAITING_EVENTS: usize = 10_000;
 /// Most requests at a time that `--parallel` may ask for.
 pub(super) const MAX_PARALLEL: i64 = 512;
 /// Longest time for one attempt, from connecting to the end of the answer.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(15);
-/// Most bytes of an answer that are read in order to use its connection again.
+/// Most bytes of a response body that the sender reads. It reads the body only so that the connection can be reused.
 pub(super) const MAX_ANSWER_BYTES: usize = 64 << 10;
 /// How long an idle connection is kept. Common servers close theirs after 2 to 5 s, and a request that races with the close fails.
 pub(super) const IDLE_KEPT: Duration = Duration::from_secs(1);
@@ -25,7 +25,7 @@ pub(super) const SAVE_EVERY: Duration = Duration::from_secs(1);
 pub(super) const FEED_PAUSE: Duration = Duration::from_secs(1);
 /// How often the sender checks that the nodes still belong to the same cluster.
 pub(super) const CLUSTER_LOOK: Duration = Duration::from_secs(5);
-/// Length of a secret, by the specification.
+/// Allowed length of a signing secret in bytes, by the Standard Webhooks specification.
 pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
 /// Pause of the whole sender after a receiver has said that it is overloaded, unless it asks for a longer one.
 pub(super) const FIRST_BRAKE: Duration = Duration::from_secs(1);

@@ -155,8 +155,8 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     };
     ended.map_err(|failure| match &failure {
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::Malformed)) => {
-            // Exit with a usage error, so that systemd does not restart the sender. Once the log reached the cursor, it would skip the
-            // events before it.
+            // The cursor is ahead of the cluster's log. Exit with a usage error, so that systemd does not restart the sender: a restart
+            // would succeed once the log has reached the cursor, and would skip all events before the cursor.
             Failure::Usage(format!("{} Remove {}, and name that index with --from", failure.detail(), args.cursor.display()))
         }
         _ => failure,

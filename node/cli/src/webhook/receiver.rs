@@ -79,13 +79,13 @@ pub(super) enum Answer {
 /// What a failed attempt says about the receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
-    /// It does not take this event.
+    /// The receiver refused this event.
     Refused,
-    /// It did not answer, or is out of service.
+    /// The receiver did not answer, or is out of service.
     Down,
-    /// It gets too many requests. That says nothing about the event.
+    /// The receiver gets too many requests (429). The event itself is not at fault.
     RateLimited,
-    /// It or its gateway cannot keep up.
+    /// The receiver or its gateway cannot keep up.
     Overloaded,
 }
 
@@ -94,10 +94,10 @@ pub(super) fn payload(event: &FeedEvent) -> serde_json::Value {
     serde_json::json!({ "type": event.name(), "timestamp": event.at(), "data": event })
 }
 
-/// Checks a receiver's address. An error never quotes it: its path may be a secret.
+/// Parses the receiver's URL. An error never quotes the URL, because its path may be a secret.
 pub(super) fn read_url(text: &str) -> Result<Uri, BadUrl> {
     let url = text.trim().parse::<Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
-    // Anything besides host and port would be ignored: a password, or a port that is no number.
+    // Refuse a URL with a password or an invalid port, because the HTTP client would silently ignore them.
     let is_plain = |url: &Uri| {
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
         url.authority().is_some_and(|all| !all.host().is_empty() && all.as_str() == format!("{}{port}", all.host()))

@@ -27,9 +27,9 @@ pub(super) struct Relay {
 /// Which events are sent.
 #[derive(Default)]
 pub(super) struct Wanted {
-    /// The types of events; all if it is empty.
+    /// The event types to send. An empty list means all types.
     pub(super) only: Vec<String>,
-    /// Whether to send the creation events of imported orders. A shop might ship those orders again.
+    /// Whether to send the creation events of imported orders. Off by default, because a shop might ship those orders again.
     pub(super) imported: bool,
 }
 
@@ -134,7 +134,8 @@ async fn next_cluster_id(client: &Client) -> String {
     }
 }
 
-/// The next event, and the id of its cluster. Waits for a cluster that is down. Fails if the cluster refuses the feed, as after the key was revoked.
+/// Returns the next event and the id of its cluster, retrying while the cluster is down. Fails if the cluster refuses to serve the feed,
+/// for example because the API key was revoked.
 async fn next_event(feed: &mut EventStream) -> Result<(FeedEvent, String), ClientError> {
     loop {
         match feed.next_or_gap().await {

@@ -1,4 +1,4 @@
-//! Tells the cluster where the sender is, so that a sender that is dead or behind raises an alert.
+//! Reports the sender's position in the feed to the cluster, so that an alert fires if the sender dies or falls behind.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::limits::{REPORT_EVERY, REPORTS_WITHIN};
 use crate::failure::Failure;
 use crate::monitor::millis;
 
-/// The monitor of a sender.
+/// Sends the periodic reports that keep this sender's monitor in the cluster up to date.
 pub(super) struct Reports {
     pub(super) name: String,
     pub(super) cluster: String,
@@ -18,7 +18,7 @@ pub(super) struct Reports {
 }
 
 impl Reports {
-    /// Reports the saved cursor, which is what a restart would begin with. A failed report stops no delivery.
+    /// Periodically reports the saved cursor, at which a restarted sender would resume. Deliveries continue if a report fails.
     pub(super) async fn run(&self, client: &Client, saved: watch::Receiver<EventId>) -> ! {
         let mut has_failed = false;
         loop {

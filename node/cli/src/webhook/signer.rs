@@ -19,7 +19,7 @@ pub(super) enum SecretsError {
     Empty,
 }
 
-/// Signs with every secret, so that a receiver can change from one to the next.
+/// Signs each event with every configured secret, so that a receiver can rotate its secret without downtime.
 pub(super) struct Signer(Vec<Hmac<Sha256>>);
 
 impl Signer {

@@ -25,7 +25,7 @@ async fn serve(router: Router) -> String {
     url
 }
 
-/// A feed that sells these SKUs out, the first one at log index `from`.
+/// The text of a feed with a `sold-out` event for each of `skus`, at consecutive log indices that start at `from`.
 fn feed(from: u64, skus: &[&str]) -> String {
     let event =
         |(index, sku)| format!(r#"data: {{"index":{index},"position":0,"at":"2026-11-20T12:00:00.000Z","type":"sold-out","sku":"{sku}"}}"#);
@@ -40,13 +40,14 @@ fn receiver(url: &str, route: Route<'_>) -> Receiver {
 struct Sender {
     courier: Arc<Courier>,
     running: tokio::task::JoinHandle<Result<(), Failure>>,
-    /// The id and the time of each request to the receiver.
+    /// The event id and the arrival time of each request that the receiver got.
     attempts: mpsc::UnboundedReceiver<(String, Instant)>,
     dir: TempDir,
 }
 
 impl Sender {
-    /// Each connection to the node gets the next cluster and feed. `answer` has the receiver's status for an event's id.
+    /// Starts a sender between a fake node and a fake receiver. The node answers each feed request with the next cluster id and body in
+    /// `feeds`. The receiver responds with the HTTP status that `answer` returns for the event's id.
     async fn start(feeds: Vec<(&'static str, String)>, answer: fn(&str) -> u16, most_refusals: Option<u32>) -> Self {
         let feeds = Arc::new(Mutex::new(feeds.into_iter()));
         let events = async move || {

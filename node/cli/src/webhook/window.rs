@@ -14,7 +14,7 @@ pub(super) struct Window {
     unaccepted: BTreeSet<EventId>,
     /// For each order or SKU with an event in flight, the events that wait for it.
     queues: HashMap<Subject, VecDeque<FeedEvent>>,
-    /// The orders whose events join the queue of an earlier order of their chain, for as long as that queue exists.
+    /// Maps a replacement order to the earlier order of its chain whose queue it shares. The entry is removed together with that queue.
     successors: HashMap<Subject, Subject>,
 }
 
@@ -59,7 +59,7 @@ impl Window {
         self.unread = self.unread.max(next);
     }
 
-    /// Notes that the receiver has accepted `event`, and returns the event that waited for that.
+    /// Records that the receiver has accepted `event`. Returns the next event of the same queue, if any, which may now be sent.
     pub(super) fn accepted(&mut self, event: &FeedEvent) -> Option<FeedEvent> {
         self.unaccepted.remove(&event.id());
         let subject = self.queue_of(subject(event));
@@ -71,7 +71,7 @@ impl Window {
         next
     }
 
-    /// The receiver has accepted every event before this one.
+    /// The position at which a restart must resume: no event before it still needs to be sent.
     pub(super) fn cursor(&self) -> EventId {
         self.unaccepted.first().copied().unwrap_or(self.unread)
     }
@@ -80,7 +80,8 @@ impl Window {
         self.successors.get(&subject).cloned().unwrap_or(subject)
     }
 
-    /// Lets an order join the queue of the one that it replaces, unless it has events under way in a queue of its own.
+    /// If `event` is about a replacement order, queues that order's events behind the pending events of the replaced order. Does nothing if
+    /// the replacement already has its own queue.
     fn link(&mut self, event: &FeedEvent) {
         let FeedEvent::Change(change) = event else { return };
         let Some(old) = change.change.order().and_then(|order| order.replaces.clone()) else { return };

@@ -75,7 +75,7 @@ pub(crate) async fn rotate_key<P: Port>(caller: Caller<P>, name: PathParam, requ
     caller.respond(rotated)
 }
 
-/// Revokes all keys with this name, or one numbered key.
+/// Revokes all API keys with this name, or only one if the name includes the key's number.
 pub(crate) async fn revoke_key<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
     let revoked = revoke(&caller, &name).await;
     caller.respond(revoked.map(|access| json_answer(StatusCode::OK, &access)))

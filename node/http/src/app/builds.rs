@@ -30,7 +30,8 @@ pub(crate) enum BuildKind {
 }
 
 impl BuildKind {
-    /// Chooses the lane's queue by SKU and kind of response. Each journey or page needs its own build, and those must not delay the board.
+    /// The value whose hash chooses this build's queue in the lane. All builds of one kind for one SKU share a queue, so that requests for
+    /// many different journeys or roll pages do not delay the board.
     fn subject(&self, sku: SkuId) -> impl Hash + use<> {
         (sku, std::mem::discriminant(self))
     }
@@ -42,13 +43,13 @@ pub(crate) struct SharedResponse {
     pub(crate) body: Bytes,
     /// The answer's `Holdfast-Stamp`, if it has one.
     pub(crate) as_of: Option<Stamp>,
-    /// Its `Cache-Control`.
+    /// The value of the response's `Cache-Control` header.
     pub(crate) cached_for: &'static str,
-    /// Whether it says that something is sold out.
+    /// Whether the response shows anything as sold out.
     pub(crate) has_sold_out: bool,
 }
 
-/// The builds that have not begun.
+/// Coalesces requests for the same expensive response. A *build* computes the response once for all requests that wait for it.
 pub(crate) struct Builds {
     lane: Lane,
     waiting: Mutex<HashMap<(SkuId, BuildKind), Arc<Build>>>,
@@ -61,7 +62,7 @@ struct Build {
     built: OnceCell<Result<SharedResponse, Reply>>,
 }
 
-/// Readers can join a build until this is dropped.
+/// A guard that keeps a build open for further requests. Dropping it removes the build from `Builds::waiting`.
 struct Joinable<'a> {
     builds: &'a Builds,
     key: &'a (SkuId, BuildKind),
@@ -90,14 +91,15 @@ impl Builds {
         Self { lane, waiting: Mutex::default() }
     }
 
-    /// For tests that keep builds waiting.
+    /// The lane in which builds run. Tests occupy it to keep builds waiting.
     #[cfg(test)]
     pub(crate) fn lane(&self) -> &Lane {
         &self.lane
     }
 
-    /// Joins the next build for `key`, and returns its response. Only one waiting request runs its `work`, on a blocking thread. `work`
-    /// gets the latest `complete_until` of all of them: a cluster time up to which the state is known to be complete.
+    /// Joins the next build for `key`, and returns its response. Only one of the waiting requests runs its `work`, on a blocking thread.
+    /// `complete_until` is a cluster time up to which the state is known to be complete. `work` gets the latest value that any request
+    /// gave.
     pub(crate) async fn next(
         &self,
         key: (SkuId, BuildKind),
@@ -139,7 +141,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns the number of its build, and the read index that this had.
+    /// Requests a build. Returns the build's sequence number, and the `complete_until` that the build was given.
     async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, complete_until: u64) -> (Bytes, u64) {
         let count = Arc::clone(count);
         let work = move |complete_until| Ok(SharedResponse::new(&count.fetch_add(1, Ordering::Relaxed), Some(complete_until), ""));

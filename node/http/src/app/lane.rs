@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::limits::{LANE_PART, LANE_QUEUES, MAX_LANE_CHARGE, READ_BURST, READ_WAIT};
 use crate::reply::Reply;
 
-/// A time budget that refills in real time. It stores the instant until which it is spent.
+/// A budget of time for reads. Spending moves `used_until` into the future, and the budget recovers as the clock catches up.
 #[derive(Default)]
 pub(crate) struct Budget {
     used_until: std::sync::Mutex<Option<Instant>>,
@@ -132,7 +132,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn work_is_paid_for_by_a_wait_and_a_long_wait_is_refused() {
         let (lane, took) = (Lane::new(1, 1), READ_BURST);
-        // The first poll moves the clock.
+        // Simulate work that lasts `took`: one poll of `advance` is enough to move the paused clock.
         lane.turn("ann").await.unwrap().charged(|| tokio::time::advance(took).now_or_never())();
         let began = Instant::now();
         drop(lane.turn_in_time("bob").await.unwrap());

@@ -1,4 +1,4 @@
-//! The first request that needs a higher level of the cluster raises it.
+//! Raises the cluster's level when the first request that needs a higher level arrives.
 //!
 //! Until somebody uses a new feature, the cluster keeps writing the older release's formats. So an upgrade can be rolled back.
 
@@ -22,7 +22,7 @@ impl<P: Port> App<P> {
 
     async fn raise_to(&self, level: Level) -> Result<(), Reply> {
         let asked = Instant::now();
-        // Further requests wait for the first one instead of asking the leader too, and share its failure.
+        // Only one request at a time asks the leader. If it fails, the requests that waited for this lock return the same error.
         let mut last = self.level_raise.lock().await;
         if self.port.inventory().level() >= level {
             return Ok(());

@@ -8,7 +8,7 @@ use holdfast_storage::{LogPosition, Missing};
 use super::App;
 use crate::port::Port;
 
-/// Converts it to the API's type.
+/// Converts `gap` to its API type, with the time at which an operator accepted the loss, if that has happened.
 pub(crate) fn gap_to_api(gap: Gap, accepted: &AcceptedGaps) -> HistoryGap {
     HistoryGap::new(gap.from.0, gap.through.0, accepted.since(gap).map(|since| Time(since.0)))
 }
@@ -30,7 +30,7 @@ impl<P: Port> App<P> {
         if index >= begin {
             return None;
         }
-        // After a restart the order log knows of a drop before the state has applied it again.
+        // The drop's times may be unknown: after a restart, the order log shows a drop before the state has replayed it.
         let known = self.port.inventory().history_begin().filter(|known| known.index == begin);
         let mut gap = HistoryGap::new(0, begin.0 - 1, known.map(|known| Time(known.dropped_at.0)));
         gap.dropped_before = known.map(|known| Time(known.at.0));

@@ -124,7 +124,7 @@ pub(crate) struct App<P> {
 /// bootstrapped.
 #[derive(Clone, Copy)]
 pub(crate) struct IdCodec {
-    /// Hashes of keys, buyers and request content, under the cluster's secret.
+    /// Hashes idempotency keys, buyers and request content with the cluster's secret.
     pub(crate) hashes: Hashes,
     pub(crate) salt: Salt,
     secret: Secret,
@@ -138,7 +138,8 @@ impl IdCodec {
         seal(&self.secret, self.epoch, order)
     }
 
-    /// The public id of a place. It has a hash of the buyer, because a restored cluster gives lost tickets to other buyers.
+    /// The public id of a place in a waiting line. It includes a hash of the buyer, because after a restore from a backup the same ticket
+    /// may go to another buyer.
     pub(crate) fn place_id(&self, place: PlaceRef, buyer: &str) -> String {
         seal_place(&self.secret, place, buyer)
     }
@@ -148,7 +149,7 @@ impl IdCodec {
         unseal_place(&self.secret, id)
     }
 
-    /// Decodes the id of an order. A well-formed id of another epoch gives `unknown-order`.
+    /// Decodes the public id of an order. A well-formed id whose epoch differs from this cluster's `epoch` gives `unknown-order`.
     pub(crate) fn parse_order_id(&self, id: &str) -> Result<OrderRef, Reply> {
         let malformed = || Reply::malformed_at("path", "This is not an order id of this cluster. Copy the whole id from the order.");
         let (epoch, order) = unseal(&self.secret, id).ok_or_else(malformed)?;
@@ -219,7 +220,7 @@ impl<P: Port> App<P> {
         self.id_codec().map(|_| ())
     }
 
-    /// Bounds of one order. They are among the settings that never change.
+    /// The size limits of one order. They can be cached, because these settings never change.
     pub(crate) fn order_bounds(&self) -> OrderBounds {
         self.id_codec().map_or_else(|_| OrderBounds::default(), |id_codec| id_codec.bounds)
     }
@@ -229,8 +230,8 @@ impl<P: Port> App<P> {
         Deadline::read(apply_before, self.port.time().now, self.port.request_ttl())
     }
 
-    /// Waits until this node has applied everything that was committed before the call. Required before it answers that something does not
-    /// exist.
+    /// Waits until this node has applied everything that was committed before the call. A handler must call this before it responds that
+    /// something does not exist.
     pub(crate) async fn wait_for_read_index(&self) -> Result<ReachedReadIndex, Reply> {
         if !self.port.request_read_index().await && !planted::is(Planted::NotFoundWithoutReadIndex) {
             return Err(problem::of_unavailable(Unavailable::Stale));
@@ -284,7 +285,7 @@ impl<P: Port> App<P> {
         drop(self.finish(reply));
     }
 
-    /// Counts a request that was refused before its handler, as the handler would.
+    /// Counts a request that was refused before it reached its handler, in the metric that the handler would have used.
     pub(crate) fn count_refused(&self, call: &Call, reply: &Reply) {
         if let Some(counter) = call.counter {
             counter(&self.metrics).add(reply.counted_as(), 1);

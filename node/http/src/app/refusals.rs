@@ -65,7 +65,7 @@ impl Refusals {
         }
     }
 
-    /// The reasons for which a SKU was refused, each with its count. None if there is no room to count them.
+    /// Counts of the refused orders of `sku`, by reason. `None` if the table has no free slot for this SKU.
     pub(crate) fn of(&self, sku: SkuId) -> Option<Vec<(ProblemKind, u64)>> {
         let Some(slots) = self.slots.get() else { return Some(Vec::new()) };
         let (slot, is_own) = near(slots, sku).find_map(|slot| match slot.owner.load(Relaxed) {

@@ -9,7 +9,7 @@ use holdfast_storage::{LogPosition, Missing};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-/// The most recently used report is last. The lock lets only one request at a time read history for a report.
+/// The cached reports, the most recently used last. The lock lets only one request at a time read history for a report.
 pub(crate) type Reports = Arc<Mutex<Vec<Job>>>;
 
 /// The inputs of a report other than history. If they change, counting starts again.
@@ -37,8 +37,8 @@ pub(crate) struct Job {
     pub(crate) out: Vec<SkuId>,
     pub(crate) recent: Recent,
     pub(crate) next: LogPosition,
-    /// The last entry to count, with its time. It is fixed while a caller waits for the report, which might otherwise never catch up with
-    /// new orders.
+    /// The index and time of the last log entry to count. They stay fixed while a caller waits for the report, because the count might
+    /// otherwise never catch up with new orders.
     pub(crate) goal: (LogIndex, Stamp),
     pub(crate) asked: Instant,
 }
@@ -48,9 +48,9 @@ pub(crate) struct Job {
 pub(crate) struct Recent {
     /// The presale of each open hold that has one.
     pub(crate) presales: BTreeMap<OrderRef, Arc<str>>,
-    /// The last entry that expired holds of the sale, and those holds. Without this, a late confirm in the same entry would seem to be on
-    /// time.
+    /// The latest log entry in which holds of the sale expired, and those holds. Without this, a late confirm in the same entry would seem
+    /// to be on time.
     pub(crate) expired: (LogIndex, Vec<OrderRef>),
-    /// The order of the sale that was cancelled last. Its replacement, if any, follows at once.
+    /// The sale's most recently cancelled order. If it was replaced, the replacement directly follows the cancel in history.
     pub(crate) cancelled: Option<OrderRef>,
 }

@@ -50,7 +50,7 @@ impl SkuNames {
         if let Some(id) = self.read().0.by_name.get(name) {
             return Some(*id);
         }
-        // This releases the lock of the cache before the state is locked.
+        // The cache's lock is already released here, so it is never held while the state is locked.
         inventory().sku_id(&normal(name).ok()?)
     }
 
@@ -124,7 +124,7 @@ impl SkuNames {
         self.read()
     }
 
-    /// Whether the SKU was removed and another one has its name. Forgets the name, so that the next request finds the other one.
+    /// Whether the SKU `id` was removed and a new SKU has its name. Also evicts the cached name, so that a retry finds the new SKU.
     pub(crate) fn is_replaced<'a>(&self, id: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> bool {
         let (name, now) = {
             let inventory = inventory();

@@ -67,7 +67,7 @@ impl Subscriptions {
         events.iter().flat_map(mailboxes).collect()
     }
 
-    /// Whether no stream is subscribed. The reader must end then, because the next stream starts another one.
+    /// Whether no stream is subscribed. If so, the shared reader is marked as stopped and must exit: the next subscriber starts a new one.
     pub(crate) fn are_empty(&self) -> bool {
         let mut registry = self.lock();
         if registry.by_buyer.is_empty() {
@@ -82,7 +82,7 @@ impl Subscriptions {
         registry.by_buyer.into_values().flatten().for_each(|mailbox| mailbox.close());
     }
 
-    /// Ignores poisoning, because a panic cannot leave the registry inconsistent.
+    /// Locks the registry. Ignores poisoning, because a panic cannot leave the registry inconsistent.
     fn lock(&self) -> MutexGuard<'_, Registry> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -122,7 +122,7 @@ struct Content {
 pub(crate) enum MailboxEnd {
     /// The mailbox was full. The stream must read history itself from this position on.
     Behind(LogPosition),
-    /// The reader has ended.
+    /// The shared reader, which fills the mailboxes, has stopped.
     Closed,
 }
 

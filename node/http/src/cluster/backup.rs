@@ -3,9 +3,9 @@
 //! A chunk is made only when the connection can send it, so a slow client does not make the node buffer history. A node sends one backup at
 //! a time, because each holds a copy of the state.
 //!
-//! The cluster records each complete backup, so that `doctor` can tell at any node that backups are missing. Gaps that an operator has
-//! accepted do not count against it. Only the caller knows whether the file was stored, so `/base` is recorded when the caller reports
-//! that. `/backup` serves older callers, and is recorded after its last byte.
+//! The cluster records each complete backup, so that `doctor` can tell at any node that backups are missing. A backup counts as complete
+//! even if it has gaps that an operator has accepted. Only the caller knows whether the file was stored, so a backup from `/base` is
+//! recorded when the caller confirms storing it. A backup from `/backup`, which older clients use, is recorded after its last byte.
 
 use std::io;
 use std::sync::Arc;
@@ -62,7 +62,8 @@ pub(super) fn send<P: Port>(
     ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], Body::from_stream(bytes(chunks, turn, broken_off, sent))).into_response()
 }
 
-/// Records a backup of the state at the index `whole`, if the cluster's level supports that. A failure is only logged.
+/// Records in the cluster that a backup was taken at the log index `whole`. Does nothing if `whole` is `None` (an incomplete backup), or if
+/// the cluster's level is too low. A failure is only logged.
 async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
     let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::L9_YEARS) else { return };
     let command = Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(caller.author());
@@ -71,7 +72,7 @@ async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
     }
 }
 
-/// Starts a backup. Also returns its log index, or `None` if it may lack orders.
+/// Starts a backup. Returns its chunks, its permit and its log index. The index is `None` if the backup may lack orders.
 async fn begin<P: Port>(
     caller: &Caller<P>,
     query: QueryOf<BackupQuery>,

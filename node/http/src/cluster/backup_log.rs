@@ -1,5 +1,5 @@
-//! The endpoints for a continuous backup. It reports its log position, downloads the later entries, and confirms what it has stored. None
-//! of these calls raises the cluster's level.
+//! The endpoints through which a continuous backup reports its log position, downloads the later entries, and confirms what it has stored.
+//! None of these calls raises the cluster's level.
 
 use std::sync::Arc;
 use std::time::Duration;

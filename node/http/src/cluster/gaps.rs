@@ -49,7 +49,7 @@ fn may_have_it(node: NodeId) -> Reply {
     Reply::new(ProblemType::OlderMember, detail)
 }
 
-/// The ranges that every member lacks. The error is a member that has not reported its gaps.
+/// The ranges of history that every member lacks. Fails with the id of a member that has not reported its gaps.
 pub(crate) fn lost_by_all(replies: &[(NodeId, HealthReply)]) -> Result<Vec<Gap>, NodeId> {
     let mut lost: Option<Vec<Gap>> = None;
     for (node, reply) in replies {

@@ -84,7 +84,8 @@ fn member(node: &PathParam) -> Result<NodeId, Reply> {
     id.map(NodeId).ok_or_else(|| Reply::malformed_at("path", "A member's id is a whole number, as in cluster.toml."))
 }
 
-/// Parses the one change in a body. Two are refused: each needs its own log entry, so only one of them might take effect.
+/// Extracts the single change that `patch` requests. Several are refused: each would need its own log entry, so a request could succeed
+/// only in part.
 fn wanted(patch: &PatchMember) -> Result<RecordChange, Reply> {
     match (patch.drained, patch.vote, patch.weight) {
         (Some(drained), None, None) => Ok(RecordChange::Drained(drained)),

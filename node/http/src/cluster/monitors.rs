@@ -1,4 +1,5 @@
-//! `/v1/monitors`: backups and webhook senders report their work, and an operator removes one that is gone. No call raises the level.
+//! `/v1/monitors`: backups and webhook senders report their progress, and operators remove obsolete monitors. None of these calls raises
+//! the cluster's level.
 //!
 //! Reports contain ages instead of timestamps, so the reporting machine's clock does not matter.
 

@@ -49,7 +49,7 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value
     let Survey { skus, matching, held } = sales;
     let overview = Overview { now_ms, cluster, alarms, changes, nodes, skus, matching, held, events: Vec::new() };
     let mut shown = to_value(OverviewWithHealth::new(overview, health)).map_err(|_| Reply::internal())?;
-    // Insert the events as JSON, because the frozen type `Overview` cannot hold events with seats.
+    // Insert the events as JSON. `Overview` cannot hold events with seats, and must not change because it is a released type.
     shown["events"] = to_value(events).map_err(|_| Reply::internal())?;
     Ok(shown)
 }

@@ -28,7 +28,7 @@ use crate::request::text::normalized;
 use crate::request::{body, json};
 use crate::skus::known_sku;
 
-/// Drops history, or says what that would do.
+/// Drops old history. With `dry_run`, only reports what would be dropped.
 pub(crate) async fn drop_history<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = run(&caller, request).await;
     caller.respond(outcome.map(|dropped| json_answer(StatusCode::OK, &dropped)))
@@ -119,8 +119,9 @@ fn preview<P: Port>(
     Ok(Some(answer))
 }
 
-/// Finds the SKUs that block a drop, because one of their orders needs the history before `begin`. Moves them from `query` to `found`, and
-/// searches back to `oldest`. An order counts as confirmed if its payment may be in an accepted gap. Returns false if history is missing.
+/// Finds the SKUs that block a drop, because one of their confirmed orders needs the history before `begin`. Searches the orders back to
+/// `oldest`, and moves each such SKU from `query.skus` to `found`. An order counts as confirmed if its payment may be in an accepted gap.
+/// Returns false if missing history prevents the search.
 fn find_blocking(
     log: &OrderLog,
     query: &mut Query,

@@ -79,7 +79,7 @@ fn to_api(inventory: &Inventory) -> ClusterSettings {
     shown
 }
 
-/// Every replicated parameter with its key in the configuration file, without the section.
+/// The name and value of every replicated parameter. Names are as in the configuration file, without the section.
 pub fn params_by_name(params: &Params) -> Vec<(&'static str, u64)> {
     let changing = [
         ("max_orders", params.max_orders),

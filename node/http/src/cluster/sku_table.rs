@@ -129,7 +129,7 @@ impl<'a> LockedSku<'a> {
         (!is_unlimited(&self.offer, self.inventory)).then(|| self.offer.available())
     }
 
-    /// Adds this row to the totals. With `has_goods_beside`, a sale adds no units, because its goods have their own rows.
+    /// Adds this row to `totals`. `has_goods_beside` means that a sale's goods have their own rows, so the sale itself adds no units.
     fn add_to(&self, totals: &mut SkuTotals, has_goods_beside: bool) {
         totals.sales += u64::from(self.offer.is_sale);
         if !(self.offer.is_sale && has_goods_beside) {

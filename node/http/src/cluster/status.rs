@@ -10,7 +10,7 @@ use crate::gate::Caller;
 use crate::port::{ClusterView, MemberView, Port};
 use crate::reply::json_answer;
 
-/// Works without a leader, which is when operators need it most.
+/// Returns the cluster's status. Works without a leader, because operators need it most then.
 pub(crate) async fn cluster<P: Port>(caller: Caller<P>) -> Response {
     json_answer(StatusCode::OK, &read(&caller).await)
 }

@@ -19,7 +19,7 @@ use crate::skus::reply::sale_state;
 /// The result of scanning all SKUs.
 #[derive(Default)]
 pub(crate) struct Survey {
-    /// Newest first and closed ones last, so that the rows do not move during a sale.
+    /// The chosen SKUs, newest first, with closed SKUs last. This sorting keeps the console's rows in place during a sale.
     pub(crate) skus: Vec<SkuOverview>,
     pub(crate) matching: u64,
     /// The held units of all goods, including those that do not match the search.

@@ -51,14 +51,14 @@ pub(crate) const REQUEST_LINE: &[u8] = b"POST /v1/orders HTTP/1.1\r\n";
 /// Prefix of the request line of a step, such as a confirm.
 pub(crate) const STEP_UNDER: &[u8] = b"POST /v1/orders/";
 
-/// Start of the first line of an availability call, and the end of its path.
+/// Prefix of the request line that reads a SKU's availability.
 pub(crate) const AVAILABILITY_UNDER: &[u8] = b"GET /v1/skus/";
 const AVAILABILITY: &str = "availability";
 
 /// The fast path of one node.
 pub struct FastOrders<P> {
     gate: Arc<Gate<P>>,
-    /// Separate from the router's read queue, so that cheap reads do not wait behind expensive ones.
+    /// The fast path's queue for reads. The router has its own, so that cheap reads do not wait behind expensive reads.
     readers: Arc<Readers>,
 }
 
@@ -79,7 +79,7 @@ impl<P> Clone for FastOrders<P> {
 pub struct FastRequest<P> {
     caller: Caller<P>,
     call: Call,
-    /// See [`reroute::is_wanted`].
+    /// Whether the proxy asks for a redirect if this node cannot sell. See [`reroute::is_wanted`].
     reroutes: bool,
 }
 
@@ -230,7 +230,7 @@ impl<P: Port> FastOrders<P> {
         if head.action != AVAILABILITY || head.length > 0 || head.bytes > MAX_PLAIN_HEAD_BYTES {
             return Parsed::NotFast;
         }
-        // Leave queries to the ordinary handler. It also gets unknown SKUs, because they need a read index.
+        // Leave a URL with a query string to the ordinary handler. An unknown SKU goes there too, because refusing it needs a read index.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
         self.let_in(&READ_AVAILABILITY, head.authorization, false, head.bytes, |app| {
             let sku = app.names.id(&name, || app.port.inventory())?;
@@ -261,7 +261,7 @@ async fn run<P: Port>(caller: &Caller<P>, call: Call, readers: &Readers) -> Kind
     let answer = match call {
         Call::Order(prepared, limited) => place(caller, prepared, limited.as_deref()).await,
         Call::Step { order, step, deadline, body } => take(caller, order, step, deadline, &body).await,
-        // The box keeps the future of an order small.
+        // Boxed, because this large future would otherwise enlarge the future of `run` for every order too.
         Call::Availability(sku) => Box::pin(readers.in_turns(availability::local(caller, sku))).await.map(Kind::Availability),
     };
     answer.unwrap_or_else(|reply| Kind::Refused(caller.finish(reply)))

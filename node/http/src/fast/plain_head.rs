@@ -79,7 +79,7 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
         return if under.starts_with(bytes) { Read::Incomplete } else { Read::NotPlain };
     }
     let rest = &bytes[under.len()..];
-    // hyper also accepts lines that end with a line feed alone.
+    // A line that ends with a bare line feed is valid for hyper, so leave it to hyper instead of waiting for a carriage return.
     let end = match rest.iter().take(MAX_PATH_BYTES).position(|byte| matches!(byte, b'\r' | b'\n')) {
         Some(end) if rest[end] == b'\r' => end,
         None if rest.len() < MAX_PATH_BYTES => return Read::Incomplete,
@@ -93,8 +93,8 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
     })
 }
 
-/// Finds the values of the header `name` in a raw head. Headers that few clusters need are looked up this way, so that they cost the others
-/// nothing.
+/// Finds the values of the header `name` in a raw request head. Rarely needed headers are looked up on demand like this, so that clusters
+/// that do not use them spend no time on them.
 pub(crate) fn lines<'a>(head: &'a [u8], name: &'static str) -> impl DoubleEndedIterator<Item = &'a [u8]> {
     head.split(|byte| *byte == b'\n').filter_map(move |line| {
         let (start, rest) = line.split_at_checked(name.len())?;
@@ -129,7 +129,8 @@ struct Fields<'a> {
     reroutes: bool,
 }
 
-/// `None` unless `Host` is present and each of these fields is there at most once, with a plain value.
+/// Collects the headers that the fast path uses. `None` if `Host` is missing, if one of those headers is repeated or has an unusual value,
+/// or if any header needs the ordinary handler.
 fn fields_of<'a>(fields: &[httparse::Header<'a>]) -> Option<Fields<'a>> {
     let mut read = Fields::default();
     for field in fields {
@@ -162,7 +163,7 @@ fn digits(value: &[u8]) -> Option<usize> {
     is_plain.then(|| value.iter().fold(0, |sum, digit| sum * 10 + usize::from(digit - b'0')))
 }
 
-/// A header by its meaning for the fast path.
+/// The kinds of header that the fast path tells apart.
 enum Field {
     Host,
     ContentType,
@@ -172,7 +173,7 @@ enum Field {
     Authorization,
     Reroute,
     Connection,
-    /// Whether a page of another site sent the request.
+    /// `Sec-Fetch-Site`, by which a browser says whether a page of another site sent the request.
     FetchSite,
     /// A header that the fast path cannot handle, because it affects framing, authentication or preconditions.
     Special,

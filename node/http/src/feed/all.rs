@@ -38,7 +38,7 @@ impl<P: Port> All<P> {
         self.ready.pop_front()
     }
 
-    /// Reads the next chunk, and returns what follows it. `None` if the order log cannot be read.
+    /// Reads the next chunk of history into `ready`, and returns whether more follows. `None` if the order log cannot be read.
     async fn read(&mut self) -> Option<Rest> {
         let _turn = self.app.feeds.reads.acquire().await.ok()?;
         let (app, next) = (Arc::clone(&self.app), self.next);

@@ -45,7 +45,7 @@ pub(crate) async fn events_own<P: Port>(caller: Caller<P>, query: QueryOf<EventQ
     caller.respond(outcome)
 }
 
-/// Opens a stream, which holds one permit of `places` until it ends.
+/// Opens an event stream. The semaphore `places` limits the open streams, and this stream holds one permit until it ends.
 async fn open<P: Port>(
     caller: &Caller<P>,
     places: &Arc<Semaphore>,
@@ -87,11 +87,11 @@ async fn open<P: Port>(
     Ok(response)
 }
 
-/// The answer that sends `frames`, which begin at `start`.
+/// Builds the response that streams `frames`, the server-sent events from the log position `start` on.
 ///
-/// The first frame has no event. It sets a random reconnection delay, so that the clients of a stopped node do not all reconnect at once.
-/// It makes proxies forward the response head, for which some wait for the first body bytes. And its id is the position before `start`, so
-/// that a client that disconnects before the first event misses nothing.
+/// An extra first frame without an event has three purposes. It sets a random reconnection delay, so that the clients of a stopped node do
+/// not all reconnect at once. It starts the body, without which some proxies do not forward the response head. And its id is the position
+/// before `start`, so that a client that disconnects before the first event misses nothing.
 fn answer(start: LogPosition, frames: impl Stream<Item = Frame> + Send + 'static) -> Response {
     let first = Frame::default().retry(Duration::from_millis(rand::random_range(EVENT_RETRY_MS))).id(before(start).to_string());
     let frames = stream::iter([first]).chain(frames).map(Ok::<_, Infallible>);

@@ -29,8 +29,8 @@ pub(super) enum ItemKind {
     Order(Box<Content>, Status, OrderUpdate),
     /// A SKU's stock or waiting line has changed. Only operators see this.
     Stock { change: Box<FeedChange>, is_retired: bool },
-    /// A range of history is lost or dropped. If an order is given, it has changed to that status, but its content was in the range. Only
-    /// operators see that form.
+    /// A range of history is lost or dropped. With `Some((order, status))`, the item replaces an event in which `order` got `status`,
+    /// because the order's content was in that range. Only operators see items with an order.
     Gap(HistoryGap, Option<(OrderRef, Status)>),
 }
 
@@ -50,7 +50,7 @@ impl Content {
 
 /// How an order has changed.
 pub(super) enum OrderUpdate {
-    /// It has a new status.
+    /// The order has a new status.
     Status,
     /// These units were returned.
     Reduced(Lines),
@@ -59,7 +59,7 @@ pub(super) enum OrderUpdate {
 }
 
 impl FeedItem {
-    /// The buyer whose order it is about.
+    /// The buyer of the order that this item is about. `None` for stock events and gaps.
     pub(super) fn buyer(&self) -> Option<&str> {
         match &self.kind {
             ItemKind::Order(content, ..) => Some(&content.order.buyer),
@@ -81,8 +81,8 @@ pub(super) enum Reported {
     ContentMissing,
 }
 
-/// Converts one event of the order log. `next` is the following event, if it has been read. `lacks` must have been captured before the
-/// event was read.
+/// Converts one event of the order log. `next` is the following event, if it has been read. `lacks` is this node's missing history, and
+/// must have been captured before the event was read.
 ///
 /// A new kind of order event must also update [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), which `leap` uses to skip
 /// history.
@@ -108,7 +108,7 @@ pub(super) fn reported<P: Port>(
         Ok(lost.map_or(Reported::ContentMissing, |lost| Reported::Event(ItemKind::Gap(lacks.name(&lost), Some((order, status))))))
     };
     let (sku, change) = match kind {
-        // The hold was extended: the feed reports a held order only once.
+        // The feed leaves these events out. A change to `Held` is an extended hold, and the feed reports a hold only once.
         EventKind::Changed { status: Status::Held { .. }, .. }
         | EventKind::BuyerForgotten { .. }
         | EventKind::Noted { .. }
@@ -192,7 +192,7 @@ fn content<P: Port>(
 }
 
 /// Reads an order from the order log, as it was after the event at `log_position`. `None` if the order, its payment or a partial return may
-/// be on a missing page. Order lines only shrink, so no return is missing if the state has the same lines.
+/// be on a missing page. A missing partial return is ruled out if the order has the same lines in the state, because lines only shrink.
 fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &MissingHistory) -> io::Result<Option<Content>> {
     let stored = app.port.orders().order_at(order, log_position)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), log_position)) {
@@ -247,7 +247,7 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, kind: &ItemKind) -> Option<Fee
         ItemKind::Gap(..) => return None,
     };
     let mut order = orders::to_api(app, (&content.order, &[]), &content.options, status, index).ok()?;
-    // Look the names up here: they may belong to returned lines, which the order no longer has.
+    // Set the names of retired SKUs separately: some may belong to fully returned lines, which the order no longer has.
     order.retired = content.retired.iter().map(|sku| name(app, *sku)).collect();
     Some(match update {
         OrderUpdate::Status => FeedChange::of_status(order),

@@ -21,7 +21,7 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
         let last = last_between(app, from, before)?;
         let shown = last.iter().rev().filter_map(|event| item::to_api(app, event));
-        // Keep only the events that the frozen type `Change` can express. That includes all events that move units.
+        // Keep only the events that `Change`, the event type of older clients, can express. That includes all events that move units.
         events.extend(shown.filter(|event| Change::from(event.change.clone()) != Change::Unknown));
         if events.len() >= LATEST_EVENTS {
             break;
@@ -32,7 +32,7 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
     Ok(events)
 }
 
-/// The last events of the entries `from..before`, or of their first [`LATEST_CHUNKS`] chunks.
+/// The newest events in the log entries `from..before`. Reads at most [`LATEST_CHUNKS`] chunks, and ignores the entries after them.
 fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::Result<VecDeque<FeedItem>> {
     // Start after the last gap, because a read would stop at it.
     let behind_gap = app.port.orders().missing().iter().rfind(|range| range.from.0 < before).map(Missing::end);

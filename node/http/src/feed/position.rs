@@ -18,7 +18,8 @@ pub(super) fn is_reached<P: Port>(app: &App<P>, next: LogPosition) -> bool {
     next <= history::end(app)
 }
 
-/// Refuses a position that the cluster has not reached, because the client would silently miss events. Wait for a read index first.
+/// Refuses a feed position that the cluster has not reached, because the client would silently miss events. The caller must wait for a read
+/// index first.
 pub(crate) fn refuse_future<P: Port>(app: &App<P>, next: LogPosition, pointer: &str) -> Result<(), Reply> {
     if is_reached(app, next) {
         return Ok(());
@@ -31,12 +32,12 @@ pub(crate) fn refuse_future<P: Port>(app: &App<P>, next: LogPosition, pointer: &
     Err(Reply::malformed_at(pointer, detail))
 }
 
-/// The cluster time of the first event that the feed sends from `next` on. None if there is none within [`MAX_LAG_CHUNKS`].
+/// The cluster time of the feed's first event at or after `next`. `None` if the next [`MAX_LAG_CHUNKS`] chunks of history have no event.
 pub(crate) async fn first_stamp<P: Port>(app: Arc<App<P>>, mut next: LogPosition) -> Result<Option<Stamp>, Reply> {
     let find = move || {
         for _ in 0..MAX_LAG_CHUNKS {
             let chunk = history::read(&app, next)?;
-            // Ignore gaps: a client that had read past those entries before they were dropped never receives the gap's event.
+            // Do not count a gap as an unread event. A client that read those entries before they were dropped is never sent the gap.
             match (chunk.events.iter().find(|event| !matches!(event.kind, ItemKind::Gap(..))), chunk.rest) {
                 (Some(first), _) => return Ok(Some(Some(first.at))),
                 (None, Rest::More) => next = chunk.next,

@@ -47,7 +47,7 @@ impl Node {
         assert_eq!(self.shop.api(json("POST", &format!("/v1/orders/{id}/{step}"), &[], "")).await.status, 200);
     }
 
-    /// Returns one cap of an order.
+    /// Gives back one unit of the order `id`. `step` is "release" or "cancel", and `key` is the idempotency key.
     async fn step_with_one(&self, id: &str, step: &str, key: &str) {
         let part = r#"{"lines":[{"sku":"cap","quantity":1}]}"#;
         let reply = self.shop.api(json("POST", &format!("/v1/orders/{id}/{step}"), &[("idempotency-key", key)], part)).await;
@@ -101,7 +101,7 @@ impl Stream {
     }
 }
 
-/// The type of an event, and the caps of its order and those that were returned.
+/// The event's type, the number of units in its order, and the number of units that the event gave back.
 fn caps(event: &Event) -> (&'static str, u32, u32) {
     let units = |lines: &[holdfast_api::Line]| lines.iter().map(|line| line.quantity).sum();
     let (order, returned) = match &event.change {
@@ -136,7 +136,7 @@ async fn a_stream_sends_the_same_events_wherever_it_starts() {
             }
         }
     }
-    // Long after the orders got their latest status.
+    // Make partial returns long after the orders were confirmed. They add events without changing an order's status.
     for key in ["r1", "r2"] {
         for id in &confirmed {
             node.shop.node.pass(1);
@@ -181,7 +181,7 @@ async fn events_have_the_lines_that_an_order_had_then() {
         let reply = node.shop.api(get(&format!("/v1/orders/{id}"))).await;
         read.push(serde_json::from_value::<Order>(reply.body).unwrap().lines);
     }
-    // The last return of a part ends the order.
+    // Release the three units one by one. The third release ends the order.
     for key in ["r1", "r2", "r3"] {
         node.step_with_one(&other, "release", key).await;
     }
@@ -282,7 +282,7 @@ async fn the_shared_reader_waits_for_missing_pages() {
     assert_eq!(both, node.follow("?buyer=ann&from=1", None).await.take(2).await);
 }
 
-/// This node lacks a return, and another one cancels the rest of the order.
+/// This node's history lacks a partial return of an order. Another node then cancels the rest of that order.
 #[tokio::test]
 async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
     let node = Node::new(HttpLimits::default());
@@ -304,7 +304,7 @@ async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
     assert_eq!(caps(&stream.next().await), ("order-cancelled", 2, 0));
 }
 
-/// The first place where a stream of `buyer` from `from` on would read.
+/// The log index to which a stream of `buyer` skips if it starts at `from`. `u64::MAX` if it skips all history.
 fn skipped_to(node: &Node, buyer: &str, from: u64, since: Option<u64>) -> u64 {
     let app = App::new(Arc::clone(&node.shop.node), Metrics::new(), HttpLimits::default());
     match leap::over(&*app, buyer, (LogIndex(from), 0), since.map(Stamp)).unwrap() {

@@ -42,7 +42,7 @@ pub struct Gate<P> {
 }
 
 impl<P: Port> Gate<P> {
-    /// The gate of the node behind `port`. `root` is its access secret.
+    /// Creates the gate for the node that `port` gives access to. `root` is the node's access secret.
     pub fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Option<Root>) -> Arc<Self> {
         Self::with_policy(App::new(port, metrics, limits), KnownPolicy::new(root))
     }
@@ -113,7 +113,7 @@ impl<P: Port> Gate<P> {
         let version = self.app.port.policy_version();
         let keyring = self.policy.keyring(&self.app.port);
         let mode = keyring.mode();
-        // Checked in every mode, because the rest of the cluster may have switched to mode `keys` meanwhile.
+        // Require a read index even in the modes `open` and `observe`: the rest of the cluster may have switched to mode `keys` meanwhile.
         if call.needs_read_index() && !self.app.port.has_recent_read_index() {
             return Err(Refusal::NoReadIndex);
         }
@@ -137,8 +137,8 @@ impl<P: Port> Gate<P> {
             judged if is_enforced => Who::known(call, judged?),
             Ok(identity) => Who::observed(call, identity, None),
             Err(refusal) => {
-                // Keep a merchant's identity although mode `keys` would refuse the call, so that the audit log also records sales made in a
-                // batch.
+                // Mode `observe` serves this call although mode `keys` would refuse it. Keep a merchant's identity, so that the audit log
+                // also records the orders that a merchant sends in a batch.
                 let identity = keyring.identify(authorization, self.app.port.time().now.0).ok();
                 let merchant = identity.filter(|identity| matches!(identity, Identity::Key { role: Role::Merchant, .. }));
                 Who::observed(call, merchant.unwrap_or(Identity::Nobody), Some(refusal))
@@ -163,7 +163,7 @@ impl<P: Port> Gate<P> {
         }
     }
 
-    /// How many requests to this node mode `keys` would have refused since its start.
+    /// The number of requests since this node started that mode `keys` would have refused.
     pub(super) fn would_refuse(&self) -> u64 {
         self.would_refuse.load(Ordering::Relaxed)
     }
@@ -219,7 +219,7 @@ impl<P: Port> Gate<P> {
         self.app.guarded(handler)
     }
 
-    /// Where the time of a write under `/v1/orders` is recorded.
+    /// The histogram of response times for write requests under `/v1/orders`.
     pub(crate) fn request_seconds(&self) -> &crate::metrics::Times {
         &self.app.metrics.request_seconds
     }

@@ -30,7 +30,7 @@ pub(crate) struct Caller<P> {
 pub(super) enum Who {
     /// Anybody, in mode `open`.
     Open,
-    /// Anybody, with a call that needs no key.
+    /// An unidentified caller of a public endpoint.
     Anyone,
     /// The holder of a key or a token.
     Known(Arc<Known>),
@@ -101,8 +101,8 @@ impl<P: Port> Caller<P> {
         request.with(options)
     }
 
-    /// The option that records a sale of house seats or a write-off in the audit log. `None` for other requests, and below the level that
-    /// records them.
+    /// The order option that makes the audit log record a sale of house seats or a write-off. `None` if `options` asks for neither, if the
+    /// request has no author, or if the cluster's level is too low.
     pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
         let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::L12_CHAINS;
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()

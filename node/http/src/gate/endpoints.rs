@@ -13,9 +13,9 @@ use super::Gate;
 use crate::port::Port;
 use crate::spec::{Call, Listener};
 
-/// Declares endpoints. A row has its summary as one line of documentation, its constant, its id, its method, the name of its path in
-/// `holdfast_api::paths`, its handler, and the fields of [`Call`] that differ from [`Call::new`]. After `| on api` it may name another
-/// handler for the api listener.
+/// Declares endpoints, one row each. A row is a one-line doc comment followed by `CONSTANT = "id" METHOD PATH => handler { fields }`.
+/// `PATH` is a constant in `holdfast_api::paths`, and `fields` are the fields of [`Call`] that differ from [`Call::new`]. Write
+/// `handler | on api other` to give the api listener a different handler.
 ///
 /// The macro also defines `CALLS`, the list of the rows, and `routes`, which adds them to a router.
 macro_rules! endpoints {
@@ -53,7 +53,7 @@ macro_rules! endpoints {
 }
 pub(crate) use endpoints;
 
-/// Adds an endpoint to the router of `listener`, if that serves it. Its [`Call`] is attached to each request, for the gate to read.
+/// Adds an endpoint to `router` if `listener` serves the endpoint. Its [`Call`] is attached to each request, for the gate to read.
 pub(crate) fn route<P: Port>(
     router: Router<Arc<Gate<P>>>,
     listener: Listener,
@@ -64,7 +64,7 @@ pub(crate) fn route<P: Port>(
     if call.is_served_by(listener) { router.route(call.path, on(method, AnyHandler(handler)).route_layer(Extension(call))) } else { router }
 }
 
-/// A handler with its extractors. axum boxes the future of each handler anyway.
+/// A type-erased handler, including its extractors. The boxed future costs nothing extra, because axum boxes it anyway.
 type Handle<S> = fn(Request, S) -> BoxFuture<'static, Response>;
 
 /// One type for all handlers, so that axum's layers around a handler are compiled once, and not for each endpoint.

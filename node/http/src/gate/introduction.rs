@@ -27,7 +27,8 @@ impl<P: Port> Caller<P> {
         info
     }
 
-    /// Empty holdings for the buyer of the caller's token. Fails without a token, and so always on a node without an access secret.
+    /// Creates `Holdings` with only the buyer filled in, from the caller's token. Fails if the caller has no token. It always fails on a
+    /// node without an access secret, which cannot verify tokens.
     pub(crate) fn bearer(&self) -> Result<Holdings, Reply> {
         let Identity::Buyer { buyer, .. } = self.identity_or_nobody() else {
             return Err(Refusal::NoKey(Permission::Buyer).reply());

@@ -14,7 +14,7 @@ use holdfast_node_access::{Keyring, Mode, PolicyDoc, Root};
 
 use crate::port::Port;
 
-/// No policy has this version.
+/// A sentinel that matches no policy version.
 const NEVER: u64 = u64::MAX;
 
 const OTHER_SECRET: &str = "this node cannot check keys, because it has another access secret than the cluster: copy the file from another \
@@ -53,7 +53,7 @@ impl KnownPolicy {
         Self { root, requires_keys: false, open_at, unlimited_at: AtomicU64::new(0), now }
     }
 
-    /// For a node that asks for keys in every mode.
+    /// Like `new`, for a node that requires API keys whatever the policy's mode is.
     pub(super) fn requiring_keys(root: Root) -> Self {
         let now = RwLock::new(Known { version: 0, keyring: Arc::new(Keyring::closed(Some(&root))), limits: None, flaw: None });
         Self { requires_keys: true, now, ..Self::new(Some(root)) }
@@ -82,7 +82,7 @@ impl KnownPolicy {
         self.look(port, |known| Arc::clone(&known.keyring))
     }
 
-    /// The limits on orders, unless all are off.
+    /// The policy's limits on orders. `None` if all limits are off.
     pub(super) fn limits(&self, port: &impl Port) -> Option<Arc<Limits>> {
         if self.unlimited_at.load(Ordering::Acquire) == port.policy_version() {
             return None;
@@ -132,7 +132,7 @@ impl KnownPolicy {
         if let Some(flaw) = flaw {
             tracing::warn!("alarm: {flaw}");
         }
-        // In mode `observe` the node serves everybody, so it stays ready.
+        // A flaw makes the node unready only in mode `keys`. In mode `observe` it can still serve everybody.
         let flaw = flaw.filter(|_| keyring.mode() == Mode::Keys);
         Known { version, keyring: Arc::new(keyring), limits: (limits != Limits::default()).then(|| Arc::new(limits)), flaw }
     }

@@ -19,7 +19,7 @@ impl<P: Port> Caller<P> {
         let (mut policies, authorization) = (self.port.policy_changes(), authorization.as_ref().map(HeaderValue::as_bytes));
         loop {
             policies.borrow_and_update();
-            // Read the expiry before authorizing. In the other order, a credential that expires in between would seem never to expire.
+            // Read the expiry before authorizing. If it were read afterwards, a credential that expires in between would seem to have none.
             let pause = self.next_check(authorization);
             let Ok(now) = self.gate.admit(call, authorization) else { return };
             let may_expire = !matches!(now.who, Who::Open);

@@ -1,6 +1,6 @@
 //! Which orders a merchant's key may place: only those that are confirmed at once, outside presales. The audit log records each.
 //!
-//! Apply never lets such an order replace a hold. So a merchant cannot declare a shop's order paid.
+//! The state machine never lets such an order replace a hold. So a merchant cannot declare a shop's order paid.
 
 use holdfast_node_access::{Identity, Role};
 

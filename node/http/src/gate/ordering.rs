@@ -40,8 +40,8 @@ pub(crate) struct Limited {
 pub(crate) enum Admitted<'a> {
     /// The order goes to the Desk. Call [`Pass::settle`] with the Desk's answer.
     ToDesk(Option<Box<Pass<'a>>>),
-    /// The answer is already known: the deadline has passed, or a check failed but the idempotency key has an order. It skips the Desk,
-    /// where it would claim units and space in the log.
+    /// The answer is already known: the deadline has passed, or a check failed but the idempotency key has an order. The request skips the
+    /// Desk, so that it claims no units and no space in the log.
     Answered(Box<Answer>),
 }
 
@@ -68,7 +68,7 @@ impl<P: Port> Caller<P> {
         Some(Box::new(Limited { limits, address, puzzle_bits, solution }))
     }
 
-    /// [`limited`](Self::limited) for the ordinary handlers.
+    /// Like [`limited`](Self::limited), but reads the headers from a `HeaderMap`.
     pub(crate) fn limited_by(&self, headers: &HeaderMap) -> Option<Box<Limited>> {
         self.limited(|name| headers.get_all(name).into_iter().map(HeaderValue::as_bytes))
     }
@@ -100,8 +100,8 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Applies the limits on orders to a request to join a waiting line. A refusal is not [counted](Self::counted) yet, because a buyer who
-    /// has already joined gets that place instead.
+    /// Checks a request to join a waiting line against the same limits as an order. A refusal is not [counted](Self::counted) here, because
+    /// the handler discards it if the buyer already has the requested place.
     pub(crate) fn admit_join(
         &self,
         limited: Option<&Limited>,
@@ -120,8 +120,8 @@ impl<P: Port> Caller<P> {
         self.charge(limited, deadline, order)
     }
 
-    /// A refusal if the state's clock has passed the deadline. Look up earlier attempts only after this call, or one could be applied in
-    /// between.
+    /// Returns a refusal if the state's clock has passed the deadline. Call this before looking up earlier attempts of the request.
+    /// Otherwise an attempt could be applied between the look-up and this check.
     pub(crate) fn too_late(&self, deadline: Deadline) -> Option<Answer> {
         let state = deadline.was_missed().then(|| self.port.inventory())?;
         let (index, stamp) = (state.last_index(), state.clock());
@@ -148,8 +148,8 @@ impl<P: Port> Caller<P> {
         if self.port.sheds(Work::Read) { Err(self.counted(shed())) } else { Ok(()) }
     }
 
-    /// Admits a request to list one buyer's orders, and waits for a turn in the lane. Callers with an API key skip the lane, so that a
-    /// crowd cannot delay them.
+    /// Admits a request to list one buyer's orders, and waits for its turn among such requests. Callers with an API key do not wait and get
+    /// `None`, so that a crowd cannot delay them.
     pub(crate) async fn list_turn(&self, buyer: &str) -> Result<Option<Turn<'_>>, Reply> {
         if matches!(self.identity(), Some(Identity::Key { .. })) {
             return Ok(None);
@@ -169,7 +169,8 @@ impl<P: Port> Caller<P> {
     pub(crate) fn throttled(&self, reply: &Reply) -> Option<Throttled> {
         let is_throttled = matches!(reply.kind.released(), Some(ProblemType::RateLimited | ProblemType::Overloaded));
         let retry_after = Duration::from_millis(reply.problem.retry_after_ms.filter(|_| is_throttled)?);
-        // Operators must configure their proxies only for limits by address. With any other limit, the peer may be an unlisted proxy.
+        // Blame the connection's peer only for a limit by address. Other limits work without a list of trusted proxies, so the peer could
+        // be a proxy that serves many buyers.
         let is_by_address = reply.allowance.is_some_and(|empty| empty.counted == Counted::Address);
         Some(Throttled { retry_after, is_of_peer: is_by_address && peer().is_some_and(|peer| !is_trusted(self.proxies(), peer)) })
     }

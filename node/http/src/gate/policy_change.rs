@@ -35,7 +35,8 @@ impl<P: Port> Caller<P> {
         Ok(self.document()?.1.limits())
     }
 
-    /// Applies `step` to the latest policy, and retries if a concurrent change wins. The audit log records the change as `action`.
+    /// Changes the policy: the function `step` computes the new policy from the latest one, and runs again if a concurrent change wins. The
+    /// audit log records the change as `action`.
     ///
     /// A node with `access.required` also sets mode `keys` with every change. Nodes without that setting then require keys too.
     pub(crate) async fn change_policy<T>(
@@ -51,8 +52,8 @@ impl<P: Port> Caller<P> {
                 self.metrics.access_refusals.add(refusal.label(), 1);
                 refusal.reply()
             })?;
-            // A restored cluster must not reuse the old cluster's key numbers. The restore skips them only if the backup has a policy, so
-            // do it here otherwise.
+            // A restored cluster must not reuse the numbers of the old cluster's API keys. If the backup had a policy, the restore has
+            // already skipped those numbers. If it had none, skip them here.
             if version == 0 && self.port.inventory().last_index().0 >= RESTORE_LEAP_ENTRIES {
                 document.skip_numbers(rand::random());
             }

@@ -19,8 +19,8 @@ use crate::request::body::read_as_sent;
 use crate::spec::{Call, Permission};
 
 impl<P: Port> Gate<P> {
-    /// Whether a request must go through [`verified`](Self::verified). In mode `open` only the calls under `/v1/me` do. If the request has
-    /// `Authorization`, third-party signatures such as a proxy's are ignored.
+    /// Whether the request has a signature that [`verified`](Self::verified) must check. In mode `open`, only signatures under `/v1/me` are
+    /// checked. If the request has `Authorization`, third-party signatures such as a proxy's are ignored.
     pub(crate) fn must_verify(&self, request: &Request<Body>) -> bool {
         let headers = request.headers();
         if !Signature::is_in(headers) {
@@ -42,7 +42,7 @@ impl<P: Port> Gate<P> {
             if keyring.mode() == Mode::Keys {
                 return Err(self.refuse_signature(call, bad));
             }
-            // Count only this case here. The gate counts other bad signatures later, as requests without a key.
+            // Count only a signed request that also has `Authorization`. The gate counts other bad signatures later, as missing API keys.
             if let Some(call) = call.filter(|_| bad == BadSignature::WithBearer) {
                 self.observe(call, Refusal::Signature(bad));
             }

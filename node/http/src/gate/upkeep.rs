@@ -1,4 +1,5 @@
-//! Runs the commands that change settings, add and remove plans, erase buyers and drop history. The audit log records them in every mode, because no event shows them.
+//! Runs the commands that change settings, add and remove plans, erase buyers and drop history. The audit log records them in every access
+//! mode, because the change feed does not show them.
 
 use holdfast_api::{ProblemKind, ProblemType, Time};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, OperatorCommand, OrderRef, Stamp, Status, UpkeepDone, UpkeepRefusal, Who};
@@ -11,12 +12,12 @@ use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, seat_problems};
 
 impl<P: Port> Caller<P> {
-    /// The command with its author, who is `anyone` without a key.
+    /// Wraps `command` with its author, for the audit log. The author is `anyone` if the caller has no API key.
     pub(crate) fn audited(&self, command: OperatorCommand) -> Command<'static> {
         Command::By { who: self.author().unwrap_or_else(Who::anyone), command: Box::new(command) }
     }
 
-    /// Raises the level if the command needs that, and waits until this node has applied the command.
+    /// Proposes a maintenance command, and waits until this node has applied it. First raises the cluster's level if necessary.
     pub(crate) async fn upkeep(&self, command: OperatorCommand) -> Result<UpkeepDone, Reply> {
         let command = self.audited(command);
         self.ensure_level(command.level()).await?;
@@ -67,8 +68,8 @@ impl<P: Port> Caller<P> {
 
 /// The time by which the state will have forgotten the order's idempotency key, unless the order changes again. `None` while it is held.
 ///
-/// This is an upper bound, because the state does not expose the exact expiry. The expiry is rounded up to a minute. The sweep starts a
-/// minute later, and is allowed one more minute.
+/// This is an upper bound, because the state does not expose the exact expiry. It is the expiry rounded up to a minute, plus one minute
+/// until the state starts to delete expired idempotency keys, plus one minute for deleting them.
 pub(crate) fn key_gone_by(state: &Inventory, order: OrderRef) -> Option<Stamp> {
     const MINUTE_MS: u64 = 60_000;
     let params = state.params();

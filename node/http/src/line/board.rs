@@ -19,7 +19,7 @@ use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
 use crate::skus::{halt, is_large_sale, is_unlimited, known_sku, sale_state};
 
-/// `public` lets shared caches store the response even if the request has a token.
+/// The `Cache-Control` of boards and rolls. `public` lets shared caches store the response even if the request has a token.
 const CACHED_FOR: &str = "public, max-age=1";
 
 const NO_BEACON: &str = "This draw uses no public number: anyone who can read a node's disk or a backup could steer it.";
@@ -52,8 +52,8 @@ pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: Que
     caller.respond(roll.await.map(SharedResponse::into_response))
 }
 
-/// Finds the SKU called `name`, and fails if it never had a waiting line. All calls except creating a line start here, so they cannot raise
-/// the cluster to the level of lines.
+/// Finds the SKU called `name`, and fails if it never had a waiting line. Every call about a SKU's line, except creating the line, checks
+/// this first. So a mistaken call cannot raise the level of a cluster that has never used waiting lines.
 pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
     let sku = known_sku(app, name, "path").await?;
     let find = || {
@@ -67,7 +67,7 @@ pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId
     find()
 }
 
-/// Places that wait for a SKU; `None` unless it has a line that takes buyers.
+/// The number of places that wait in the SKU's line. `None` if the SKU has no open line and no place waits.
 pub(crate) fn waiting(inventory: &Inventory, sku: &Sku) -> Option<u32> {
     sku.waiting.filter(|waiting| *waiting > 0 || inventory.has_open_line(sku.id))
 }
@@ -78,7 +78,7 @@ pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
 }
 
 pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply> {
-    // Get the read index before reading the state: a later one would not cover what was read.
+    // Get the time of the read index before reading the state. A read index that arrives later would not prove that this read was fresh.
     let (now, complete_until) = (app.port.time().now, app.port.fresh_as_of());
     let inventory = app.port.inventory();
     let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;

@@ -19,9 +19,10 @@ pub(super) fn check_count(names: &[String]) -> Result<(), Reply> {
     Err(Reply::malformed_at("/choices", detail).with(|problem| problem.limit = Some(MAX_CHOICES as u64)))
 }
 
-/// Resolves the names of a buyer's choices to SKU ids. Apply checks that they belong to the sale `line`.
+/// Resolves the names of a buyer's choices to SKU ids. The state machine checks later that they belong to the sale `line`.
 ///
-/// Choices are refused here if `line` is not a sale, which never changes. So such a request cannot raise the cluster's level.
+/// If the SKU `line` is not a sale, choices are already refused here, so that the invalid request does not raise the cluster's level. That
+/// is safe, because such a SKU never becomes a sale.
 pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -> Result<Choices, Reply> {
     let mut choices = Choices::new();
     for (place, name) in names.iter().enumerate() {
@@ -41,7 +42,7 @@ pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -
     Err(refusal.at(inventory.last_index(), inventory.clock()))
 }
 
-/// Converts it to the API's type.
+/// Converts the board's figures for one choice of goods to the API's type. `None` if that SKU no longer exists.
 pub(super) fn to_api(choice: &core::ChoiceBoard, inventory: &Inventory) -> Option<ChoiceBoard> {
     let (sku, mut shown) = (inventory.sku(choice.sku)?, ChoiceBoard::default());
     (shown.sku, shown.title) = (sku.name.as_str().to_owned(), sku.settings.title.as_deref().map(str::to_owned));

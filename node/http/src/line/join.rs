@@ -28,7 +28,7 @@ pub(crate) async fn join<P: Port>(caller: Caller<P>, name: PathParam, request: H
     caller.respond(outcome.map(|(response, _)| response).map_err(problems::without_key))
 }
 
-/// Also returns whether the request changed the line.
+/// Joins the waiting line. Returns the response, and whether the request changed the line.
 async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRequest) -> Result<(Response, bool), Reply> {
     let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let deadline = caller.deadline(body::apply_before(&headers))?;

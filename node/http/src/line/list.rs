@@ -1,4 +1,4 @@
-//! `GET /v1/skus/{sku}/line/places`: lists the places of a line by ticket, or finds that of a buyer.
+//! `GET /v1/skus/{sku}/line/places`: lists the places of a waiting line by ticket, or finds one buyer's place.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub(crate) async fn own<P: Port>(caller: Caller<P>, name: PathParam, query: Quer
     caller.respond(run(&caller, &name, query, false).await)
 }
 
-/// The parameter `buyer`, which must be there.
+/// Validates the required query parameter `buyer`.
 pub(super) fn named_buyer(buyer: Option<&str>) -> Result<&str, Reply> {
     let buyer = buyer.ok_or_else(|| Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL."))?;
     check_visible(buyer).map(|()| buyer).map_err(|error| Reply::malformed_at("query/buyer", format!("The buyer {error}.")))
@@ -101,7 +101,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     Ok(Listed { page, seated, stamp })
 }
 
-/// The order of a place, if it is held or confirmed. Only the order names its seats, and reading it may need the disk.
+/// The order that the place was offered, if it is held or confirmed. Only such orders are read for their seats, which may need the disk.
 fn live_order(place: &Place) -> Option<OrderRef> {
     let is_live = record::of(place).is_some_and(|record| matches!(record.fate, TicketFate::Held | TicketFate::Paid));
     place.order.filter(|_| is_live)

@@ -47,7 +47,7 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
     caller.respond(outcome.await)
 }
 
-/// Draws a line.
+/// Runs the draw of a waiting line with the public number in the request.
 pub(crate) async fn draw<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = async {
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
@@ -70,7 +70,8 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, headers: &HeaderMap,
     Ok(board::answer(&board::read(caller, done.sku)?))
 }
 
-/// Validates a new draw. Apply checks time and bounds again, but a refusal here can name the field, and does not raise the level.
+/// Validates a new draw. The state machine checks time and bounds again, but a refusal here can name the wrong field, and avoids raising
+/// the cluster's level.
 fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: bool) -> Result<(), Reply> {
     if caller.port.inventory().board(sku).is_some_and(|board| board.commitment.is_some()) {
         return Ok(());
@@ -141,8 +142,8 @@ fn beacon(text: &str) -> Result<Box<str>, Reply> {
     Err(Reply::malformed_at("/beacon", detail))
 }
 
-/// Validates the public number of a draw. With invisible characters, an operator could choose among many seeds that all look like that
-/// number.
+/// Validates the public number of a draw. Invisible characters are refused: with them, an operator could choose among many texts that look
+/// like the same number but give different results.
 fn number(text: &str) -> Result<Box<str>, Reply> {
     if text.is_ascii() && !text.contains("  ") {
         return beacon(text);

@@ -24,7 +24,7 @@ use crate::reply::{Reply, json_answer};
 use crate::request::params::{PathParam, QueryOf};
 use crate::skus::name_of;
 
-/// A place, as it was at `index`.
+/// A place in a waiting line, as it was at the log index `index`.
 pub(crate) struct PlaceView {
     pub(super) place: core::Place,
     sku: String,
@@ -115,7 +115,7 @@ impl PlaceView {
         Ok(Self { place, sku: sku.name.as_str().to_owned(), choices, goods, turns, is_late, index, stamp })
     }
 
-    /// The place without its order.
+    /// Converts the place to its API type, without the order that it was offered.
     pub(super) fn to_api<P: Port>(&self, app: &App<P>) -> Result<LinePlace, Reply> {
         let (place, ticket) = (&self.place, self.place.at.ticket);
         let mut shown = LinePlace::from(Place {
@@ -139,7 +139,7 @@ impl PlaceView {
         Ok(shown)
     }
 
-    /// The place with its order.
+    /// Converts the place to its API type, including the order that it was offered, if any.
     pub(crate) async fn with_order<P: Port>(&self, caller: &Caller<P>) -> Result<LinePlace, Reply> {
         let mut body = self.to_api(caller)?;
         if let Some(at) = self.place.order {

@@ -19,7 +19,7 @@ use crate::request::params::PathParam;
 use crate::request::{body, json};
 use crate::skus::command;
 
-/// Removes the buyers, or says what that would do.
+/// Removes the listed buyers from the waiting line. With `dry_run`, only reports what would happen.
 pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = run(&caller, &name, request).await;
     caller.respond(outcome.map(|removals| json_answer(StatusCode::OK, &removals)))
@@ -52,7 +52,7 @@ fn checked(body: &[u8]) -> Result<RemoveBuyers, Reply> {
     if asked.buyers.is_empty() { Err(Reply::malformed_at("/buyers", "Name at least one buyer.")) } else { Ok(asked) }
 }
 
-/// Each buyer's latest place, and what would happen to it.
+/// For each of `buyers`, finds the latest place and predicts the effect of the removal or its `undo`. `None` for a buyer without a place.
 fn plan(inventory: &Inventory, sku: SkuId, buyers: &[String], undo: bool) -> Result<Vec<Option<(PlaceRef, Barring)>>, Reply> {
     if !inventory.has_open_line(sku) {
         return Err(no_line_in(inventory, sku));

@@ -18,7 +18,7 @@ pub enum Kind {
 pub struct Metric {
     /// Prometheus name.
     pub name: &'static str,
-    /// How it behaves.
+    /// Whether the metric is a counter, a gauge or a histogram.
     pub kind: Kind,
     /// Labels, separated by commas; empty for none.
     pub labels: &'static str,
@@ -255,7 +255,7 @@ mod tests {
         let mut seen = BTreeSet::new();
         for metric in CATALOGUE {
             assert!(seen.insert(metric.name), "{} twice", metric.name);
-            // Prometheus has standard names for what a process uses.
+            // Metrics about the process keep their standard Prometheus names, without our prefix.
             let is_standard = [CPU, RESIDENT, OPEN_FDS, MAX_FDS].iter().any(|standard| standard.name == metric.name);
             assert!(metric.name.starts_with("holdfast_") || is_standard, "{}", metric.name);
             assert_eq!(metric.kind == Kind::Counter, metric.name.ends_with("_total"), "{}", metric.name);
