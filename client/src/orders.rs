@@ -14,11 +14,11 @@ impl Client {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::ORDER, id))).await
     }
 
-    /// Sells a held order. If the order is confirmed already, returns it unchanged. Release, cancel and extend do the same for their
-    /// status.
+    /// Confirms a held order. If the order is confirmed already, returns it unchanged. Release, cancel and extend are safe to repeat in the
+    /// same way.
     ///
-    /// After [`ClientError::Unknown`] call again. This client remembers the open attempt. For another one a refusal before `until_ms` is
-    /// not final.
+    /// After [`ClientError::Unknown`] call again. This client remembers that the unanswered attempt may still take effect. Another client
+    /// does not know that, so a refusal that it gets before the error's `until_ms` is not final.
     pub async fn confirm_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.confirm_order(id, &ConfirmOrder::default()).await
     }
@@ -33,7 +33,7 @@ impl Client {
         let identity = self.shared.successes.identify((Kind::Confirm, id, &body.payment));
         let single = || {
             let call = step(paths::CONFIRM, id);
-            // Older nodes refuse a body.
+            // Send no body unless one is needed, because older nodes refuse a confirm with a body.
             if *body == ConfirmOrder::default() { Ok(call) } else { call.with_body(body) }
         };
         let is_own = |order: &OrderInfo| order.id == id && order.payment == body.payment;
@@ -45,8 +45,8 @@ impl Client {
         self.answer(&step(paths::RELEASE, id)).await
     }
 
-    /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm_info`]. One that is older than the cluster's cancel window is
-    /// refused as [too old](ClientError::is_too_old), and needs [`cancel_any_age`](Self::cancel_any_age).
+    /// Cancels a confirmed order: its units go back on sale. See [`Client::confirm_info`]. An order that is older than the cluster's cancel
+    /// window is refused as [too old](ClientError::is_too_old), and needs [`cancel_any_age`](Self::cancel_any_age).
     pub async fn cancel_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&step(paths::CANCEL, id)).await
     }
@@ -56,8 +56,8 @@ impl Client {
         self.answer(&step(paths::CANCEL, id).with_body(&CancelOrder::any_age(None))?).await
     }
 
-    /// Returns some units of a held order, at most once per `key`: they go back on sale, and the order goes on with the rest. A line may
-    /// name the seats to return. Otherwise its last ones go back.
+    /// Releases some units of a held order, at most once per `key`. They go back on sale, and the order keeps the rest. Each of `lines` may
+    /// name the seats to release. Otherwise the last seats of that order line are released.
     pub async fn release_lines(&self, id: &str, key: &IdempotencyKey, lines: Vec<ReturnLine<'_>>) -> Result<OrderInfo, ClientError> {
         self.answer(&keyed_step(paths::RELEASE, id, key).with_body(&ReleaseOrder::new(Some(lines)))?).await
     }
@@ -76,7 +76,7 @@ impl Client {
         self.cancel_order(id, Some(key), &body).await
     }
 
-    /// A body with `lines` needs a `key`.
+    /// Cancels an order, or only the units in `body.lines`. Such a partial cancel needs an idempotency `key`.
     pub(crate) async fn cancel_order(
         &self,
         id: &str,
@@ -111,7 +111,7 @@ impl Client {
                 ("facts", query.facts.then(|| "true".to_owned())),
             ],
         );
-        // Without the header a node leaves out metadata that the client of release 0.2.0 cannot read.
+        // Ask for all metadata. Without this header, a node omits any metadata that the client of release 0.2.0 could not parse.
         self.answer(&Call::read(listener, target).with_header("holdfast-metadata", "all".to_owned())).await
     }
 }
@@ -124,7 +124,7 @@ fn keyed_step(pattern: &str, id: &str, key: &IdempotencyKey) -> Call {
     Call { key: Some(key.as_str().to_owned()), ..step(pattern, id) }.with_header(headers::IDEMPOTENCY_KEY, key.header())
 }
 
-/// `path` with those `values` that are set as its query.
+/// Appends `values` to `path` as query parameters, and skips those that are `None`.
 pub(crate) fn with_query(path: &str, values: &[(&str, Option<String>)]) -> String {
     let mut target = path.to_owned();
     for (name, value) in values {

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use crate::ClientConfig;
 
-/// What a retry costs. A call earns `retries_per_hundred_calls`.
+/// The points that one retry takes from the retry budget. Each new call adds `retries_per_hundred_calls` points.
 const RETRY_COST: u64 = 100;
 
 /// The retry budget that all calls of a client share. It keeps retries from flooding a cluster in trouble.
@@ -24,7 +24,7 @@ impl RetryBudget {
         Self { left: Mutex::new(most), most, per_call: u64::from(config.retries_per_hundred_calls) }
     }
 
-    /// Adds what one new call earns.
+    /// Credits the budget for one new call, up to the budget's maximum.
     pub(crate) fn earn(&self) {
         let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
         *left = left.saturating_add(self.per_call).min(self.most);
@@ -43,21 +43,22 @@ impl RetryBudget {
     }
 }
 
-/// How many retries the budget has granted to each call of a joined request. They pay for their first retries together, then for their
-/// second ones, and so on. Alone, at most `max_in_flight` calls would have failed at once, and they would have reached a rate limit
-/// more slowly.
+/// Counts the rounds of retries that were granted to the calls of one joined request. Each round is charged to the budget as one retry,
+/// however many calls take part. Otherwise joining would drain the budget: a joined request can make far more than `max_in_flight` calls
+/// fail, or reach a rate limit, at once.
 pub(crate) type SharedRetries = Arc<Mutex<u32>>;
 
-/// The timing of one call: when its attempts must have started, and how often it has paused.
+/// The timing of one call: the latest time at which an attempt may start, and the number of retries so far.
 #[derive(Debug)]
 pub(crate) struct Pace<'a> {
     config: &'a ClientConfig,
     budget: &'a RetryBudget,
     last_begin: Instant,
     retries: u32,
-    /// Pays for retries, until a request of the call's own fails.
+    /// Set if the call shares the cost of its retries with the other calls of a joined request. Cleared when a request that the call sends
+    /// alone gets no response or a server error.
     pub(crate) shared_retries: Option<SharedRetries>,
-    /// The number of retries that were charged to the budget. Rechecks are free.
+    /// The number of this call's retries that were charged to the budget.
     paid: u32,
 }
 
@@ -82,7 +83,7 @@ impl<'a> Pace<'a> {
         self.last_begin + self.config.attempt_timeout.saturating_sub(self.config.retry_for)
     }
 
-    /// Time in which another attempt may start.
+    /// The time that remains for starting another attempt.
     pub(crate) fn left(&self) -> Duration {
         self.last_begin.saturating_duration_since(Instant::now())
     }
@@ -93,7 +94,8 @@ impl<'a> Pace<'a> {
         self.pause_before(wait, false).await
     }
 
-    /// Like [`pause`](Self::pause). A recheck costs no budget: behind some proxies every refusal of a healthy cluster needs one.
+    /// Like [`pause`](Self::pause), but costs no budget if `is_recheck`. A recheck repeats a refused request, in case a proxy has sent a
+    /// copy to another node. Behind some proxies every refusal needs a recheck, even in a healthy cluster.
     pub(crate) async fn pause_before(&mut self, wait: Option<Duration>, is_recheck: bool) -> bool {
         let most = self.config.pause_first.saturating_mul(1 << self.retries.min(20)).min(self.config.pause_longest);
         let until = Instant::now() + wait.unwrap_or_default().min(self.left()) + most.mul_f64(rand::random::<f64>());

@@ -14,7 +14,7 @@ use crate::{Client, ClientError, OrderDraft};
 pub struct PlacedInfo {
     /// The order.
     pub order: OrderInfo,
-    /// Whether an earlier attempt or call with the same key had already placed it.
+    /// Whether an earlier attempt or call with the same idempotency key had already placed the order.
     pub replayed: bool,
 }
 

@@ -16,21 +16,21 @@ use crate::transport::{Fault, Reply};
 use crate::verdict::{AnswerContext, Verdict};
 use crate::{Client, ClientError, OrderDraft};
 
-/// The state of one draft.
+/// The progress of one order of a batch, across its attempts.
 #[derive(Default)]
 struct DraftState {
-    /// Its open attempts before the current one.
+    /// Whether attempts before the current one may still take effect, and until when.
     before: Fate,
     /// The final answer, once there is one.
     result: Option<Result<OrderInfo, ClientError>>,
-    /// The last failure.
+    /// The last failure: the node's problem, if there was one, and a description.
     last: (Option<Problem>, String),
-    /// The log index at which another call has just placed it.
+    /// Set if another call has recently placed the same order: the log index of that success.
     succeeded_at: Option<u64>,
     recheck: Recheck,
 }
 
-/// A batch in progress: `drafts`, `states` and `recalled` have the same order.
+/// A batch in progress. `drafts`, `states` and `recalled` are parallel lists, with one item for each order.
 struct Batch<'a> {
     drafts: &'a mut [OrderDraft],
     states: Vec<DraftState>,
@@ -39,7 +39,7 @@ struct Batch<'a> {
     successes: &'a Successes,
     /// Longest pause that the last answer asked for.
     wait: Option<Duration>,
-    /// Time in which another attempt may start.
+    /// The time that remains for starting another attempt.
     left: Duration,
 }
 
@@ -83,7 +83,8 @@ impl<'a> Batch<'a> {
         self.drafts.iter_mut().zip(&mut self.states).filter(|(_, state)| state.result.is_none())
     }
 
-    /// The request for the open drafts. Saves their fate as it is before this attempt.
+    /// Builds the request for the drafts that have no final answer yet. Saves the `fate` of each, so that it can be restored if this
+    /// attempt has no effect.
     fn call(&mut self) -> Result<Call, ClientError> {
         self.open().for_each(|(draft, state)| state.before = draft.fate);
         let open = self.drafts.iter().zip(&self.states).filter(|(_, state)| state.result.is_none());
@@ -91,7 +92,8 @@ impl<'a> Batch<'a> {
         Call::write(Listener::Api, Effect::Bounded, paths::ORDERS_BATCH.to_owned()).with_body(&NewOrders::new(orders))
     }
 
-    /// A batch has one deadline, so it rechecks refusals only when nothing else is left.
+    /// The earlier deadline that the next attempt must reuse, to recheck refusals that came through a proxy. A batch has only one deadline,
+    /// so this is `None` while any order needs an ordinary retry.
     fn repeated_deadline(&mut self) -> Option<u64> {
         self.open().try_fold(0, |latest, (draft, state)| Some(state.recheck.deadline(draft.fate)?.max(latest)))
     }
@@ -147,7 +149,7 @@ impl<'a> Batch<'a> {
         });
     }
 
-    /// Judges the problem that `next` returns for each open draft; `None` means that the order was accepted.
+    /// Decides for each unfinished draft whether to retry it. `next` returns the draft's problem, or `None` if it was accepted.
     fn take_problems(&mut self, reply: &Reply, apply_before: Option<u64>, mut next: impl FnMut(&mut DraftState) -> Option<Problem>) {
         let (stamp, retry_after) = (reply.stamp_ms(), reply.retry_after());
         let (mut longest, left, successes) = (None, self.left, self.successes);
@@ -164,7 +166,7 @@ impl<'a> Batch<'a> {
             match state.recheck.judge(&mut problem, reply, context, &mut draft.fate) {
                 Verdict::Refused => state.result = Some(Err(ClientError::Refused(Box::new(problem)))),
                 Verdict::Invalid => state.result = Some(Err(ClientError::Protocol { detail: problem.to_string() })),
-                // One buyer who must wait for minutes does not end the retries of the others.
+                // Give up on an order whose wait exceeds the time left, so that the other orders can still be retried.
                 Verdict::Retry { wait: Some(wait) } if wait >= left && draft.fate.is_settled() && succeeded_at.is_none() => {
                     state.result = Some(Err(ClientError::Unavailable { detail: problem.to_string(), problem: Some(Box::new(problem)) }));
                 }
@@ -177,7 +179,7 @@ impl<'a> Batch<'a> {
         self.wait = longest;
     }
 
-    /// The results. A draft without a final answer is unavailable or unknown.
+    /// Returns one result for each draft. A draft without a final answer gets the error `Unavailable` or `Unknown`.
     fn finish(mut self, call: &Call) -> Vec<Result<OrderInfo, ClientError>> {
         let finished = self.drafts.iter().zip(self.states.drain(..)).map(|(draft, state)| {
             state.result.unwrap_or_else(|| {

@@ -1,4 +1,4 @@
-//! Solves the puzzle that takes one order past a rate limit.
+//! Solves the proof-of-work puzzle that exempts one order from a rate limit.
 
 use holdfast_api::Puzzle;
 use sha2::{Digest as _, Sha256};
@@ -6,7 +6,8 @@ use tokio::task::yield_now;
 
 use crate::limits::PUZZLE_ROUND;
 
-/// The value for `Holdfast-Solution`, if it is found while there is time. Other tasks run between its rounds, and dropping it ends the work.
+/// Searches for the value of the header `Holdfast-Solution`. Returns `None` once `has_time` is false. The search regularly yields to other
+/// tasks, and stops when the future is dropped.
 pub(crate) async fn solve(puzzle: &Puzzle, has_time: impl Fn() -> bool) -> Option<String> {
     let solves = |number: &u64| {
         let hash = Sha256::digest(format!("{}{number}", puzzle.challenge));

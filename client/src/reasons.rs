@@ -1,28 +1,29 @@
-//! Why a call has no final answer. Its last attempt alone may name a node that is known to be down, and hide what the others did.
+//! Collects the failures of a call's attempts for its error message. The last failure alone could mislead: it may come from a node that is
+//! known to be down, and hide what the other nodes answered.
 
 use std::collections::BTreeMap;
 
-/// The newest problem, and the newest fault of each node.
+/// The newest problem that any node has returned, and why each silent node has not answered.
 #[derive(Default)]
 pub(crate) struct Reasons {
     problem: Option<String>,
-    /// By the node's index among the endpoints.
+    /// Why each node's last attempt got no response, keyed by the node's index in the list of addresses.
     faults: BTreeMap<usize, String>,
 }
 
 impl Reasons {
-    /// The node at `node_index` has answered with a problem.
+    /// Records that the node at `node_index` has answered with a problem.
     pub(crate) fn answered(&mut self, node_index: usize, problem: String) {
         self.faults.remove(&node_index);
         self.problem = Some(problem);
     }
 
-    /// The node at `node_index` has not answered.
+    /// Records that the node at `node_index` has not answered.
     pub(crate) fn failed(&mut self, node_index: usize, fault: String) {
         self.faults.insert(node_index, fault);
     }
 
-    /// All of them in one sentence.
+    /// Joins all recorded failures into one sentence.
     pub(crate) fn into_detail(self) -> String {
         let mut all: Vec<String> = self.problem.into_iter().chain(self.faults.into_values()).collect();
         all.dedup();

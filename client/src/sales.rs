@@ -12,8 +12,8 @@ use crate::orders::with_query;
 use crate::{Client, ClientError, seats};
 
 impl Client {
-    /// Creates a SKU or a sale. Its name is its only key: if an attempt got no answer, a later `sku-exists` may refer to that very attempt,
-    /// and this call returns [`ClientError::Unknown`]. Read the SKU to find out.
+    /// Creates a SKU or a sale. The call has no idempotency key. So if a retry gets `sku-exists` after an unanswered attempt, that attempt
+    /// may have created the SKU, and this call returns [`ClientError::Unknown`]. Read the SKU to find out.
     pub async fn add_sku(&self, sku: &NewSku) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::SKUS.to_owned()).with_body(sku)?).await
     }
@@ -35,9 +35,9 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, with_query(paths::SKUS, &values))).await
     }
 
-    /// Changes the settings of a SKU if they are still at `version`. If an attempt got no answer, a later `version-stale` may refer to that
-    /// very attempt, and this call returns [`ClientError::Unknown`]. A patch can also move goods into or out of a sale, and replace the
-    /// list of presales.
+    /// Changes the settings of a SKU if they are still at `version`. A patch can also move goods into or out of a sale, and replace the
+    /// list of presales. If a retry gets `version-stale` after an unanswered attempt, that attempt may have made the change, so this call
+    /// returns [`ClientError::Unknown`].
     pub async fn change_sku(&self, sku: &str, version: u64, patch: &SkuPatch) -> Result<SkuInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::SKU, sku))
             .with_body(patch)?
@@ -46,8 +46,8 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Removes a SKU of which no order has units. If an attempt got no answer, a later `unknown-sku` may refer to that very attempt, and this
-    /// call returns [`ClientError::Unknown`].
+    /// Removes a SKU that has no held or confirmed units. If a retry gets `unknown-sku` after an unanswered attempt, that attempt may have
+    /// removed the SKU, so this call returns [`ClientError::Unknown`].
     pub async fn remove_sku(&self, sku: &str) -> Result<(), ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::SKU, sku));
         call.request.method = Method::DELETE;
@@ -59,7 +59,7 @@ impl Client {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::CLOSE, sku))).await
     }
 
-    /// Resumes the sale of a SKU at once. The hours and stops of the sales above it still apply.
+    /// Resumes the sale of a SKU at once. The SKU still sells nothing while a sale above it is stopped or outside its opening hours.
     pub async fn resume_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::OPEN, sku))).await
     }

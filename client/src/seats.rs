@@ -15,19 +15,19 @@ use crate::orders::with_query;
 use crate::{Client, ClientError, IdempotencyKey};
 
 impl Client {
-    /// Stores a plan, whose id [`add_sku`](Self::add_sku) then takes instead of a stock. The same rows always get the same id, so after
-    /// [`ClientError::Unknown`] call again.
+    /// Stores a seating plan. Pass its id to [`add_sku`](Self::add_sku) instead of a stock. The same rows always get the same id, so it is
+    /// safe to call again after [`ClientError::Unknown`].
     pub async fn add_plan(&self, plan: &NewPlan) -> Result<PlanSummary, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::PLANS.to_owned()).with_body(plan)?).await
     }
 
-    /// The rows of a plan. They never change, so keep them.
+    /// Reads the rows of a seating plan. They never change, so you can cache them.
     pub async fn plan(&self, id: &str) -> Result<Plan, ClientError> {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::PLAN, id))).await
     }
 
-    /// Removes a plan that no live SKU has. If an attempt got no answer, a later `unknown-plan` may refer to that very attempt, and this call
-    /// returns [`ClientError::Unknown`].
+    /// Removes a seating plan that no live SKU uses. If a retry gets `unknown-plan` after an unanswered attempt, that attempt may have
+    /// removed the plan, so this call returns [`ClientError::Unknown`].
     pub async fn remove_plan(&self, id: &str, query: &RemovePlanQuery) -> Result<(), ClientError> {
         let target = with_query(&paths::fill(paths::PLAN, id), &[("forget_names", query.forget_names.then(|| "true".to_owned()))]);
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, target);
@@ -59,13 +59,13 @@ impl Client {
     }
 }
 
-/// The call of an adjustment, without its body.
+/// Builds the request for a stock adjustment. The caller adds the body.
 pub(crate) fn adjustment_call(sku: &str, key: &IdempotencyKey) -> Call {
     let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ADJUSTMENTS, sku));
     Call { key: Some(key.as_str().to_owned()), ..call }.with_header(headers::IDEMPOTENCY_KEY, key.header())
 }
 
-/// The parameter of a query.
+/// The name and value of the query parameter `consistency`.
 pub(crate) fn consistency(consistency: Consistency) -> (&'static str, Option<String>) {
     let word = match consistency {
         Consistency::Local => "local",

@@ -14,7 +14,7 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, paths::SETTINGS.to_owned())).await
     }
 
-    /// Changes all the settings that `patch` names, or none. A repeated call has no further effect.
+    /// Changes the settings that `patch` names, atomically. A repeated call has no further effect.
     pub async fn patch_settings(&self, patch: &PatchSettings) -> Result<ClusterSettings, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::SETTINGS.to_owned()).with_body(patch)?;
         call.request.method = Method::PATCH;

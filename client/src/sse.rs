@@ -4,8 +4,8 @@ use holdfast_api::EventId;
 
 use crate::limits::MAX_FEED_LINE_BYTES;
 
-/// Parses a feed that arrives in chunks of any size. Lines end with LF or CRLF. Comments and event names are skipped. The data repeats
-/// the name and the id of an event, so only an id without data is kept.
+/// Parses a feed that arrives in chunks of any size. Lines end with LF or CRLF. An event's `data` repeats its name and id, so only `data`
+/// is returned. The first `id` that comes without data is stored in `start`.
 #[derive(Debug, Default)]
 pub(crate) struct FeedReader {
     /// The current incomplete line.

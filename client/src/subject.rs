@@ -1,4 +1,4 @@
-//! Finds an order or a place that belongs to another request, as from a broken proxy or cache.
+//! Detects a response that belongs to another request, as a broken proxy or cache may deliver.
 
 use holdfast_api::paths;
 use serde::Deserialize;
@@ -6,7 +6,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::transport::NodeRequest;
 
-/// What a request or a response is about. An empty field says nothing: a buyer may be erased.
+/// The fields that identify what a request or a response is about. Empty fields are not compared: an erased buyer's name is empty.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Subject {
@@ -16,7 +16,7 @@ struct Subject {
     reference: Option<String>,
     payment: Option<String>,
     lines: Vec<Line>,
-    /// Of a list, or of a batch's request.
+    /// The orders or places in the response to a list request, or the orders in a batch request.
     #[serde(alias = "places")]
     orders: Vec<Subject>,
     results: Vec<BatchResult>,
@@ -33,14 +33,14 @@ struct BatchResult {
     order: Subject,
 }
 
-/// The field in which the body of a success contradicts `request`.
+/// Names a field in which the successful response `body` contradicts `request`. `None` if no contradiction is found.
 pub(crate) fn foreign_field(request: &NodeRequest, body: &[u8]) -> Option<&'static str> {
     let mut asked: Subject = request.body.as_ref().and_then(|body| serde_json::from_slice(body).ok()).unwrap_or_default();
     let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
     if let Some(rest) = path.strip_prefix("/v1/orders/").or(path.strip_prefix("/v1/places/")) {
         asked.id = paths::decode(rest.split('/').next()?)?.to_ascii_lowercase();
     }
-    // A map may be that of a sale above the SKU.
+    // Do not compare the SKU of a seat map: the response may name a sale above the requested SKU.
     if let Some(rest) = path.strip_prefix("/v1/skus/").filter(|rest| !rest.ends_with("/map")) {
         asked.sku = paths::decode(rest.split('/').next()?)?.into();
     }
@@ -50,7 +50,7 @@ pub(crate) fn foreign_field(request: &NodeRequest, body: &[u8]) -> Option<&'stat
     asked.contradiction(&serde_json::from_slice(body).ok()?)
 }
 
-/// A node normalizes the texts of a request.
+/// Compares two texts in Unicode NFC, because a node normalizes the texts of a request to that form.
 fn is_same(ours: &str, theirs: &str) -> bool {
     ours == theirs || ours.nfc().eq(theirs.nfc())
 }
@@ -67,7 +67,7 @@ impl Subject {
                 return Some(name);
             }
         }
-        // A replayed order lacks the lines that were returned since.
+        // The response may have fewer order lines than the request: a retry gets the order without the lines returned since.
         let is_asked = |line: &Line| self.lines.iter().any(|asked| is_same(&asked.sku, &line.sku));
         if self.id.is_empty() && !self.lines.is_empty() && !answer.lines.iter().all(is_asked) {
             return Some("sku");

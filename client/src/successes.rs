@@ -1,7 +1,7 @@
 //! The requests that have just succeeded, each with its log index.
 //!
-//! A node may lag behind the one that answered. It then refuses a repetition, for example with `sold-out`, although the order exists. Its
-//! refusal names a lower index, which is how the client knows to ask again.
+//! A lagging node may refuse a repeated request, for example with `sold-out`, although the order exists. Such a refusal has a lower log
+//! index than the recorded success, so the client knows that it must ask again.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, BuildHasherDefault, Hash, Hasher, RandomState};
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use crate::limits::{MAX_SUCCESSES, SUCCESS_KEPT};
 
-/// Equal for requests that repeat each other. A collision costs only a retry.
+/// A hash that is the same for a request and its repetitions. A collision costs only a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Identity(u64);
 
@@ -31,7 +31,7 @@ struct Periods {
 
 type Indexes = HashMap<Identity, u64, BuildHasherDefault<Prehashed>>;
 
-/// Passes an [`Identity`] through, which is a keyed hash already.
+/// A hasher that does no mixing, because an [`Identity`] is a keyed hash already.
 #[derive(Default)]
 struct Prehashed(u64);
 

@@ -102,7 +102,8 @@ impl Transport {
     }
 }
 
-/// Reads an answer of at most [`MAX_ANSWER_BYTES`]. Copies each piece: a list of pieces of one byte would take many times as much.
+/// Reads a response body of at most [`MAX_ANSWER_BYTES`]. Copies each chunk into one buffer, because a list of tiny chunks could take many
+/// times that much memory.
 pub(crate) async fn gather(body: Incoming) -> Result<Bytes, Box<dyn std::error::Error + Send + Sync>> {
     let announced = usize::try_from(body.size_hint().lower()).unwrap_or(0).min(MAX_RESERVED_BYTES);
     let (mut body, mut bytes) = (Limited::new(body, MAX_ANSWER_BYTES), Vec::with_capacity(announced));
@@ -133,12 +134,12 @@ impl Reply {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// Cluster time of a definite answer.
+    /// The cluster time in the header `Holdfast-Stamp`, which a node sets when the outcome of the request is certain.
     pub(crate) fn stamp_ms(&self) -> Option<u64> {
         self.header(holdfast_api::headers::HOLDFAST_STAMP)?.trim().parse().ok()
     }
 
-    /// The pause that the node asks for, in whole seconds. A date is ignored.
+    /// The pause that the header `Retry-After` asks for. `None` if the header is absent, or has a date instead of seconds.
     pub(crate) fn retry_after(&self) -> Option<Duration> {
         self.header("retry-after")?.trim().parse().ok().map(Duration::from_secs)
     }

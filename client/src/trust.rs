@@ -1,6 +1,6 @@
 //! Which certificates the client accepts from `https://` nodes.
 //!
-//! The check cannot be switched off: the first request already carries the key.
+//! Certificate verification cannot be switched off, because even the first request would give the API key to an impostor.
 
 use std::error::Error;
 use std::io;
@@ -12,7 +12,7 @@ use rustls::{CertificateError, RootCertStore};
 
 use crate::ClientError;
 
-/// Read at the first use, which takes milliseconds. Unreadable files of the system are skipped.
+/// The operating system's root certificates. They are loaded at first use, which takes milliseconds. Unreadable files are skipped.
 static SYSTEM: LazyLock<Arc<RootCertStore>> = LazyLock::new(|| {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
@@ -24,7 +24,7 @@ static SYSTEM: LazyLock<Arc<RootCertStore>> = LazyLock::new(|| {
 pub struct Trust(Option<Arc<RootCertStore>>);
 
 impl Trust {
-    /// Only the authorities whose certificates are in this PEM text.
+    /// Trusts only the certificate authorities in this PEM text.
     ///
     /// Fails with [`ClientError::Usage`] if the text has no certificate, or a damaged one.
     pub fn from_pem(pem: &[u8]) -> Result<Self, ClientError> {
@@ -39,14 +39,14 @@ impl Trust {
         Ok(Self(Some(Arc::new(roots))))
     }
 
-    /// No authority, for a client without `https://` addresses.
+    /// Trusts no certificate authority. For a client without `https://` addresses.
     pub(crate) fn nobody() -> Self {
         Self(Some(Arc::new(RootCertStore::empty())))
     }
 
     /// The settings of TLS connections.
     pub(crate) fn settings(&self) -> Result<Arc<rustls::ClientConfig>, ClientError> {
-        // Not the provider of the process, which belongs to the program that uses this library.
+        // Do not use the process-wide crypto provider: choosing that is up to the program that uses this library.
         #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let builder = rustls::ClientConfig::builder_with_provider(provider)
@@ -57,7 +57,7 @@ impl Trust {
     }
 }
 
-/// Why a connection failed. The usual mistakes with TLS come with their remedy.
+/// Describes why a connection failed. For common TLS mistakes, the text also says how to fix them.
 pub(crate) fn explained(error: &(dyn Error + 'static)) -> String {
     if let Some(inner) = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
         return explained(inner);
@@ -66,7 +66,7 @@ pub(crate) fn explained(error: &(dyn Error + 'static)) -> String {
         Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature)) => {
             "no trusted authority signed its certificate: name the authority's certificate (--ca on the command line)".into()
         }
-        // rustls has no variant for this error of its verifier.
+        // rustls has no enum variant for `CaUsedAsEndEntity`, so match the error's debug text.
         Some(rustls::Error::InvalidCertificate(CertificateError::Other(other))) if format!("{other:?}").contains("CaUsedAsEndEntity") => {
             "it presents the certificate of an authority: give the node one with basicConstraints=CA:FALSE".into()
         }

@@ -10,27 +10,27 @@ use crate::limits::{FOREIGN_REQUEST_MS, OPEN_ATTEMPT_WAIT_MS};
 /// What a problem means for the call.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// A definite refusal that holds for every attempt.
+    /// The refusal is final: no attempt of the call can still take effect.
     Refused,
     /// The call must be repeated.
     Retry {
-        /// At least this long from now, if the node or an open attempt requires it.
+        /// The minimum pause before the retry: what the node has asked for, or the time until an unanswered attempt expires.
         wait: Option<Duration>,
     },
     /// Neither a refusal nor worth a retry.
     Invalid,
 }
 
-/// The circumstances of an answer.
+/// What `judge` needs to know about an attempt, besides the problem that it got.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AnswerContext {
-    /// The open attempts before this one.
+    /// Whether attempts before this one may still take effect, and until when.
     pub(crate) before: Fate,
     /// How long an unanswered request may take effect.
     pub(crate) effect: Effect,
     /// Cluster time until which this attempt may be applied.
     pub(crate) apply_before: Option<u64>,
-    /// Cluster time of the answer, if it is definite.
+    /// The cluster time at which the node decided the request, if the response states it.
     pub(crate) stamp: Option<u64>,
     /// The `Retry-After` header.
     pub(crate) retry_after: Option<Duration>,
@@ -38,18 +38,20 @@ pub(crate) struct AnswerContext {
     pub(crate) succeeded_at: Option<u64>,
 }
 
-/// Judges `problem`. On entry `fate` includes this attempt; removes it if it certainly had no effect.
+/// Decides whether `problem` ends the call. The caller has recorded this attempt in `fate` as one that may take effect. That record is
+/// undone if the problem proves that the attempt had no effect.
 pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) -> Verdict {
     if problem.certainly_no_effect() {
         *fate = context.before;
     } else if problem.kind() == Some(ProblemType::KeyInProgress) {
-        // The running request may belong to another process, whose `Apply-Before` is unknown here.
+        // Another process may have sent the request that is in progress. Its deadline is unknown, so assume a later one than ours.
         fate.note_sent(context.effect, context.apply_before.map(|ms| ms.saturating_add(FOREIGN_REQUEST_MS)));
     }
     if problem.retry_may_help() {
         let asked = problem.retry_after_ms.map(Duration::from_millis).or(context.retry_after);
         if problem.kind() == Some(ProblemType::RateLimited) && !fate.is_settled() {
-            // The open attempt may have used up the rate limit itself. Once its order exists, no limit refuses the key.
+            // Retry soon: our own unanswered attempt may have used up the rate limit. If that attempt has placed the order, a retry with
+            // the same idempotency key is not rate-limited.
             return Verdict::Retry { wait: asked.map(|wait| wait.min(Duration::from_millis(OPEN_ATTEMPT_WAIT_MS))) };
         }
         return Verdict::Retry { wait: asked };
@@ -58,14 +60,14 @@ pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) 
         return Verdict::Invalid;
     }
     if problem.index.zip(context.succeeded_at).is_some_and(|(refused_at, succeeded_at)| refused_at < succeeded_at) {
-        // This node has not applied the success yet.
+        // The request has already succeeded, and the refusing node has not applied that entry yet.
         return Verdict::Retry { wait: None };
     }
     if fate.is_settled_at(context.stamp) {
         *fate = Fate::Settled;
         return Verdict::Refused;
     }
-    // Once the last open attempt is over, the answer to a retry is final.
+    // Wait until the deadlines of all unanswered attempts have passed. The answer to a retry is then final.
     let wait = fate.until_ms().zip(context.stamp).map(|(until, stamp)| Duration::from_millis(until.saturating_sub(stamp)));
     Verdict::Retry { wait }
 }

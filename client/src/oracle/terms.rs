@@ -1,8 +1,8 @@
-//! The terms of a SKU.
+//! The settings (terms) of a SKU, against which the oracle checks a test run.
 
 use super::names::Name;
 
-/// The settings of a SKU that the oracle needs. They do not change during a history.
+/// The settings of a SKU that the oracle needs. They do not change during a test run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Terms {
     /// The name of the SKU.
@@ -11,8 +11,8 @@ pub struct Terms {
     pub stock: u64,
     /// Most units for one buyer.
     pub per_buyer_limit: Option<u32>,
-    /// How long it is held, in milliseconds; 0: sold at once.
+    /// How long an order of this SKU is held, in milliseconds. With 0, orders are confirmed at once.
     pub hold_ttl_ms: u64,
-    /// Whether it is on sale during the whole history: it has no opening or closing time, and nobody stops its sale.
+    /// Whether the SKU is on sale during the whole run: it has no opening or closing time, and nobody stops its sale.
     pub is_always_open: bool,
 }

@@ -1,4 +1,4 @@
-//! Keys and tokens: sent with every attempt, shown nowhere. A refusal of the gate says nothing about earlier attempts.
+//! API keys and tokens are sent with every attempt, and appear in no output. A refused key does not prove that earlier attempts failed.
 
 use holdfast_client::api::{AccessMode, ActQuery, CreateKey, Credential, EventQuery, KeyRole, PatchAccess, ProblemType, RotateKey};
 use holdfast_client::{Client, ClientError};

@@ -1,11 +1,11 @@
-//! Joined requests at a scripted node: the single requests that they stand for, and answers as results.
+//! Lets a scripted node serve joined requests: splits them into single requests, and combines the scripted responses.
 
 use holdfast_client::api::{headers, key_header, paths};
 use serde_json::{Value, json};
 
 use crate::script::{Seen, Step};
 
-/// The single requests in a joined one. `None` if it is not joined.
+/// Splits a joined request into the equivalent single requests. `None` if `seen` is not a joined request.
 pub(crate) fn singles(seen: &Seen) -> Option<Vec<Seen>> {
     let body: Value = serde_json::from_slice(&seen.body).ok()?;
     let list = if seen.target == paths::ORDERS_CONFIRMS { &body["confirms"] } else { body.get("joined").map(|_| &body["orders"])? };
@@ -22,12 +22,12 @@ pub(crate) fn singles(seen: &Seen) -> Option<Vec<Seen>> {
     Some(list.as_array().unwrap().iter().map(single).collect())
 }
 
-/// The key of a single order, or the id in a confirm.
+/// Identifies a single request: by its idempotency key if it places an order, and by the order's id if it is a confirm.
 pub(crate) fn name(single: &Seen) -> &str {
     single.target.split('/').nth(3).unwrap_or(single.key())
 }
 
-/// A step as the result of a batch. `None` if no node gives such a result.
+/// Converts a scripted response to one item of a batch's results. `None` if it is neither an order nor a problem of the API.
 pub(crate) fn result(step: &Step) -> Option<Value> {
     let Step::Answer { status, headers, body } = step else { return None };
     let header = |name| headers.iter().find(|(known, _)| *known == name).map(|(_, value)| value);
@@ -52,7 +52,7 @@ pub(crate) fn results(results: &[Value], headers: Vec<(&'static str, String)>) -
     Step::Answer { status: 200, headers, body: json!({ "results": results }).to_string() }
 }
 
-/// A step as the answer to a joined request with one call.
+/// Wraps a scripted response as a batch with one result. Anything but an order or a problem stays as it is.
 pub(crate) fn wrapped(step: Step) -> Step {
     match (result(&step), step) {
         (Some(result), Step::Answer { mut headers, .. }) => {

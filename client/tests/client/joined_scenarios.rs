@@ -47,7 +47,7 @@ async fn run(scenario: Value, answers: Value) {
     assert_eq!(json!(ways), scenario["seen"], "{title}");
 }
 
-/// The node. It answers the first joined request when `gate` is closed.
+/// Builds the function that answers the scenario's requests. It delays the first joined response until the semaphore `gate` is closed.
 fn script(scenario: &Value, answers: &Value, gate: Arc<Semaphore>) -> impl Fn(&Seen) -> Step + use<> {
     let steps_of = |(name, steps): (&String, &Value)| {
         (name.clone(), Steps::new(list(steps).iter().map(|each| named(step(text(each), answers), name))))
@@ -70,7 +70,7 @@ fn script(scenario: &Value, answers: &Value, gate: Arc<Semaphore>) -> impl Fn(&S
     }
 }
 
-/// A success with this id.
+/// Sets the order's id in a scripted response, if that response is a success.
 fn named(mut step: Step, id: &str) -> Step {
     if let Step::Answer { status: ..300, body, .. } = &mut step {
         let mut order: Value = serde_json::from_str(body).unwrap();

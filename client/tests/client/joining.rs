@@ -11,14 +11,14 @@ use crate::draft;
 use crate::joined::{name, result, results, singles};
 use crate::script::{Node, Seen, Step, answer, order, time};
 
-/// Gives each call an order with its name, and never answers a request with the name `hung`.
+/// Starts a node that accepts every call, and uses an order's idempotency key as its id. It never answers the idempotency key `hung`.
 async fn node() -> Node {
     let own = |single: &Seen| if name(single) == "hung" { Step::Hang } else { answer(200, &order(name(single))) };
     let all = move |calls: Vec<Seen>| results(&calls.iter().map(|call| result(&own(call)).unwrap()).collect::<Vec<_>>(), Vec::new());
     Node::answering(move |seen| singles(seen).map_or_else(|| own(seen), all), time()).await
 }
 
-/// No attempt of it times out within a test.
+/// A client whose timeout is so long that no attempt times out during a test.
 fn patient(node: &Node) -> Client {
     Client::new(ClientConfig { attempt_timeout: Duration::from_mins(5), ..ClientConfig::with_api([&node.url]) }).unwrap()
 }
@@ -32,7 +32,7 @@ async fn place_all(client: &Client, count: usize, draft: impl Fn() -> OrderDraft
     (0..count).map(|number| place(client, &format!("k{number}"), draft())).collect::<JoinSet<_>>().join_all().await;
 }
 
-/// The number of calls in each request, sorted. A single request counts as 0.
+/// The number of joined calls in each request that `node` received, sorted. A request that is not joined counts as 0.
 fn sizes(node: &Node) -> Vec<usize> {
     let mut sizes: Vec<_> = node.seen().iter().map(|seen| singles(seen).map_or(0, |calls| calls.len())).collect();
     sizes.sort_unstable();
@@ -141,7 +141,7 @@ fn problem(kind: ProblemType) -> Step {
     Step::Answer { status: problem.status, headers: Vec::new(), body: serde_json::to_string(&problem).unwrap() }
 }
 
-/// Has only so many retries, for five calls in one request.
+/// A client that joins five calls into one request, and has a budget of only `retry_burst` retries.
 fn frugal(node: &Node, retry_burst: u32) -> Client {
     let client = Client::new(ClientConfig { retry_burst, retries_per_hundred_calls: 0, ..ClientConfig::with_api([&node.url]) }).unwrap();
     client.gather(5);

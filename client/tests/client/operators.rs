@@ -1,4 +1,4 @@
-//! Calls of operators. An outcome that no stamp can settle is unknown.
+//! Tests of operators' calls. They have no deadline, so a later refusal cannot prove that an unanswered attempt had no effect.
 
 use holdfast_client::api::{AdjustStock, Consistency, CreateSku, OrderQuery, OrderStatus, PatchSku, ProblemType, headers};
 use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey};

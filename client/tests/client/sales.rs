@@ -1,4 +1,4 @@
-//! Sales: what the client sends of them, and what it makes of their answers and refusals.
+//! Tests the client's requests about sales, and how it reads their responses and refusals.
 
 use holdfast_client::api::{Consistency, NewPlace, NewSku, Problem, ProblemKind, SkuKind, SkuPatch, SkuQuery};
 use holdfast_client::{ClientError, OrderDraft};

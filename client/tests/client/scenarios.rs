@@ -29,7 +29,7 @@ pub(crate) fn file() -> Value {
     serde_json::from_str(include_str!("../../../sdk/scenarios.json")).unwrap()
 }
 
-/// Returns the number of joined requests.
+/// Runs all scenarios, and returns how many joined requests the nodes received.
 async fn run_all(is_joined: bool) -> usize {
     let (file, mut runs) = (file(), JoinSet::new());
     for mut scenario in list(&file["scenarios"]).iter().cloned() {
@@ -54,7 +54,7 @@ async fn run(scenario: Value, answers: Value, is_joined: bool) -> usize {
             None => None,
         });
     }
-    // Bound, so that no other test gets the port, and not listening.
+    // Stands for a node that is down. The port is bound so that no other test gets it, but nothing listens on it.
     let closed = TcpSocket::new_v4().unwrap();
     closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let down = format!("http://{}", closed.local_addr().unwrap());
@@ -89,7 +89,7 @@ pub(crate) fn client(urls: &[&String], settings: &Value) -> Holdfast {
     Holdfast::new(config).unwrap().with_max_puzzle_bits(bits)
 }
 
-/// Makes a call of the scenario `name`, and compares its outcome.
+/// Makes one call of the scenario `name`, and asserts that it has the expected outcome.
 pub(crate) async fn check(client: &Holdfast, name: &Value, call: &Value) {
     let began = Instant::now();
     let got = outcome(perform(client, call).await);
@@ -175,7 +175,7 @@ async fn perform(client: &Holdfast, call: &Value) -> Result<Value, ClientError> 
     })
 }
 
-/// The usual order, with these further fields.
+/// Builds an order of one `tee` for ann, with the options in `fields`.
 fn new_draft(fields: &Value) -> OrderDraft {
     let plain = OrderDraft::new("ann").line("tee", 1);
     fields.as_object().into_iter().flatten().fold(plain, |draft, (name, value)| match (name.as_str(), value.as_bool()) {
@@ -195,7 +195,7 @@ fn cancel(any_age: bool, restock: bool) -> CancelOptions {
     options
 }
 
-/// A draft owns its lines.
+/// Parses an order line and copies its strings, because an `OrderDraft` cannot borrow from `json`.
 fn new_line(json: &Value) -> NewLine<'static> {
     let given = NewLine::deserialize(json).unwrap();
     let mut line = NewLine::new(given.sku.into_owned(), given.quantity);
@@ -259,7 +259,7 @@ pub(crate) fn step(name: &str, answers: &Value) -> Step {
     }
 }
 
-/// Whether `got` is `expected`, but for further fields of objects.
+/// Whether `got` equals `expected`, except that objects in `got` may have extra fields.
 fn has(got: &Value, expected: &Value) -> bool {
     match (got, expected) {
         (Value::Object(_), Value::Object(fields)) => fields.iter().all(|(name, field)| has(&got[name], field)),

@@ -24,13 +24,13 @@ pub(crate) const NOW_MS: u64 = 1_000_000;
 /// What the node does with one request. `GET /v1/time` is answered outside the script.
 #[derive(Clone, Debug)]
 pub(crate) enum Step {
-    /// Answers.
+    /// Sends this response.
     Answer { status: u16, headers: Vec<(&'static str, String)>, body: String },
     /// Reads the request and closes the connection.
     Lose,
     /// Reads the request and never answers.
     Hang,
-    /// Does this once the semaphore is closed.
+    /// Waits until the semaphore is closed, and then acts as the inner `Step`.
     Held(Arc<Semaphore>, Box<Step>),
 }
 
@@ -66,7 +66,7 @@ struct Script {
     seen: Arc<Mutex<Vec<Seen>>>,
 }
 
-/// Steps of which the last repeats.
+/// A queue of scripted responses. The last one is repeated forever.
 pub(crate) struct Steps(Mutex<VecDeque<Step>>);
 
 impl Steps {
@@ -81,18 +81,18 @@ impl Steps {
 }
 
 impl Node {
-    /// A node that follows `steps` and then repeats the last one forever.
+    /// Starts a node that gives the scripted responses `steps` in turn, and then repeats the last one forever.
     pub(crate) async fn start(steps: impl IntoIterator<Item = Step>) -> Self {
         Self::start_with_time(steps, time()).await
     }
 
-    /// The same, with `time` as the answer to `GET /v1/time`.
+    /// Like `start`, with `time` as the response to `GET /v1/time`.
     pub(crate) async fn start_with_time(steps: impl IntoIterator<Item = Step>, time: Step) -> Self {
         let steps = Steps::new(steps);
         Self::answering(move |_| steps.next(), time).await
     }
 
-    /// A node that chooses its step by the request.
+    /// Starts a node that calls `step` with each request to choose its response.
     pub(crate) async fn answering(step: impl Fn(&Seen) -> Step + Send + Sync + 'static, time: Step) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
@@ -113,7 +113,7 @@ impl Node {
         self.seen.lock().unwrap().clone()
     }
 
-    /// Waits until so many have come.
+    /// Waits until the node has received at least `requests` requests.
     pub(crate) async fn sees(&self, requests: usize) {
         let wait = async {
             while self.seen.lock().unwrap().len() < requests {
@@ -180,17 +180,17 @@ pub(crate) fn order(id: &str) -> String {
     )
 }
 
-/// A problem without a stamp.
+/// An error response without the header `Holdfast-Stamp`.
 pub(crate) fn problem(kind: ProblemType) -> Step {
     with_headers(&Problem::new(kind, "by the script"), Vec::new())
 }
 
-/// A problem with this stamp.
+/// An error response with the cluster time `stamp_ms` in the header `Holdfast-Stamp`.
 pub(crate) fn stamped(kind: ProblemType, stamp_ms: u64) -> Step {
     with_headers(&Problem::new(kind, "by the script"), vec![(headers::HOLDFAST_STAMP, stamp_ms.to_string())])
 }
 
-/// Any problem with any headers.
+/// An error response with this body and these headers.
 pub(crate) fn with_headers(problem: &Problem, headers: Vec<(&'static str, String)>) -> Step {
     Step::Answer { status: problem.status, headers, body: serde_json::to_string(problem).unwrap() }
 }

@@ -1,4 +1,4 @@
-//! Seats: what the client sends of them, and what it makes of their answers and refusals.
+//! Tests the client's requests about seats, and how it reads their responses and refusals.
 
 use holdfast_client::api::{JourneyQuery, MapQuery, NewAdjustment, NewLine, Problem, ProblemKind, ReturnLine};
 use holdfast_client::{ClientError, IdempotencyKey, OrderDraft};

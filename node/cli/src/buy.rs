@@ -58,12 +58,12 @@ pub(crate) struct BuyArgs {
     /// Order in this presale. It has no effect unless such a presale runs. Not with a buyer's token, which names its presale itself.
     #[arg(long, value_name = "NAME")]
     presale: Option<String>,
-    /// With --confirm and --seats: sell blocked seats. Each must be blocked, or in the order that this one replaces. With
-    /// --pass or --payment they may be free too.
+    /// With --confirm and --seats: sell blocked seats. Each seat must be blocked, or belong to the order that this one replaces. With
+    /// --pass or --payment, seats that are on sale are accepted too.
     #[arg(long, requires = "confirm")]
     house: bool,
-    /// With --confirm, for merchants and operators: let the order pass these rules of the sale, separated by commas: hours, limit, presale
-    /// or line. It never passes the stock or a taken seat.
+    /// With --confirm, for merchants and operators: exempt the order from these rules of the sale, separated by commas: hours, limit,
+    /// presale or line. It can never exceed the stock or get a taken seat.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
     pass: Vec<Rule>,
     /// With --confirm, for merchants and operators: the id of its payment.
@@ -85,7 +85,7 @@ struct Replacement {
     /// --confirm if, and only if, the old one is confirmed.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
-    /// With --replaces: the number of units that you saw in that order. It is not replaced if a part was returned since.
+    /// With --replaces: the number of units that you saw in the old order. The replacement is refused if some were returned since.
     #[arg(long, value_name = "N", requires = "replaces")]
     if_units: Option<u64>,
     /// With --replaces: also replace an order that is older than the cluster's cancel window.
@@ -201,7 +201,7 @@ mod tests {
         for text in ["[1]", "null", r#""web""#] {
             assert!(read_metadata(text).unwrap_err().to_string().starts_with("it is not an object: write"), "{text}");
         }
-        // What a shell makes of it without single quotes.
+        // Without single quotes around the JSON, a shell strips its double quotes.
         assert!(read_metadata("{channel:web}").unwrap_err().to_string().starts_with("it is not JSON"));
     }
 }

@@ -1,4 +1,4 @@
-//! `holdfast deploy nginx`: writes the nodes that sell as the servers of nginx.
+//! `holdfast deploy nginx`: writes nginx's list of upstream servers, with the nodes that sell.
 
 use std::fs::{self, Permissions};
 use std::io::{self, Write};
@@ -16,10 +16,11 @@ use crate::whole_file::WholeFile;
 /// Permissions of a new file. It holds no secret.
 const READABLE_BY_ALL: u32 = 0o644;
 
-/// Each try of a node that hangs costs one buyer 5 s, so they are rare. nginx asks a backup only when all others have failed.
+/// The nginx parameters of each node's two `server` lines. The first avoids a failed node for 30 s, because each try of a hanging node
+/// costs a buyer 5 s. The second lists the node as a `backup`, which nginx tries only when all regular entries have failed.
 const ROLES: [&str; 2] = ["max_fails=1 fail_timeout=30s", "max_fails=0 backup"];
 
-/// Print the servers of nginx, which deploy/nginx/holdfast.conf includes. Run it again when members have changed.
+/// Print nginx's list of upstream servers, which deploy/nginx/holdfast.conf includes. Run it again when members have changed.
 #[derive(Debug, Args)]
 pub struct NginxArgs {
     /// Replace this file atomically instead of printing. After a failure the file is as it was.
@@ -50,7 +51,7 @@ pub async fn run(NginxArgs { out, endpoints }: NginxArgs) -> Result<(), Failure>
     }
 }
 
-/// The new file has the permissions of the old one.
+/// Replaces the file at `path` atomically, and keeps its permissions.
 fn replace(path: &Path, text: &str) -> io::Result<()> {
     let mut whole = WholeFile::create(path)?;
     let permissions = fs::metadata(path).map_or_else(|_| Permissions::from_mode(READABLE_BY_ALL), |old| old.permissions());
@@ -59,7 +60,7 @@ fn replace(path: &Path, text: &str) -> io::Result<()> {
     whole.finish()
 }
 
-/// A member that is down for a while stays: nginx asks the next one.
+/// Whether nginx should send buyers to this member. A member that is down stays listed, because nginx fails over to the next one.
 fn shall_sell(record: &MemberSeat) -> bool {
     record.standing == Standing::Member && !record.drained
 }
@@ -111,7 +112,7 @@ mod tests {
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     }
 
-    /// The committed file is what a new cluster of three prints.
+    /// Also checks that `holdfast-servers.conf` in the repository matches the output for a new cluster of three nodes.
     #[test]
     fn buyers_go_to_the_members_that_shall_sell() {
         let members = vec![

@@ -63,7 +63,7 @@ impl Failure {
         Self::Usage(error.to_string())
     }
 
-    /// The refusal of a command that would end a line in which buyers wait.
+    /// The error of a command that would end a line in which `waiting` buyers wait. `with_flag` says what `--drop-waiting` would do.
     pub(crate) fn would_drop(waiting: u32, with_flag: &str) -> Self {
         let buyers = counted(waiting.into(), "buyer");
         Self::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
@@ -79,7 +79,7 @@ impl Failure {
         }
     }
 
-    /// Like [`of_newer_call`](Self::of_newer_call). `way_out` says how to settle an unknown outcome.
+    /// Like [`of_newer_call`](Self::of_newer_call), but appends the advice `way_out` to the message if the outcome is unknown.
     pub(crate) fn of_newer_change(mut error: ClientError, way_out: &str) -> Self {
         if let ClientError::Unknown { detail, .. } = &mut error {
             *detail = format!("{}. {way_out}", detail.trim_end_matches('.'));
@@ -96,7 +96,7 @@ impl Failure {
         }
     }
 
-    /// The text for standard error: one sentence, or with `json` a problem. That is the node's own problem if it answered with one.
+    /// The text for standard error: one sentence, or with `json` a problem as JSON. A problem that a node has sent is passed on.
     pub fn message(&self, json: bool) -> String {
         match json.then(|| serde_json::to_string(self.problem().unwrap_or(&self.own_problem()))) {
             Some(Ok(problem)) => problem,
@@ -104,7 +104,7 @@ impl Failure {
         }
     }
 
-    /// The cause only, without its consequence for the call.
+    /// The cause of the failure, without the remark on whether the call may have taken effect.
     pub fn detail(&self) -> String {
         match self {
             Self::Client(ClientError::Unavailable { detail, .. } | ClientError::Unknown { detail, .. }) => detail.clone(),

@@ -137,7 +137,7 @@ pub(crate) fn passed(gaps: &[HistoryGap], what: &str) -> Option<String> {
     (!gaps.is_empty()).then(|| format!("INCOMPLETE: the history of {} is lost, and with it the {what} of that time", in_words(gaps)))
 }
 
-/// Adds the gaps of one more page.
+/// Merges the history gaps `more` into `all`, sorted and without duplicates.
 pub(crate) fn gather(all: &mut Vec<HistoryGap>, more: Vec<HistoryGap>) {
     all.extend(more);
     all.sort_unstable_by_key(|gap| (gap.from, gap.through));

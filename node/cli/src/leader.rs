@@ -38,7 +38,7 @@ impl LeaderArgs {
     }
 }
 
-/// Prints the node that leads afterwards.
+/// Transfers the leadership, and prints the new leader.
 pub(crate) async fn run(args: LeaderArgs) -> Result<(), Failure> {
     let LeaderCommand::Transfer(TransferArgs { node, endpoints }) = args.command;
     let leads = endpoints.patient_client()?.transfer_leader(&TransferLeader { to: node }).await.map_err(Failure::of_newer_call)?;

@@ -33,7 +33,7 @@ impl LevelArgs {
     }
 }
 
-/// Prints the level that the cluster has afterwards.
+/// Reads or raises the cluster's level, and prints the result.
 pub(crate) async fn run(args: LevelArgs) -> Result<(), Failure> {
     let (endpoints, level) = match &args.command {
         LevelCommand::Show(endpoints) => (endpoints, ClusterLevel { level: endpoints.client()?.cluster().await?.level }),

@@ -31,13 +31,13 @@ enum LimitCommand {
     List(Endpoints),
     /// Limit the orders of each buyer.
     Buyer(RateArgs),
-    /// Limit the orders from each address, except those with a key. Behind a proxy, set `http.trusted_proxies` first.
+    /// Limit the orders from each IP address. Orders sent with an API key are exempt. Behind a proxy, set `http.trusted_proxies` first.
     Address(RateArgs),
-    /// Limit the orders with each key.
+    /// Limit the orders sent with each API key.
     Key(RateArgs),
-    /// Refuse a buyer's order while the node works on another one of that buyer.
+    /// Refuse a buyer's order while the node is processing another order of the same buyer.
     OneAtATime(SwitchArgs),
-    /// Let an order pass the limits of buyer and address if its sender solves a puzzle.
+    /// Exempt an order from the rate limits per buyer and per address if its sender solves a puzzle.
     Puzzle(PuzzleArgs),
     /// Sell a SKU only to buyers whose token has at least this standing.
     Standing(StandingArgs),

@@ -20,13 +20,13 @@ pub const MAX_LISTED_ORDERS: u32 = 100_000;
 pub const WINNERS_SHOWN: usize = 10;
 /// Pause between two reports of `holdfast status --watch`.
 pub const STATUS_WATCH_PAUSE: Duration = Duration::from_secs(1);
-/// Longest search of `verify` for a log index at which all nodes have reported digest and units.
+/// How long `verify` searches for a log index at which all nodes have reported their digest and stock counts.
 pub const VERIFY_WITHIN: Duration = Duration::from_secs(15);
-/// Longest attempt of `verify` to list the orders of all nodes at the same log index.
+/// How long `verify` tries to list the orders of all nodes at the same log index.
 pub const VERIFY_ORDERS_WITHIN: Duration = Duration::from_secs(5);
 /// Interval at which `verify` polls the nodes.
 pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
-/// Log indices for which `verify` keeps the reports of the nodes.
+/// Most log indexes for which `verify` keeps the reports of the nodes.
 pub const MAX_DIGESTS_COMPARED: usize = 4_096;
 /// Most SKUs that a command audits by name, concurrently. For more it pages through all audits.
 pub const AUDITS_AT_ONCE: u32 = 16;
@@ -36,11 +36,11 @@ pub const READS_AT_ONCE: usize = 16;
 pub const SWITCHES_AT_ONCE: usize = 32;
 /// Pause between two redraws of a progress line.
 pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
-/// An export writes its text when it has this many bytes.
+/// An export flushes its buffer at this size.
 pub const EXPORT_BUFFER_BYTES: usize = 64 << 10;
 /// Bytes that are read of a file to see whether it is an earlier export.
 pub const EXPORT_START_BYTES: u64 = 4 << 10;
-/// Most rows that a worksheet can have, with its header. An export continues on the next one.
+/// Most rows that a worksheet can have, including its header. A longer export continues on a new worksheet.
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
 /// How often `sku set` tries if somebody else changes the settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
@@ -52,7 +52,7 @@ pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 pub const CANCELS_AT_ONCE: usize = 32;
 /// How often `order cancel --sku` tries an order that changes meanwhile.
 pub const CANCEL_ATTEMPTS: u32 = 3;
-/// Most orders that `order cancel --sku` reads along the replacements of one order.
+/// Most orders that `order cancel --sku` follows in one chain of replacements.
 pub const MAX_FOLLOWED_ORDERS: usize = 1_000;
 /// How often `order cancel --sku` rereads an order from a node that has not applied a cancel yet.
 pub const LAGGING_READS: u32 = 20;
@@ -62,16 +62,16 @@ pub const LAG_PAUSE: Duration = Duration::from_millis(100);
 pub const HASTY_OFFER_MS: u64 = 10_000;
 /// Most places that `line list` prints. `line export` has no limit.
 pub const MAX_LISTED_PLACES: u32 = 100_000;
-/// `doctor` warns of a certificate that expires within this time. The alert's threshold is shorter, so that it does not fire during the
-/// sale.
+/// `doctor` warns of a certificate that expires within this time. The monitoring alert has a shorter threshold, so a certificate that
+/// passes `doctor` before a sale raises no alert during it.
 pub const DOCTOR_CERTIFICATE_LEFT: Duration = Duration::from_hours(30 * 24);
-/// `doctor` warns if the last backup is older: ten log files of a continuous backup.
+/// `doctor` warns if the last backup is older than this. A continuous backup writes ten log files in that time.
 pub const DOCTOR_BACKUP_AGE: Duration = Duration::from_mins(5);
 /// Replaces [`DOCTOR_BACKUP_AGE`] below level 12, where a daily backup is enough.
 pub const DOCTOR_BASE_AGE: Duration = Duration::from_hours(26);
-/// `doctor` warns of a voter whose log takes longer to sync. A local SSD takes a few milliseconds.
+/// `doctor` warns if a voter takes longer than this to sync its log. A local SSD takes a few milliseconds.
 pub const DOCTOR_SYNC: Duration = Duration::from_millis(50);
-/// `doctor` warns of a longer round trip from the leader to a voter.
+/// `doctor` warns if a round trip from the leader to a voter takes longer than this.
 pub const DOCTOR_ROUND_TRIP: Duration = Duration::from_millis(50);
 /// Memory that `doctor` plans for each order, as `docs/operating/sizing.md` does.
 pub const DOCTOR_ORDER_MEMORY_BYTES: u64 = 170;

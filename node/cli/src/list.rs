@@ -15,7 +15,7 @@ pub(crate) enum ListError<E> {
 #[derive(Clone, Debug, PartialEq)]
 pub struct List<T>(Vec<T>);
 
-/// Reads a list, and each of its items with `item`. A comma too many does no harm.
+/// Splits `text` at commas and whitespace, and parses each piece with `item`. Extra commas are ignored.
 pub(crate) fn read<T, E>(text: &str, item: impl Fn(&str) -> Result<T, E>) -> Result<List<T>, ListError<E>> {
     let pieces = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|piece| !piece.is_empty());
     let items: Vec<T> =

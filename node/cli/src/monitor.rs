@@ -47,7 +47,7 @@ enum MonitorCommand {
 
 #[derive(Debug, Args)]
 struct OffsiteArgs {
-    /// The name of this copy in the list. Default: that of this machine.
+    /// The name of this copy in `holdfast monitor list`. Default: this machine's host name.
     #[arg(long, value_parser = read_name)]
     name: Option<String>,
     /// What the command copies: the folder of a continuous backup, or a backup file.
@@ -122,7 +122,7 @@ async fn offsite(args: &OffsiteArgs) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The time since a backup was last up to date. If that lies in the future, returns the absolute difference.
+/// The time since a backup was last up to date. If the backup's timestamp is in the future, returns how far ahead it is.
 fn age_of(backup: &Path) -> Result<Duration, Failure> {
     let current_at = || {
         if !backup.is_dir() {
@@ -136,7 +136,7 @@ fn age_of(backup: &Path) -> Result<Duration, Failure> {
     })
 }
 
-/// Never fails, because the copy matters more than its report.
+/// Sends `report` to the cluster. A failure is only a warning, because copying the backup matters more than reporting it.
 async fn send(endpoints: &Endpoints, report: &BackupReport) {
     let sent = async { endpoints.impatient_client()?.report_backup(report).await.map_err(Failure::of_newer_call) };
     if let Err(failure) = sent.await {
@@ -153,7 +153,7 @@ pub(crate) fn millis(time: Duration) -> u64 {
     time.as_millis().try_into().unwrap_or(u64::MAX)
 }
 
-/// The name of a program on this machine that works on `path`, such as `backup-1:/var/lib/holdfast-backups`.
+/// Builds a monitor's default name from the host name and `path`, such as `backup-1:/var/lib/holdfast-backups`.
 pub fn default_name(path: Option<&Path>) -> String {
     let host = fs::read_to_string("/proc/sys/kernel/hostname").or_else(|_| env::var("HOSTNAME")).unwrap_or_else(|_| "localhost".into());
     let path =

@@ -1,4 +1,4 @@
-//! A node that answers everything a run needs, and orders by a script.
+//! A fake node for the load generator. A script decides its responses to orders, and all other responses are fixed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -23,7 +23,7 @@ pub(crate) enum Reply {
     Accept,
     Replay,
     Refuse(ProblemType),
-    /// Something that breaks the contract.
+    /// A response that is not valid in the HTTP API.
     Garbage,
     /// Closes the connection.
     Lose,
@@ -35,7 +35,7 @@ pub(crate) enum Reply {
 #[derive(Debug, Default)]
 pub(crate) struct Seen {
     pub(crate) orders: BTreeMap<Reply, u64>,
-    /// Connections with orders.
+    /// The ids of the connections on which orders arrived.
     pub(crate) connections: BTreeSet<u64>,
     pub(crate) created: Vec<String>,
     pub(crate) closed: Vec<String>,
@@ -55,7 +55,7 @@ struct State {
 }
 
 impl Fake {
-    /// A node that answers the n-th order, from zero, as `script` says.
+    /// Starts a node that answers order number `n`, counted from zero, with `script(n)`.
     pub(crate) async fn start(ready: bool, script: impl Fn(u64) -> Reply + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());

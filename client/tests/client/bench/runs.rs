@@ -94,7 +94,7 @@ async fn a_stall_is_felt_by_every_request_that_was_due_meanwhile() {
     let latency = point.latency.acknowledged.unwrap();
     assert_eq!(latency.count, 200, "every request that was due within the second is there: {point:?}");
     assert!(latency.max_ms >= 399.0, "{latency:?}");
-    // A closed loop would report one slow request in 120. Here 80 waited, evenly spread over up to 400 ms.
+    // 80 requests became due during the stall, and waited up to 400 ms. A closed-loop generator would report only one slow request.
     assert!(latency.p90_ms >= 250.0, "{latency:?}");
 }
 

@@ -1,4 +1,4 @@
-//! Histories of a correct cluster, whatever its clients missed.
+//! The oracle accepts the runs of a correct cluster, even if clients missed some responses.
 
 use holdfast_client::api::{OrderStatus, ProblemType};
 use holdfast_client::oracle::{Asked, Heard, Step};
@@ -10,7 +10,7 @@ const ONE: Lines<'_> = &[("tee", 1)];
 #[test]
 fn calls_that_nobody_answered_are_settled_by_the_ledger() {
     let mut world = World::with_tees(9, None);
-    // The first order is in the ledger, so it was placed. The second is not, so it never was.
+    // Neither order gets a definite response. Only the first is in the cluster's events, so only the first was placed.
     world.order((5, 15), "present", "ann", ONE, Heard::Nothing);
     world.order((5, 15), "absent", "bob", ONE, Heard::Nothing);
     world.order((16, 25), "absent", "bob", ONE, refusal(ProblemType::OutcomeUnknown, None));
@@ -80,7 +80,7 @@ fn a_life_with_a_late_confirm_a_limit_and_a_sale_of_the_last_unit() {
     world.order((5, 15), "k", "ann", ONE, got);
     let sold_out = world.sold_out(10);
     world.order((16, 25), "kb", "bob", ONE, sold_out);
-    // One entry returns the unit and sells it again. A refusal between the two is correct.
+    // Entry 520 expires the hold and then confirms it late. The unit is free only within that entry, so "sold out" at 520 is correct.
     world.becomes(520, "a", OrderStatus::Expired);
     world.becomes(520, "a", OrderStatus::Confirmed);
     let confirmed = world.got("a", 520, OrderStatus::Confirmed);
@@ -105,7 +105,7 @@ fn an_order_that_goes_back_in_parts() {
     let got = world.told("a", |_| {});
     world.order((5, 15), "k", "ann", lines, got);
     world.reduced(20, "a", &[("cap", 1), ("tee", 2)], &[("tee", 3)]);
-    // Room for two more under the limit.
+    // After that partial return, ann's limit of five allows two more tees.
     world.held(25, "b", "ann", &[("tee", 2)]);
     world.order((22, 28), "k2", "ann", &[("tee", 2)], Heard::Nothing);
     let Heard::Order { id, index, status, content, .. } = world.told("a", |_| {}) else { unreachable!() };

@@ -1,4 +1,4 @@
-//! A line over a sale: each place gets its best choice in its turn, and losers learn that they lost.
+//! The oracle's checks of a sale's waiting line: each place gets its best available choice in its turn, and losers learn that they lost.
 
 use holdfast_client::api::{Change, Event, Order, OrderStatus, Time};
 use holdfast_client::oracle::{ChoiceLine, Invariant};
@@ -6,23 +6,23 @@ use holdfast_client::oracle::{ChoiceLine, Invariant};
 use self::Told::{Added, Direct, Paid, Released, Served};
 use super::world::new_order;
 
-/// By ticket: buyer and choices. Each wants one unit.
+/// The buyer and the chosen SKUs of each place, indexed by ticket. Each buyer wants one unit.
 const WISHES: [(&str, &[&str]); 4] = [("ann", &["s", "m"]), ("bob", &["s"]), ("cy", &["s", "m"]), ("di", &["m"])];
 
-/// What the feed tells.
+/// A short notation for events of the change feed.
 #[derive(Clone, Copy)]
 enum Told {
-    /// A ticket gets these goods. Ticket 4 is ann's second.
+    /// The place with this ticket gets an order of this SKU. Ticket 4 stands for a second place of the buyer ann.
     Served(u32, &'static str),
     Paid(u32, &'static str),
     Released(u32, &'static str),
     /// A SKU gets this stock.
     Added(&'static str, u64),
-    /// An order past the line.
+    /// An order of this SKU that bypasses the waiting line.
     Direct(&'static str),
 }
 
-/// The sale has two units, of which one may be `s`. All have joined at index 1.
+/// The waiting line of a sale with two units, of which at most one is the SKU `s`. All buyers in `WISHES` joined at log index 1.
 fn line() -> ChoiceLine {
     let mut line = ChoiceLine::default();
     line.sku("drop", 2, None);
@@ -35,7 +35,7 @@ fn line() -> ChoiceLine {
     line
 }
 
-/// The entries have the indexes 10, 20 and so on.
+/// Builds a change feed from the events of each log entry. The entries get the indexes 10, 20 and so on.
 fn feed(entries: &[&[Told]]) -> Vec<Event> {
     let order = |ticket: u32, sku, status| Order {
         node: 0,

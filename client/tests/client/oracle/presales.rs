@@ -9,7 +9,8 @@ use super::world::World;
 
 const HOLD_MS: u64 = 30;
 
-/// `tour` opens at 1000. From 100 on the fans ann and bob get up to three units, two each. From 500 to 600 cy's club gets up to five.
+/// A sale `tour` that opens at 1000 ms, with two presales. `fans` admits ann and bob from 100 ms on, up to three units in all and two per
+/// buyer. `club` admits cy from 500 to 600 ms, up to five units in all.
 fn tour() -> World {
     let mut world = World::default();
     world.sku("tour", 9, None);
@@ -25,7 +26,7 @@ fn tour() -> World {
     world
 }
 
-/// Orders by time, buyer and units.
+/// The sale `tour` with these held orders, each given as (time, buyer, units).
 fn ordered(orders: &[(u64, &str, u32)]) -> World {
     let mut world = tour();
     for (at, buyer, units) in orders {
@@ -65,7 +66,7 @@ fn a_late_confirm_must_fit_the_presale_of_its_buyer() {
         world.takes(at, "a", Step::Confirm, Confirmed);
         world
     };
-    // Four units fit the club's presale, also after its end, but not that of the fans.
+    // The sale then has four sold units. cy's presale allows five, even after it has ended, but ann's allows only three.
     for at in [560, 999] {
         confirmed_at(at, "ann", 200).refused(Invariant::I2, "fits no presale");
         confirmed_at(at, "cy", 500).accepted();

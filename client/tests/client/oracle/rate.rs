@@ -1,4 +1,4 @@
-//! A million calls in seconds: no check grows faster than its input.
+//! The oracle judges a million calls in seconds, so none of its checks takes quadratic time.
 
 use std::time::{Duration, Instant};
 
@@ -7,10 +7,10 @@ use holdfast_client::oracle::{Asked, Heard, Step};
 
 use super::world::World;
 
-/// A debug build is about twenty times slower.
+/// The number of calls to judge. A debug build gets fewer, because it is about twenty times slower.
 const CALLS: usize = if cfg!(debug_assertions) { 50_000 } else { 1_000_000 };
 
-/// For one core of a slow machine.
+/// The time limit for judging all calls. It is enough for one core of a slow machine.
 const WITHIN: Duration = Duration::from_secs(15);
 
 #[test]
@@ -25,7 +25,7 @@ fn a_million_calls_are_judged_in_seconds() {
     assert!(took < WITHIN, "{took:?} for {CALLS} calls");
 }
 
-/// Returning buyers, orders with an unknown outcome that all look the same, steps, reads and refusals.
+/// Builds a run of `CALLS` calls: orders of repeat buyers, identical orders without a response, confirms, reads and refusals.
 fn long_sale() -> World {
     let mut world = World::with_tees(10_000_000, Some(1_000_000));
     world.hold(100_000_000);

@@ -1,4 +1,4 @@
-//! Adjustments of stock that differ from their answers.
+//! The oracle rejects runs in which the applied stock adjustments contradict the clients' requests and responses.
 
 use holdfast_client::oracle::{Asked, Heard, Invariant};
 
@@ -22,7 +22,7 @@ fn an_adjustment_that_is_told_before_it_was_made_is_found_out() {
         world
     };
     told_at(19).refused(Invariant::I5, "answered with an index before 20");
-    // The answer shows the SKU a little later.
+    // A later index is fine, because the response may show the SKU as it was shortly after the adjustment.
     told_at(21).accepted();
 }
 
@@ -39,7 +39,7 @@ fn an_adjustment_before_what_was_known_when_it_was_first_asked_for_is_found_out(
         world
     };
     asked_again_at(30, 29).refused(Invariant::I16, "before the first request for");
-    // A repeated request keeps its index, however late it is.
+    // This read ends after the first attempt began, so that attempt may have made the adjustment. The late retry only repeats its index.
     asked_again_at(30, 45).accepted();
 }
 

@@ -1,4 +1,4 @@
-//! Histories that contradict their ledger.
+//! The oracle rejects runs in which the responses to clients contradict the cluster's events (the ledger).
 
 use holdfast_client::api::{OrderStatus, ProblemType};
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
@@ -61,7 +61,7 @@ fn a_step_that_was_acknowledged_before_it_was_taken_is_found_out() {
     };
     answered_at(19, OrderStatus::Held).refused(Invariant::I5, "acknowledged but not applied");
     answered_at(20, OrderStatus::Confirmed).accepted();
-    // Repeated in the same state.
+    // A repeated confirm may show the confirmed order at a later index.
     answered_at(21, OrderStatus::Confirmed).accepted();
 }
 

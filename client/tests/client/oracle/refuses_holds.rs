@@ -1,4 +1,4 @@
-//! Holds that are too short or too long, by cluster time and by the terms.
+//! The oracle rejects holds that end earlier or later than their SKU's hold time allows.
 
 use holdfast_client::api::OrderStatus;
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
@@ -7,7 +7,7 @@ use super::world::{Lines, World};
 
 const ONE: Lines<'_> = &[("tee", 1)];
 
-/// A world in which ann holds one of nine units from index 10 on, for 500 ms.
+/// A test run in which ann holds one of nine units from index 10 on, for 500 ms.
 fn held_briefly() -> World {
     let mut world = World::with_tees(9, None);
     world.hold(500);
@@ -17,7 +17,7 @@ fn held_briefly() -> World {
     world
 }
 
-/// Bob buys one unit, which adds an entry.
+/// Lets bob buy one unit, so that the oracle sees a log entry at `index`.
 fn bob_buys(world: &mut World, index: u64, id: &str) {
     world.bought(index, id, "bob", ONE);
     world.order_at_once((index - 1, index + 1), &format!("k-{id}"), "bob", ONE, Heard::Nothing);
@@ -91,13 +91,13 @@ fn a_hold_that_expires_long_after_its_time_is_found_out() {
     expired_at(5_511).accepted();
     expired_at(5_512).refused(Invariant::I13, "still held 5001 ms after its deadline");
     expired_at(25_510).refused(Invariant::I13, "still held 5001 ms after its deadline");
-    // No entry was applied in between: there was no leader.
+    // A late expiry is correct if no entry was applied since the deadline, as when there is no leader.
     let mut world = held_briefly();
     world.becomes(25_510, "a", OrderStatus::Expired);
     world.accepted();
 }
 
-/// While no entry was applied, more holds ended than one entry sweeps.
+/// During a time without log entries, more holds become due than the 2,048 that one entry can expire.
 #[test]
 fn holds_beyond_those_that_one_entry_sweeps_are_left_to_the_next() {
     let expired_later = |(at, number): (u64, u64)| {
@@ -125,7 +125,7 @@ fn holds_beyond_those_that_one_entry_sweeps_are_left_to_the_next() {
     expired_later((20_001, 2_048)).accepted();
     expired_later((20_002, 2_048)).accepted();
     expired_later((20_006, 2_048)).refused(Invariant::I13, "still held 12947 ms after its deadline");
-    // Within a granule of time the order does not matter.
+    // Holds whose deadlines lie in the same 50 ms interval may expire in any sequence.
     expired_later((20_001, 2_040)).accepted();
     expired_later((20_001, 2_039)).refused(Invariant::I13, "still held 12951 ms after its deadline");
     expired_later((20_001, 0)).refused(Invariant::I13, "still held 14990 ms after its deadline");
@@ -154,7 +154,7 @@ fn a_deadline_that_is_not_that_of_the_terms_is_found_out() {
     let mut world = held_briefly();
     world.hold(600);
     world.refused(Invariant::I13, "held until Some(510) instead of Some(610), by its terms");
-    // With several lines the shortest hold counts.
+    // An order of several SKUs gets the shortest of their hold times.
     let held_for = |ms| {
         let mut world = World::with_tees(9, None);
         world.hold(500);

@@ -1,4 +1,4 @@
-//! What the attempts of one key were answered, if the key has several attempts or several bodies.
+//! The oracle rejects wrong responses to an idempotency key that is sent several times, with the same body or different ones.
 
 use holdfast_client::api::{OrderStatus, ProblemType};
 use holdfast_client::oracle::{Heard, Invariant};
@@ -30,14 +30,14 @@ fn a_key_that_owns_nothing_and_is_called_used_is_found_out() {
     let mut world = World::with_tees(9, None);
     world.order((50, 55), "k", "ann", TWO, reused);
     world.refused(Invariant::I8, "the key has no order");
-    // The earlier request had the same body, or a different one that was refused or is not in the ledger.
+    // An earlier request with this idempotency key does not justify the refusal either, because it placed no order.
     for (lines, heard) in [(TWO, Heard::Nothing), (ONE, refusal(ProblemType::Capacity, Some(9))), (ONE, Heard::Nothing)] {
         let mut world = World::with_tees(9, None);
         world.order((5, 15), "k", "ann", lines, heard);
         world.order((50, 55), "k", "ann", TWO, reused);
         world.refused(Invariant::I8, "the key has no order");
     }
-    // Two keys with an unknown outcome and one order: either may have it.
+    // Two unanswered requests and one order: either idempotency key may own that order, so the refusal may be right.
     let mut world = World::with_tees(9, None);
     world.held(10, "a", "ann", ONE);
     for key in ["k", "other"] {

@@ -1,4 +1,4 @@
-//! Ledgers that are wrong by themselves, or differ from the nodes' final reports.
+//! The oracle rejects a cluster's events (the ledger) if they contradict each other, or the nodes' final audits and metrics.
 
 use holdfast_client::api::{Change, Event, OrderStatus, Time};
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
@@ -7,14 +7,14 @@ use super::world::World;
 
 const ONE: &[(&str, u32)] = &[("tee", 1)];
 
-/// Sells one order and answers it.
+/// Records an order that is confirmed at once, and the call that placed it.
 fn sold(world: &mut World, index: u64, id: &str, buyer: &str) {
     world.bought(index, id, buyer, ONE);
     let got = world.got(id, index, OrderStatus::Confirmed);
     world.order_at_once((index - 1, index + 1), &format!("k-{id}"), buyer, ONE, got);
 }
 
-/// Holds one order for `hold_ms`, sets the terms to that, and answers it.
+/// Sets the SKU's hold time to `hold_ms`, and records a held order and the call that placed it.
 fn holding(world: &mut World, index: u64, id: &str, hold_ms: u64) {
     world.hold(hold_ms);
     world.held_for(index, id, "ann", ONE, hold_ms);
@@ -163,7 +163,7 @@ fn a_hold_that_no_entry_ends_is_found_out() {
 fn holds_that_a_clock_off_by_an_hour_ends_are_found_out() {
     let mut world = World::with_tees(9, None);
     holding(&mut world, 10, "a", 600_000);
-    // The stamps are in order, but only one second passed on the clients' clock.
+    // By cluster time the hold has run out, but only one second has passed on the clients' clock.
     world.becomes_at(1_000, 700_000, "a", OrderStatus::Expired);
     let read = world.got("a", 1_000, OrderStatus::Expired);
     let order = world.name("a");

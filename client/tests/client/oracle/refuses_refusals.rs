@@ -1,4 +1,4 @@
-//! Refusals that are not true, and effects that were denied.
+//! The oracle rejects refusals with a false reason, and refused requests that took effect anyway.
 
 use holdfast_client::api::{Order, OrderStatus, ProblemType, Time};
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};

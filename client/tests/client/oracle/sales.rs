@@ -8,7 +8,8 @@ use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
 
 use super::world::{Lines, World};
 
-/// `tour` has five units, three for a buyer. In it lie `tee` with four, and `floor` with three, which has `adult` and two of `child`.
+/// A sale `tour` of five units, at most three per buyer. It contains `tee` (four units) and the sale `floor` (three units). `floor`
+/// contains `adult` (plenty) and `child` (two units).
 fn tour() -> World {
     let mut world = World::default();
     world.sku("tour", 5, Some(3));
@@ -19,7 +20,7 @@ fn tour() -> World {
     world
 }
 
-/// The same, where ann holds two units on the floor and bob two tees.
+/// The sale `tour`, after ann has held two units of `floor` and bob two of `tee`.
 fn nearly_full() -> World {
     let mut world = tour();
     world.holds(10, "ann", &[("adult", 1), ("child", 1)]);
@@ -78,9 +79,9 @@ fn a_refusal_that_names_a_sale_must_be_true_of_it() {
     denied("cy", &[("adult", 1), ("child", 1)], (InsufficientStock, "floor"), Some(1)).accepted();
     denied("cy", &[("adult", 1)], (InsufficientStock, "tour"), Some(1)).refused(Invariant::I17, "1 left (tour)");
     denied("cy", &[("adult", 1)], (SoldOut, "tour"), None).refused(Invariant::I17, "sold-out");
-    // Tees do not lie on the floor.
+    // `tee` is not in the sale `floor`, so a refusal of tees must not name that sale.
     denied("cy", &[("tee", 2)], (InsufficientStock, "floor"), Some(1)).refused(Invariant::I17, "(floor)");
-    // Two tees are left, and the sale has room for one.
+    // "Two left" is wrong: `tee` has two units, but its sale has room for only one.
     denied("cy", &[("tee", 3)], (InsufficientStock, "tee"), Some(2)).refused(Invariant::I17, "2 left (tee)");
     denied("ann", &[("tee", 2)], (BuyerLimit, "tour"), None).accepted();
     denied("ann", &[("tee", 1)], (BuyerLimit, "tour"), None).refused(Invariant::I11, "the limit was not reached");
@@ -118,7 +119,7 @@ fn availability_is_the_least_on_the_path_and_at_most_what_lies_under_a_sale() {
     };
     shown(roomy(), "tee", 5, 0).accepted();
     shown(roomy(), "tee", 9, 0).refused(Invariant::I16, "5 to offer");
-    // No adult is held, but the floor may have room again.
+    // No unit of `adult` is held. It must still show held units, because holds of other SKUs may end and free room in its sales.
     let full = || {
         let mut world = tour();
         world.holds(10, "ann", &[("child", 2)]);

@@ -1,4 +1,4 @@
-//! Seats: a true story passes, and each lie in it is found.
+//! The oracle's checks of seats: a correct run passes, and each error planted in it is found.
 
 use holdfast_client::api::{ChangeEvent, NewLine, PlanRow, ProblemKind, ReturnLine};
 use holdfast_client::oracle::{Answer, Asked, Call, Heard, History, Invariant, Ledger, Line, Sales, SeatBook, Terms, judge_with_sales};
@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 
 const AT: &str = "2026-01-01T00:00:00.000Z";
 
-/// What happened on a train from X over Y to Z, with the seats and B-1.
+/// A recorded test run on a train with the stops X, Y and Z, and the seats and B-1.
 struct Story {
-    /// The line of each key, which is also the buyer's name.
+    /// The requested order line for each idempotency key. The key is also used as the buyer's name.
     wishes: Value,
     returned: Vec<&'static str>,
     feed: Vec<Value>,
@@ -76,7 +76,7 @@ fn story() -> Story {
     }
 }
 
-/// The first violation.
+/// Runs the oracle on `story`, and returns the first violation, if there is one.
 fn judged(story: &Story) -> Option<(Invariant, String)> {
     let (mut book, row) = (SeatBook::default(), |name, seats: u32| PlanRow::new(name, (1..=seats).map(|seat| seat.to_string()).collect()));
     book.map("train", &[row("A", 3), row("B", 1)], &["X", "Y", "Z"]);

@@ -1,4 +1,4 @@
-//! A hand-made history and its ledger. Times are in milliseconds, for clients and cluster alike.
+//! Builds test runs for the oracle: the clients' calls (the history) and the cluster's events (the ledger). All times are in milliseconds.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use holdfast_client::oracle::{
     SkuCounters, Step, Terms, judge_with_sales,
 };
 
-/// The default hold in the terms of every SKU. Longer than any history that is not about time.
+/// The default hold time of every SKU. It is so long that no hold expires unless a test intends it.
 pub(crate) const HOLD_MS: u64 = 600_000;
 
 #[derive(Default)]
@@ -22,11 +22,11 @@ pub(crate) struct World {
     pub(crate) closing: Option<Closing>,
 }
 
-/// SKUs and units.
+/// Order lines, each as (SKU, units).
 pub(crate) type Lines<'a> = &'a [(&'a str, u32)];
 
 impl World {
-    /// A world with the SKU `tee`.
+    /// An empty test run with one SKU, `tee`. `limit` is its limit per buyer.
     pub(crate) fn with_tees(stock: u64, limit: Option<u32>) -> World {
         let mut world = World::default();
         world.sku("tee", stock, limit);
@@ -45,7 +45,7 @@ impl World {
         self.sales.put(sku, sale);
     }
 
-    /// Sets the hold in the terms of all SKUs; 0: sold at once.
+    /// Sets the hold time of all SKUs. With 0, orders are confirmed at once.
     pub(crate) fn hold(&mut self, hold_ttl_ms: u64) {
         self.terms.iter_mut().for_each(|terms| terms.hold_ttl_ms = hold_ttl_ms);
     }
@@ -56,7 +56,7 @@ impl World {
 
     // ---- what the cluster reports
 
-    /// Accepts and holds an order at `index`, and at as many milliseconds.
+    /// Records a new held order at log index `index`. The index also serves as its time in milliseconds.
     pub(crate) fn held(&mut self, index: u64, id: &str, buyer: &str, lines: Lines<'_>) {
         self.held_for(index, id, buyer, lines, HOLD_MS);
     }
@@ -100,7 +100,7 @@ impl World {
         self.event(index, at_ms, change);
     }
 
-    /// Returns a part of an order, of which these lines are left.
+    /// Records a partial return: the order gives back `returned` and keeps `left`.
     pub(crate) fn reduced(&mut self, index: u64, id: &str, returned: Lines<'_>, left: Lines<'_>) {
         let order = Order { lines: api_lines(left), ..self.orders[id].clone() };
         self.orders.insert(id.into(), order.clone());
@@ -119,7 +119,7 @@ impl World {
         self.ledger.push(&Event { index, position, at: Time(at_ms), change }, &mut self.history.names);
     }
 
-    /// Another node's ledger, in which ann holds one unit in each of these orders.
+    /// Builds the events of another node, in which ann holds one unit for each order id in `ids`.
     pub(crate) fn other_ledger(&mut self, ids: &[&str]) -> Ledger {
         let mut ledger = Ledger::default();
         for (index, id) in (10..).zip(ids) {
@@ -138,7 +138,7 @@ impl World {
         self.history.body(buyer, &lines, confirm)
     }
 
-    /// One attempt to place an order, from `when.0` to `when.1`.
+    /// Records one attempt to place an order, which began at `when.0`, ended at `when.1`, and got the response `heard`.
     pub(crate) fn order(&mut self, when: (u64, u64), key: &str, buyer: &str, lines: Lines<'_>, heard: Heard) {
         self.order_before(when, key, buyer, lines, None, heard);
     }
@@ -179,7 +179,7 @@ impl World {
         Heard::Order { id: self.name(id), index, status, replayed: false, content: None }
     }
 
-    /// An answer with the order as the ledger has it, after `change`.
+    /// Builds a response that shows the recorded order `id`, as modified by `change`.
     pub(crate) fn told(&mut self, id: &str, change: impl Fn(&mut Order)) -> Heard {
         let mut order = self.orders[id].clone();
         change(&mut order);
@@ -191,7 +191,7 @@ impl World {
         Heard::Order { id: self.name(id), index, status, replayed: true, content: None }
     }
 
-    /// A correct refusal because the sale is closed. From now on the terms say that the SKU is not always open.
+    /// Builds a `closed` refusal for `tee`. Also marks the SKU as not always open, so that the oracle accepts the refusal.
     pub(crate) fn closed(&mut self, index: Option<u64>) -> Heard {
         let sku = self.name("tee");
         self.terms.iter_mut().filter(|terms| terms.sku == sku).for_each(|terms| terms.is_always_open = false);
@@ -207,9 +207,9 @@ impl World {
         self.about_tee(ProblemType::SoldOut, Some(index))
     }
 
-    // ---- both
+    // ---- calls together with their outcomes in the cluster
 
-    /// An order that is held at `index`, and whose buyer hears that. Its id is `o` and the index.
+    /// Records an order that is held at `index`, and the successful call that placed it. The order's id is `o{index}`.
     pub(crate) fn holds(&mut self, index: u64, buyer: &str, lines: Lines<'_>) {
         let id = format!("o{index}");
         self.held(index, &id, buyer, lines);
@@ -217,14 +217,14 @@ impl World {
         self.order((index - 1, index), &id, buyer, lines, got);
     }
 
-    /// A step of that order at `index`, which is acknowledged.
+    /// Records that `step` gives the order `id` this `status` at `index`, and the successful call that requested it.
     pub(crate) fn takes(&mut self, index: u64, id: &str, step: Step, status: OrderStatus) {
         self.becomes(index, id, status);
         let got = self.got(id, index, status);
         self.step((index - 1, index), id, step, got);
     }
 
-    /// An order that is refused at `index` for `sku`, with the units that are said to be left.
+    /// Records an order that is refused at `index` with `problem` for `sku`. `left` is the number of available units in the refusal.
     pub(crate) fn denies(
         &mut self,
         index: u64,
@@ -239,7 +239,7 @@ impl World {
 
     // ---- the end of the run
 
-    /// Sets an audit and metrics of one node with these numbers. All other units are in its slice.
+    /// Sets the final audit and metrics of `tee`, in a cluster of one node. All available units are in that node's slice.
     pub(crate) fn close(&mut self, stock: u64, held: u64, confirmed: u64) -> &mut Closing {
         let available = stock - held - confirmed;
         let slices = vec![SliceUnits { node: 1, session: 5, units: available }];
@@ -295,7 +295,7 @@ pub(crate) fn refusal(problem: ProblemType, index: Option<u64>) -> Heard {
     Heard::Refused { problem, sku: None, index, available: None, is_final: false }
 }
 
-/// A world in which ann holds one of nine units, at index 10.
+/// A test run in which ann holds one of nine units, at index 10.
 pub(crate) fn held_by_ann() -> World {
     let mut world = World::with_tees(9, None);
     world.held(10, "a", "ann", &[("tee", 1)]);

@@ -10,7 +10,8 @@ use super::world::{World, held_by_ann, new_order, refusal};
 
 const WINDOW: &str = "cancel_window_ms";
 
-/// Ann has bought three units at index 10, and a cancel has a window of 100 ms. The ledger calls her `shown`.
+/// A run in which ann buys three units at index 10, with a cancel window of 100 ms. `shown` is her name in the cluster's events, which is
+/// empty after an erasure.
 fn sold_to(shown: &str) -> World {
     let mut world = World::with_tees(9, None);
     world.history.found_with(WINDOW, 100);

@@ -39,7 +39,7 @@ enum AccessCommand {
     Refuse(OneBuyer),
     /// Accept the tokens of a buyer again.
     Accept(OneBuyer),
-    /// Make the contacted node's access secret that of the cluster. All keys and tokens become invalid, and no node accepts the old secret
+    /// Switch the cluster to the contacted node's access secret. All keys and tokens become invalid, and no node accepts the old secret
     /// again.
     NewSecret(Endpoints),
 }

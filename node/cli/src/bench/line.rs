@@ -1,4 +1,4 @@
-//! `holdfast bench flash --line`: the same sale by button and by line.
+//! `holdfast bench flash --line`: compares a sale with direct orders and the same sale with a draw.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use crate::output::{self, or_dash};
 
 #[derive(Debug, Args)]
 pub(super) struct LineSale {
-    /// Compare one sale by button with the same sale by a drawn line, which the buyers join within --seconds. Raises the cluster to level 4.
+    /// Run the same sale twice: with direct orders at the opening, and with a draw that the buyers join within --seconds. Raises the
+    /// cluster to level 4.
     #[arg(long, conflicts_with_all = ["plateau", "requests", "stock", "threads", "check", "report", "hold_ms"])]
     line: bool,
     /// With --line: number of buyers.
@@ -20,13 +21,13 @@ pub(super) struct LineSale {
     /// With --line: units on sale. Default: one for 100 buyers.
     #[arg(long, requires = "line")]
     units: Option<u32>,
-    /// With --line: leave out the sale by button.
+    /// With --line: run only the draw, and skip the sale with direct orders.
     #[arg(long, requires = "line")]
     no_button: bool,
 }
 
 impl LineSale {
-    /// `None` without `--line`.
+    /// The parameters of the comparison. `None` without `--line`.
     pub(super) fn plan(&self, seconds: u64, connections: usize) -> Option<Plan> {
         let (buyers, joining) = (self.buyers, Duration::from_secs(seconds));
         let units = self.units.unwrap_or(buyers.div_ceil(100));
@@ -34,7 +35,7 @@ impl LineSale {
     }
 }
 
-/// Prints the figures, and fails if a sale was not sound.
+/// Prints the figures of both sales, and fails if either violated a guarantee.
 pub(super) fn report(both: &Comparison, json: bool) -> Result<(), Failure> {
     if json {
         output::json(both)?;

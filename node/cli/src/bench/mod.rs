@@ -37,16 +37,16 @@ pub(crate) struct BenchArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Measure whole purchases: a hold with UUIDs, a reference and metadata, then a confirm with a payment id. Plan with this rate.
+    /// Measure whole purchases: a hold with UUIDs, a reference and metadata, then a confirm with a payment id. Size a cluster by this rate.
     ///
-    /// The SKU has a limit per buyer. Use --seconds 2m or more: a short run ends before the nodes have written its history. The other
-    /// modes send bare orders, which cost much less.
+    /// The SKU has a limit per buyer. Use --seconds 2m or more: a short run ends before the nodes have written its orders to history. The
+    /// other `bench` commands send orders without these fields, which cost much less.
     Purchase(PurchaseArgs),
     /// Find the plateau, the highest throughput: doubles the connections until two doublings gain less than 3 %.
     Ladder(LadderArgs),
     /// Measure latency at fixed request rates, counted from the time when each request was due.
     Rate(RateArgs),
-    /// Measure the start of a flash sale: up to ten times the plateau, with stock for some of the requests.
+    /// Measure the start of a flash sale: up to ten times the load that the cluster can serve, with stock for some of the requests.
     Flash(FlashArgs),
     /// Measure the mixed load of a shop: orders, confirms, releases, retries and reads, for one SKU or many.
     Mix(MixArgs),
@@ -54,7 +54,7 @@ enum Action {
     Batch(BatchArgs),
 }
 
-/// The options of every mode.
+/// The options that all `bench` commands share.
 #[derive(Clone, Debug, Args)]
 pub struct Common {
     /// Seconds per measurement, or a time such as 2m.
@@ -90,10 +90,10 @@ struct LadderArgs {
 
 #[derive(Debug, Args)]
 struct RateArgs {
-    /// Requests per second at the plateau. Default: measured first, with a short `bench ladder`.
+    /// The cluster's highest throughput, in requests per second. Default: measured first, with a short `bench ladder`.
     #[arg(long, value_name = "RATE", value_parser = rate)]
     plateau: Option<f64>,
-    /// Request rates, in percent of the plateau.
+    /// Request rates, in percent of the cluster's highest throughput (--plateau).
     #[arg(long, value_name = "PERCENT", default_value = "10,20,30,40,50,60,70,80,90,100,110,120", value_parser = rates)]
     at: Vec<List<u32>>,
     /// Connections. A request that is due while none is free waits for one.
@@ -105,10 +105,10 @@ struct RateArgs {
 
 #[derive(Debug, Args)]
 struct FlashArgs {
-    /// Requests per second at the plateau. Default: measured first, with a short `bench ladder`.
+    /// The cluster's highest throughput, in requests per second. Default: measured first, with a short `bench ladder`.
     #[arg(long, value_name = "RATE", value_parser = rate)]
     plateau: Option<f64>,
-    /// Requests per sale. Default: as many as the plateau answers in --seconds.
+    /// Requests per sale. Default: as many as the cluster answers in --seconds at its highest throughput.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MAX_FLASH_REQUESTS))]
     requests: Option<u64>,
     /// Stock of each sale, in percent of its requests.
@@ -140,7 +140,7 @@ struct MixArgs {
     /// Percentage of accepted orders to release. Orders neither confirmed nor released expire.
     #[arg(long, default_value_t = 20, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
     release: u32,
-    /// Percentage of requests that repeat an accepted order with the same key.
+    /// Percentage of requests that repeat an accepted order with the same idempotency key.
     #[arg(long, default_value_t = 2, value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
     duplicates: u32,
     /// Percentage of requests that read an order or the availability of a SKU.
@@ -197,7 +197,7 @@ pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
     tokio::spawn(async move {
         stop.cancelled().await;
         stopping.send_replace(true);
-        // Keeps the sender: receivers fail without it.
+        // Never finish, because dropping `stopping` would make the channel's receivers fail.
         std::future::pending::<()>().await;
     });
     let settings = common.settings();

@@ -9,14 +9,14 @@ use thiserror::Error;
 use crate::list::{self, List, ListError};
 use crate::values::{DurationError, read_seconds};
 
-/// An argument is no whole number from 1 to `most`.
+/// An argument is not a whole number from 1 to `most`.
 #[derive(Debug, Error)]
 #[error("must be 1 to {most}")]
 pub(super) struct NotWithin<T> {
     most: T,
 }
 
-/// An argument is no number in this range.
+/// An argument is not a number from `least` to `most`.
 #[derive(Debug, Error)]
 #[error("must be a number from {least} to {most}")]
 pub(super) struct NotBetween {
@@ -24,7 +24,7 @@ pub(super) struct NotBetween {
     most: f64,
 }
 
-/// Why an argument is no length of a measurement.
+/// Why the value of `--seconds` is invalid.
 #[derive(Debug, Error)]
 pub(super) enum SecondsError {
     #[error(transparent)]

@@ -1,18 +1,18 @@
-//! Shows the progress of a run on standard error: a bar on a terminal, else a line per step.
+//! Shows the progress of a run on standard error: a bar on a terminal, and otherwise one line for each measurement.
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::{Mutex, PoisonError};
 
 use holdfast_client::bench::{self, Watcher};
 
-/// Characters of the progress bar.
+/// Width of the progress bar, in characters.
 const WIDTH: usize = 30;
 
 /// Shows the progress of a run.
 #[derive(Debug)]
 pub(super) struct Progress {
     is_terminal: bool,
-    /// The current step, so that without a bar each step is printed once.
+    /// The name of the measurement that was printed last. Without a terminal, each name is printed only once.
     printed: Mutex<String>,
 }
 

@@ -9,7 +9,8 @@ use super::numbers::{connections, rate, within};
 use super::{Common, Load};
 use crate::endpoints::credential_in;
 
-/// Environment variable with the key of joined calls. The key in `HOLDFAST_KEY` must be allowed to create a SKU, which a shop's is not.
+/// Environment variable with a shop's API key for `--joined`. `HOLDFAST_KEY` cannot hold that key, because the benchmark also creates a
+/// SKU, which a shop may not do.
 const SHOP_KEY_VARIABLE: &str = "HOLDFAST_SHOP_KEY";
 
 #[derive(Debug, Args)]
@@ -24,7 +25,7 @@ pub(super) struct PurchaseArgs {
     #[arg(long, value_parser = rate)]
     rate: Option<f64>,
     /// Join concurrent calls into few requests, with the key in `HOLDFAST_SHOP_KEY` if it is set. Each thread buys through one Rust client.
-    /// With --open-holds, --rate, --purchases or --per-request, a lean generator writes the requests instead.
+    /// With --open-holds, --rate, --purchases or --per-request, the requests are written directly, without the client's overhead.
     #[arg(long, conflicts_with_all = ["connections", "check"])]
     joined: bool,
     /// Number of buyers with --joined. Each makes one purchase after the other.

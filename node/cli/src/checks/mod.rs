@@ -76,7 +76,7 @@ pub(crate) struct Case {
     pub(crate) state: ClusterState,
     /// All SKUs, or why they could not be read.
     pub(crate) skus: Result<Vec<SkuInfo>, String>,
-    /// The orders that the operator expects.
+    /// The number of orders that the operator expects, from `--orders`.
     pub(crate) orders: Option<u64>,
     /// This machine's time, because clients check certificates against their own clocks.
     pub(crate) now: Time,
@@ -161,7 +161,7 @@ impl Finding {
         Self { verdict: Verdict::Unchecked, ..Self::fault(problem, fix) }
     }
 
-    /// A fault of these nodes, if there are any.
+    /// Builds one finding that reports `problem` for all of `nodes`. `None` if `nodes` is empty.
     fn on(nodes: &[u64], problem: &str, fix: &str) -> Option<Self> {
         (!nodes.is_empty()).then(|| Self::fault(format!("{}: {problem}", named(nodes)), fix))
     }

@@ -1,8 +1,8 @@
-//! Translates the commands in a fix for a cluster of the Helm chart, which has neither systemd nor a folder of `holdfast init`.
+//! Rewrites the commands that `doctor` suggests for a cluster on Kubernetes, which has neither systemd nor the files of `holdfast init`.
 
 use holdfast_client::api::Member;
 
-/// `fix`, with the commands for Kubernetes if the members have the addresses of the chart's pods.
+/// Replaces the commands in `fix` by their Kubernetes equivalents, if the members' addresses show that the Helm chart runs them.
 pub(super) fn translated(fix: &str, members: &[Member]) -> String {
     let Some((release, _)) = members.iter().find_map(pod_of) else { return fix.to_owned() };
     let pod = |id: &str| members.iter().find(|member| member.id.to_string() == id).and_then(pod_of).map_or("POD", |(_, pod)| pod);
@@ -15,7 +15,7 @@ pub(super) fn translated(fix: &str, members: &[Member]) -> String {
         ["systemctl", "restart", name] => format!("kubectl delete pod {}", unit(name)),
         ["systemctl", "set-property", ..] => format!("helm upgrade {release} CHART --reuse-values --set resources.requests.memory=SIZE"),
         ["holdfast", "enroll", "--renew", _] => format!("helm upgrade {release} CHART --reuse-values"),
-        // No single command does these.
+        // Changing members takes several commands on Kubernetes, so point to the manual.
         ["holdfast", "serve", "--join", "--replace", _] => "docs/operating/kubernetes.md#replace-a-lost-volume".to_owned(),
         ["holdfast", "enroll" | "setup", ..] => "docs/operating/kubernetes.md#add-or-remove-a-pod".to_owned(),
         _ => text.to_owned(),
@@ -23,7 +23,7 @@ pub(super) fn translated(fix: &str, members: &[Member]) -> String {
     fix.replace("` on its machine", "`").split('`').map(command).collect::<Vec<_>>().join("`")
 }
 
-/// The release and the pod in an address such as `stock-2.stock-nodes:7111`.
+/// Extracts the names of the Helm release and the pod from an address such as `stock-2.stock-nodes:7111`. `None` for other addresses.
 fn pod_of(member: &Member) -> Option<(&str, &str)> {
     let (pod, service) = member.admin.rsplit_once(':')?.0.split_once('.')?;
     let (release, number) = pod.rsplit_once('-')?;

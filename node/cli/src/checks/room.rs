@@ -11,7 +11,7 @@ use crate::limits::{DOCTOR_BUFFER_BYTES, DOCTOR_ORDER_DISK_BYTES, DOCTOR_ORDER_M
 
 const OR_FEWER: &str = "If you expect fewer orders, say so with --orders";
 
-/// The SKUs directly under each sale, and under `None` those in no sale.
+/// Maps each sale's name to the SKUs directly under it. The key `None` has the SKUs that are in no sale.
 type Under<'a> = HashMap<Option<&'a str>, Vec<&'a SkuInfo>>;
 
 pub(super) fn expected(case: &Case) -> Result<u64, Finding> {

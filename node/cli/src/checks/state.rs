@@ -48,7 +48,7 @@ impl ClusterState {
             for_health.health(),
             sku::audits(client),
             async { if has_leader { changes(client).await } else { Ok(Vec::new()) } },
-            // A node of an older build does not know the call, and needs no keys.
+            // Ignore errors: a node of an older build has no authentication, and so lacks this endpoint.
             async { if has_leader { client.access_info().await.ok() } else { None } },
         );
         let mut others = Vec::new();
@@ -123,7 +123,8 @@ impl ClusterState {
     }
 }
 
-/// If the first node knows no leader, it may be the one that is cut off. Finds another node of its cluster that knows one.
+/// If the node that reported `first` knows no leader, it may be cut off. Then returns the status of a node of the same cluster that knows a
+/// leader, and a client for that node.
 async fn with_leader(endpoints: &Endpoints, first: &ClusterStatus) -> Option<(ClusterStatus, Client)> {
     if first.leader.is_some() {
         return None;

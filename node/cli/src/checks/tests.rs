@@ -1,4 +1,4 @@
-//! Each fault alone, planted in the answers of a sound cluster. `tests/door/doctor.py` plants them in real nodes.
+//! Tests that each check finds its fault in the responses of an otherwise healthy cluster. `tests/door/doctor.py` uses real nodes.
 
 use holdfast_api::alarms::{of_cluster, of_health};
 use holdfast_client::api::{AccessInfo, AccessMode, ClusterHealth, NodeFacts, Role, RoundTrip, SaleState, SkuKind};
@@ -44,7 +44,7 @@ fn health(case: &mut Case) -> &mut ClusterHealth {
     case.state.health.as_mut().unwrap()
 }
 
-/// The facts of node 2.
+/// The configuration and resources that node 2 reports.
 fn facts(case: &mut Case) -> &mut NodeFacts {
     health(case).members[1].facts.as_mut().unwrap()
 }
@@ -53,7 +53,7 @@ fn skus(case: &mut Case) -> &mut Vec<SkuInfo> {
     case.skus.as_mut().unwrap()
 }
 
-/// The findings with this verdict, as `check: problem fix`.
+/// Lets `plant` modify a healthy cluster, runs all checks, and returns the findings with this verdict as `check: problem fix`.
 fn found(verdict: Verdict, plant: impl Fn(&mut Case)) -> Vec<String> {
     let mut case = sound();
     plant(&mut case);
@@ -235,7 +235,8 @@ fn a_slow_standby_far_away_is_no_fault() {
     assert_eq!(faults, Vec::<String>::new());
 }
 
-/// A sale of 100 units with goods of 30 units and goods without a limit, and closed goods. Nothing has a limit for each buyer.
+/// Sets up a sale of 100 units that contains a SKU of 30 units and an unlimited SKU, and a closed SKU outside the sale. None has a limit
+/// per buyer.
 fn with_sale(case: &mut Case) {
     let mut all = vec![sku("the gig", 100, None), sku("front", 30, Some("the gig")), sku("back", 9, Some("the gig")), sku("old", 7, None)];
     (all[0].kind, all[2].unlimited, all[3].state) = (SkuKind::Sale, true, SaleState::Closed);

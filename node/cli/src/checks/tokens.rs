@@ -1,6 +1,6 @@
 //! Whether one buyer's token can take a whole sale, or buy without paying.
 //!
-//! The cluster cannot know whether a shop signs tokens, so every SKU that is not closed counts.
+//! The cluster cannot know whether a shop gives its buyers tokens, so every SKU that is not closed is checked.
 
 use std::collections::{BTreeSet, HashMap};
 use std::iter;

@@ -14,9 +14,9 @@ use crate::limits::{DOCTOR_BACKUP_AGE, DOCTOR_BASE_AGE};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Unscrubbed {
     node: u64,
-    /// Whether the Raft log or the snapshots may have them.
+    /// Whether the Raft log or the snapshots may still have erased texts.
     log: bool,
-    /// Whether the order log may have them.
+    /// Whether the order log may still have erased texts.
     orders: bool,
 }
 
@@ -42,7 +42,7 @@ impl fmt::Display for Unscrubbed {
 }
 
 pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
-    // Below that level nobody can be erased.
+    // There is nothing to scrub if nothing was ever erased. Erasing is impossible below level 9.
     if state.cluster.level < Level::L9_YEARS.0
         || state.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !state.is_older)
     {

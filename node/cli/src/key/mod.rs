@@ -27,7 +27,7 @@ pub(crate) struct KeyArgs {
 enum KeyCommand {
     /// Print an operator's key made from the access secret. It contacts no node, so you cannot be locked out while you have that file.
     Root(RootArgs),
-    /// Make a key and print it. Printed again if the holder has it already.
+    /// Make a key and print it. If the holder already has this key, it is printed again.
     Create(CreateArgs),
     /// List the keys, without their secrets.
     List(Endpoints),

@@ -27,7 +27,7 @@ pub(super) fn words(fate: TicketFate, by: Option<Party>, has_choices: bool) -> S
     }
 }
 
-/// The first few tickets.
+/// Formats the first `WINNERS_SHOWN` ticket numbers, with a hint if there are more.
 pub(super) fn tickets(mut all: impl Iterator<Item = u32>) -> String {
     let mut first: Vec<_> = all.by_ref().take(WINNERS_SHOWN).map(|ticket| ticket.to_string()).collect();
     first.extend(all.next().map(|_| "… (--json lists all)".to_owned()));
@@ -63,7 +63,8 @@ pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     warnings
 }
 
-/// Warnings about tickets that ended without a recorded author. `ends` has each fate, its author and its number of tickets.
+/// Warns of tickets that an operator may have ended without the record showing it. Each item of `ends` has a fate, who caused it if that is
+/// recorded, and the number of such tickets.
 fn doubts(ends: &[(TicketFate, Option<Party>, usize)], shortest_offer_ms: Option<u64>) -> Vec<String> {
     let count = |fates: &[TicketFate]| {
         ends.iter().filter(|(fate, by, _)| fates.contains(fate) && by.is_none()).map(|(_, _, many)| *many as u64).sum::<u64>()

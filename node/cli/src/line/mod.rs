@@ -34,7 +34,7 @@ enum LineCommand {
     Leave(LeaveArgs),
     /// Lower the quantity of a waiting place. It keeps its turn.
     Lower(LowerArgs),
-    /// List the places of a line by ticket, or find that of a buyer.
+    /// List the places of a line by ticket, or find a buyer's place.
     List(list::ListArgs),
     /// Write the places of a line as a spreadsheet: buyers, their choices, and who has won or lost.
     Export(list::ExportArgs),

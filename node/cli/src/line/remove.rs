@@ -27,14 +27,16 @@ use crate::sku::import::read_file;
 pub(super) struct RemoveArgs {
     /// Name of the SKU.
     sku: String,
-    /// Id of one buyer to remove. The buyer can join again at the end of the line, but not before its draw has closed.
+    /// Id of one buyer to remove. The buyer can join again at the end of the line. In a line with a draw, that is possible only after the
+    /// draw has closed.
     #[arg(long, required_unless_present = "file", conflicts_with_all = ["file", "undo", "apply"])]
     buyer: Option<String>,
     /// Buyers who can never join this line again: one on each line, or a spreadsheet with a column `buyer`. `-` reads standard input.
     /// Shows what it would do until you add --apply.
     #[arg(long)]
     file: Option<PathBuf>,
-    /// With --file: take the removal back. A place comes back only before its draw has closed, or before its turn.
+    /// With --file: undo the removal. A buyer gets the old place back only if its draw has not closed yet or, outside a draw, if its turn
+    /// has not come yet.
     #[arg(long)]
     undo: bool,
     /// With --file: make the changes.
@@ -47,7 +49,7 @@ pub(super) struct RemoveArgs {
 #[derive(Serialize)]
 struct Report {
     applied: bool,
-    /// The buyers with each result.
+    /// The buyers' names, grouped by the result of their removal.
     buyers: BTreeMap<RemovalResult, Vec<String>>,
 }
 
@@ -106,7 +108,7 @@ fn read(file: &Path) -> Result<Vec<String>, String> {
     names(&read_file(file).map_err(|error| error.to_string())?)
 }
 
-/// Each name once, in the order of the file.
+/// Reads the buyers' names from a text file or a workbook, in the file's order and without duplicates.
 fn names(bytes: &[u8]) -> Result<Vec<String>, String> {
     let cells = match Workbook::open(bytes).map_err(|error| error.to_string())? {
         Some(workbook) => of_workbook(workbook)?,

@@ -18,7 +18,8 @@ pub(super) struct SetArgs {
     /// Everyone who joins before this time has the same chance, for example 2026-11-20T11:30:00Z.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     draw_at: Option<Time>,
-    /// Names a public number that is due at least ten minutes after --draw-at, and shows how it is spelled. Default: the line draws itself.
+    /// Describes the public number that decides the draw, and its spelling. The number must be published at least ten minutes after
+    /// --draw-at. Default: the cluster draws without a public number.
     #[arg(long, value_name = "TEXT")]
     beacon: Option<String>,
     /// Take the beacon's number in one spelling only: ascending:N (N whole numbers), decimal:N (N digits behind the point), digits:N or

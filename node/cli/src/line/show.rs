@@ -71,7 +71,7 @@ fn moment(board: &Board) -> String {
     }
 }
 
-/// The status of a place, and what became of it if that says more.
+/// Formats the status of a place. Adds its fate in parentheses, unless that would only repeat the status.
 pub(super) fn status(shown: &LinePlace) -> String {
     let status = shown.place.status;
     match shown.fate.filter(|fate| *fate != TicketFate::Served && status != PlaceStatus::OverLimit) {

@@ -79,7 +79,7 @@ impl Return {
         Self { key: IdempotencyKey::random(), lines, is_written_off: false }
     }
 
-    /// Whether a cancel keeps the units off sale.
+    /// Sets whether a cancel keeps the units off sale.
     pub(super) fn written_off(self, is_written_off: bool) -> Self {
         Self { is_written_off, ..self }
     }

@@ -50,10 +50,10 @@ struct Summary<'a> {
     to_release: u64,
     refused: Vec<Refused<'a>>,
     units_left: u64,
-    /// The number of refunds that belong to the call-off, and of the others.
+    /// The number of refunds that belong to the call-off. `others` counts the remaining refunds.
     in_call_off: u64,
     others: u64,
-    /// Absent if they go to a file.
+    /// The list of refunds. `None` if `--out` writes it to a file.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunds: Option<Vec<Refund>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -130,7 +130,7 @@ impl CallOffArgs {
 }
 
 impl Summary<'_> {
-    /// Counts all refunds, and passes them on.
+    /// Reads all pages of refunds, counts the refunds, and passes each to `take`.
     async fn read(&mut self, client: &Client, mut take: impl FnMut(Refund) -> Result<(), Failure>) -> Result<(), Failure> {
         let mut query = RefundQuery::default();
         loop {
@@ -184,7 +184,7 @@ fn row(refund: &Refund) -> [String; 7] {
     [refund.order.clone(), in_call_off(refund).into(), buyer, reference, payments, units, refund.note.clone()]
 }
 
-/// Whether the cluster is below the level of a call-off, and cannot raise it now.
+/// Whether `error` means that the cluster's level is too low for call-offs, and cannot be raised now.
 pub(super) fn is_below_level(error: &ClientError) -> bool {
     matches!(error, ClientError::Refused(problem) if matches!(problem.kind(), Some(ProblemType::OlderMember | ProblemType::NotFound)))
 }

@@ -9,7 +9,7 @@ use holdfast_client::{Client, ClientError};
 use super::report::{Action, Earlier, Entry};
 use crate::limits::{CANCELS_AT_ONCE, LAG_PAUSE, LAGGING_READS, MAX_FOLLOWED_ORDERS};
 
-/// Adds the earlier orders, with their payments, to each entry of a confirmed order.
+/// For each confirmed order in `entries`, looks up the orders that it has replaced, and their payments.
 pub(super) async fn find_payments(client: &Client, entries: &mut [Entry]) -> Result<(), ClientError> {
     let paid = entries.iter_mut().filter(|entry| entry.replaces.is_some() && entry.action != Action::Release);
     stream::iter(paid).map(Ok).try_for_each_concurrent(CANCELS_AT_ONCE, |entry| look_back(client, entry, 0)).await
@@ -21,12 +21,13 @@ pub(super) async fn complete_payments(client: &Client, entry: &mut Entry, cancel
     if cancelled.payment.is_some() {
         entry.set_payment(cancelled.payment);
     }
-    // Mark them as unread first, so that the report shows it if the read fails. No later run lists this order.
+    // First mark the earlier orders without a known payment as unread, so that the report warns of them if the read fails. A later run
+    // would not list this cancelled order again.
     entry.earlier.iter_mut().for_each(|earlier| earlier.is_unread |= earlier.payment.is_none());
     if entry.earlier.iter().any(|earlier| earlier.is_unread) { look_back(client, entry, cancelled.index).await } else { Ok(()) }
 }
 
-/// Reads the earlier orders as they were at `index` or later.
+/// Fills `entry.earlier` with the chain of orders that this order has replaced, as they were at log index `index` or later.
 async fn look_back(client: &Client, entry: &mut Entry, index: u64) -> Result<(), ClientError> {
     let (mut next, mut earlier) = (entry.replaces.clone(), Vec::new());
     while let Some(id) = next.take() {

@@ -4,7 +4,8 @@
 //! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
 //! two people at once.
 //!
-//! It cancels orders of any age. It sends `any_age` only after an order has needed it, because the first use raises the level.
+//! It cancels orders of any age. It sends `any_age` only after a cancel was refused as too old, because the first use of that option raises
+//! the cluster's level.
 
 pub(crate) mod call_off;
 mod links;
@@ -82,7 +83,8 @@ async fn goods_of(client: &Client, sku: &SkuInfo) -> Result<Vec<SkuInfo>, Failur
     Ok(goods)
 }
 
-/// Calls the sale off. A cluster that cannot do that yet closes it, and turns late confirms off, which take units even from a closed SKU.
+/// Calls the sale off. If the cluster's level is too low for that, closes the sale instead. It then also turns late confirms off, because
+/// they take units even from a closed SKU.
 async fn end_sale(client: &Client, name: &str, goods: &[SkuInfo]) -> Result<(), Failure> {
     match client.call_off_sku(name).await {
         Err(error) if call_off::is_below_level(&error) => client.stop_sku(name).await?,
@@ -136,7 +138,7 @@ impl Job<'_> {
         }
     }
 
-    /// The entries of those orders that have something to return.
+    /// Builds a report entry for each of `orders` that has units to return.
     async fn entries(&self, orders: &[OrderInfo]) -> Result<Vec<Entry>, ClientError> {
         let decided = |order: &OrderInfo| {
             let mut entry = Entry::of(order);
@@ -147,8 +149,8 @@ impl Job<'_> {
         Ok(entries)
     }
 
-    /// Refuses to return a retired SKU whose name may be ambiguous: an order may have another sale's retired SKU of the same name. That
-    /// shows only as more units than were sold, so it can be ruled out only if all orders were read.
+    /// Marks orders as refused if their retired SKU may belong to another sale, because retired SKUs can share a name. A name is
+    /// unambiguous only if all orders were read, and together they have no more of its units than this sale has sold.
     fn spare_namesakes(&self, report: &mut Report) {
         for name in self.retired.iter().map(|sku| &sku.sku).filter(|_| !self.whole_orders) {
             let sold: u64 = self.retired.iter().filter(|sku| sku.sku == *name).map(|sku| sku.confirmed).sum();
@@ -167,7 +169,7 @@ impl Job<'_> {
         }
     }
 
-    /// Notes what to return of an order. False if there is nothing.
+    /// Records in `entry` whether to release or cancel the order, and which of its lines. Returns false if it has no units to return.
     fn decide(&self, entry: &mut Entry, status: OrderStatus, lines: &[LineInfo], retired: &[String]) -> bool {
         let is_ours = |line: &LineInfo| {
             if retired.contains(&line.sku) {
@@ -206,7 +208,7 @@ impl Job<'_> {
         }
     }
 
-    /// Returns the units of all entries, and then those of the orders that have replaced some meanwhile. After a failure or a signal it
+    /// Releases or cancels the orders in `entries`, and then any orders that have replaced them meanwhile. After a failure or a signal it
     /// starts no further request but waits for those in flight, so that the report is complete.
     async fn return_all(&self, entries: &mut Vec<Entry>, stop: &CancellationToken) -> Result<(), ClientError> {
         let mut first = 0;

@@ -14,7 +14,7 @@ pub(super) struct Report {
     #[serde(rename = "applied")]
     pub(super) is_applied: bool,
     pub(super) orders: Vec<Entry>,
-    /// Whether older orders were not read.
+    /// Whether the run reached its limit of orders, and left older ones unread.
     #[serde(rename = "more")]
     pub(super) has_more: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -30,7 +30,7 @@ pub(super) struct Entry {
     /// Empty if the buyer was erased.
     pub(super) buyer: String,
     reference: Option<String>,
-    /// The payment to refund: the order's own, or else that of the newest `earlier` order that has one.
+    /// The payment to refund. If the order has no payment of its own, this is the newest payment in `earlier`.
     pub(super) payment: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaces: Option<String>,
@@ -42,7 +42,7 @@ pub(super) struct Entry {
     pub(super) earlier: Vec<Earlier>,
     pub(super) returns: Vec<LineInfo>,
     pub(super) keeps: Vec<LineInfo>,
-    /// The SKUs of these lines that were retired.
+    /// The names of the retired SKUs in `returns` and `keeps`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) retired: Vec<String>,
     pub(super) note: String,
@@ -53,7 +53,7 @@ pub(super) struct Earlier {
     pub(super) order: String,
     pub(super) reference: Option<String>,
     pub(super) payment: Option<String>,
-    /// Whether it is erased or could not be read. It may have a payment, and so may the orders before it.
+    /// Whether this order is erased or could not be read. It and the orders that it replaced may then have unlisted payments.
     #[serde(rename = "unread", skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_unread: bool,
 }
@@ -65,7 +65,7 @@ pub(super) enum Action {
     Cancelled,
     Release,
     Released,
-    /// It expired or was replaced, or somebody else returned the units.
+    /// Nothing is left to do: the order has expired or was replaced, or somebody else has returned its units.
     Gone,
     Refused,
 }
@@ -125,7 +125,7 @@ impl Entry {
         Self { action: Action::Refused, note: note.into(), ..self }
     }
 
-    /// The lines of retired SKUs that it returns.
+    /// The order lines in `returns` whose SKU is retired.
     pub(super) fn retired_returns(&self) -> impl Iterator<Item = &LineInfo> {
         self.returns.iter().filter(|line| self.retired.contains(&line.sku))
     }

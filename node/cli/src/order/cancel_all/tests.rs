@@ -1,4 +1,4 @@
-//! The command says what is left to do if a node fails it, and follows orders that are replaced while it runs.
+//! Tests that `order cancel --sku` says what is left to do after a failed request, and follows orders that are replaced while it runs.
 
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -31,7 +31,7 @@ async fn a_failure_after_the_close_says_that_the_sale_is_closed() {
 async fn units_of_orders_that_no_list_had_are_a_failure_unless_they_were_dropped() {
     let gap = json!({ "gaps": [{ "from": 2, "through": 4 }] });
     let drop = json!({ "history_begin": { "index": 5, "at": "2026-01-01T00:00:00.000Z" } });
-    // A drop leaves no open hold, and a repetition cannot find the orders of a gap.
+    // Dropped history can explain unlisted confirmed units, but not held ones. A gap has its own message, as another run would not help.
     for (held, mut page, failure) in [
         (1, json!({}), Some("orders that were not listed still have 3 units")),
         (1, drop.clone(), Some("orders that were not listed still have 3 units")),
@@ -48,7 +48,8 @@ async fn units_of_orders_that_no_list_had_are_a_failure_unless_they_were_dropped
     }
 }
 
-/// An order as it is after the list was read. `kept` was replaced twice within the SKU, `moved` and `held` by other goods.
+/// The order `id` as it is after the command has listed the orders. The order `kept` was replaced twice by orders of the same SKU. The
+/// orders `moved` and `held` were replaced by orders of another SKU.
 fn changed(id: &str) -> Value {
     let (status, sku, replaces, replaced_by) = match id {
         "kept" => ("cancelled", "gig", None, Some("kept-2")),
@@ -79,7 +80,7 @@ async fn an_order_that_is_replaced_during_the_run_gets_no_refund_and_its_success
     .await;
     let goods = [serde_json::from_str(SKU).unwrap()];
     let job = Job { client: &client, sku: "gig", goods: &goods, retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
-    // A node that is behind may list an order beside its successor.
+    // A lagging node may list both a replaced order and its replacement.
     for ids in [&["kept", "moved", "held"][..], &["kept", "moved", "held", "kept-3"]] {
         let listed = ids.iter().map(|id| {
             let mut order: OrderInfo = serde_json::from_value(changed(id)).unwrap();

@@ -29,13 +29,14 @@ pub(super) struct Hints {
     /// Heading of the column with the units. Default: Units, Quantity or the like, or else the number of seats.
     #[arg(long, value_name = "HEADING")]
     units_column: Option<String>,
-    /// Heading of the column with the full names of the seats. Default: Seat or Seats. Here and below, '' reads no column.
+    /// Heading of the column with the full names of the seats. Default: Seat or Seats. For this and the following columns, an empty heading
+    /// ('') ignores the column.
     #[arg(long, value_name = "HEADING")]
     seats_column: Option<String>,
     /// Heading of the column with the stop at which a journey begins. Default: From.
     #[arg(long, value_name = "HEADING")]
     from_column: Option<String>,
-    /// Heading of the column with the stop at which it ends. Default: To.
+    /// Heading of the column with the stop at which a journey ends. Default: To.
     #[arg(long, value_name = "HEADING")]
     to_column: Option<String>,
     /// Heading of the column with the references. Default: Reference, or else the order's id.
@@ -65,7 +66,7 @@ pub(super) struct Hints {
     /// The zone of times that have no offset from UTC, such as Europe/Berlin.
     #[arg(long, value_name = "ZONE", value_parser = read_zone)]
     pub(super) time_zone: Option<TimeZone>,
-    /// How to read 03/04/2026: dmy, mdy or ymd. Default: such dates are refused, unless their column shows it.
+    /// How to read 03/04/2026: dmy, mdy or ymd. Default: such dates are refused, unless other dates in the column reveal the format.
     #[arg(long, value_name = "ORDER", hide_possible_values = true)]
     pub(super) date_order: Option<DateOrder>,
     /// How to read the units 1.000 and 1,000: the decimal mark is a point or a comma. Default: such numbers are refused.
@@ -134,7 +135,7 @@ pub(super) struct Header {
     /// Whether `holdfast order export` or a restore has written the file.
     pub(super) is_own: bool,
     pub(super) is_payment_named: bool,
-    /// The columns that are not read, and whose headings speak of refunds.
+    /// The indexes of the columns that are not imported, but whose headings mention refunds or cancellations.
     pub(super) refunds: Vec<usize>,
     columns: [Option<usize>; 16],
 }
@@ -153,7 +154,7 @@ impl Hints {
 }
 
 impl Header {
-    /// The first of the rows that has all needed columns.
+    /// Finds the header: the first row that has all required headings. If there is none, the error describes the closest match.
     pub(super) fn find<'a>(rows: impl Iterator<Item = Row<'a>>, hints: &Hints) -> Result<Self, Mismatch> {
         let mut closest = Mismatch { closeness: (0, 0), reason: "the file is empty".into() };
         for row in rows {

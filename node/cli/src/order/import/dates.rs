@@ -55,8 +55,8 @@ impl Dates {
         Self { zone, is_chosen: order.is_some(), orders: order.map_or_else(|| DateOrder::value_variants().to_vec(), |order| vec![order]) }
     }
 
-    /// Narrows down the column's date format from a cell such as `25/03/2026`. Call it for all cells first. Contradicting cells leave no
-    /// format.
+    /// Narrows down the column's date format from a cell such as `25/03/2026`. Call it for all cells before `read`. If cells contradict
+    /// each other, no format is chosen, and ambiguous dates are refused.
     pub(super) fn survey(&mut self, cell: &str) {
         if !self.is_chosen
             && !cell.get(..4).is_some_and(is_digits)

@@ -81,7 +81,7 @@ impl Job<'_> {
                 Err(error) => break error,
             }
         };
-        // Another run may have entered it since the check.
+        // Before reporting the error, check whether another run has imported this order meanwhile.
         if let Some(order) = judge::known(self.client, self.source, std::slice::from_ref(&entry.id)).await?.remove(&entry.id) {
             (entry.action, entry.order) = (Action::Exists, Some(order));
             return Ok(());

@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Entry {
     /// The line number of the order's first row.
     pub(super) line: u64,
-    /// Its id in the file. Empty for a row that is not an order.
+    /// The order's id in the file. Empty for a row that is not an order.
     pub(super) id: String,
     pub(super) action: Action,
-    /// Its id in this cluster.
+    /// The order's id in this cluster, once it exists there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) order: Option<String>,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -29,7 +29,7 @@ pub(super) struct Entry {
     pub(super) placed_at: Option<Time>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) metadata: Option<Metadata>,
-    /// The order of this cluster that it replaces.
+    /// The id of the cluster's order that this order replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaces: Option<String>,
     /// The orders that it replaced according to the file, newest first. Emptied when they have been looked up in the cluster.
@@ -39,7 +39,7 @@ pub(super) struct Entry {
     pub(super) note: String,
 }
 
-/// An order that was replaced. The payment stays with such an order.
+/// An order that was replaced. It keeps its payment id, which does not move to the replacement.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Earlier {
     pub(super) id: String,

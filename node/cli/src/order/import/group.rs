@@ -38,7 +38,7 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
         }
         [false, false, _] => return Err((entry.line, "the order has no status".into())),
         [true, true, true] => return Err((entry.line, "some of its rows are paid and some are not, so each needs a status".into())),
-        // No note for Holdfast's own export, where such rows are partial returns.
+        // Holdfast's own export needs no note, because its unpaid rows in a paid order are partial returns.
         [true, true, false] if !header.is_own => entry.add_note("its rows that are not paid are left out"),
         [true, ..] => {}
     }
@@ -47,7 +47,8 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
         let at = |fault: String| (line, fault);
         let Content { buyer: its_buyer, reference, payment, replaces: its_old, placed_at, metadata, item, note } = content.map_err(at)?;
         agree("buyer", &mut buyer, its_buyer).map_err(at)?;
-        // Without a reference column, the id is the reference. Keep the first row's, because others may write the same id differently.
+        // Without a reference column, the order's id serves as its reference. Take it from the first row, because later rows may spell the
+        // same id differently.
         let is_repeated_id = header.column(Part::Reference).is_none() && entry.reference.is_some();
         agree("reference", &mut entry.reference, reference.filter(|_| !is_repeated_id)).map_err(at)?;
         agree("payment", &mut entry.payment, payment).map_err(at)?;

@@ -98,8 +98,8 @@ impl<'a> Judge<'a> {
         Ok((!entries.is_empty()).then_some((entries, known)))
     }
 
-    /// Finds the cluster's confirmed order that this entry replaces. An entry without a payment inherits that of a predecessor which the
-    /// cluster lacks.
+    /// Finds the cluster's confirmed order that `entry` replaces. If `entry` has no payment id, it also takes one from an earlier order of
+    /// its chain that is only in the file.
     async fn replaced(&self, entry: &mut Entry, known: &HashMap<String, String>) -> Result<Option<OrderInfo>, Failure> {
         let chain = std::mem::take(&mut entry.earlier);
         let lacking = chain.iter().take_while(|earlier| !known.contains_key(&earlier.id));
@@ -119,7 +119,8 @@ impl<'a> Judge<'a> {
         Ok(None)
     }
 
-    /// Adds the replacements to the ledger, oldest first. One that does not fit yet is tried again after the others.
+    /// Plans the replacements, oldest first, and checks each against the remaining units and seats. A replacement that does not fit yet is
+    /// tried again after the others.
     async fn replace(&mut self, mut waiting: Vec<(Entry, OrderInfo)>) -> Result<(), Failure> {
         waiting.sort_by_key(|(entry, _)| entry.placed_at);
         loop {
@@ -182,7 +183,7 @@ impl<'a> Judge<'a> {
         Ok(())
     }
 
-    /// `None` if its history is gone.
+    /// Reads an order from the cluster. `None` if the order is no longer in the history.
     async fn order(&self, id: &str) -> Result<Option<OrderInfo>, ClientError> {
         match self.client.order_info(id).await {
             Err(ClientError::Refused(problem)) if matches!(problem.status, 404 | 410) => Ok(None),
