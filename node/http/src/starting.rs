@@ -1,7 +1,8 @@
 //! What a listener answers while its node starts.
 //!
-//! A start can take as long as the other members need to answer. Without an answer, clients would wait for their own timeouts, and a proxy
-//! would count those against the node. `stale` makes every client of any version repeat the request, at another node if it knows one.
+//! A start can take long, because the node waits for the other members. If the listener were silent meanwhile, clients would time out, and
+//! a proxy would count the timeouts as failures of the node. So it answers with the problem `stale`, which makes a client of any version
+//! repeat the request, at another node if the client knows one.
 
 use std::convert::Infallible;
 use std::future::{Future, pending, ready};
@@ -26,7 +27,7 @@ use crate::reply::{Reply, json_answer, reroute};
 pub struct Entrance<T>(Arc<OnceLock<T>>);
 
 impl<T> Entrance<T> {
-    /// Lets requests in. Only the first call has an effect.
+    /// Passes all further requests to `way`, which is the router or the fast path. Only the first call has an effect.
     pub fn open(&self, way: T) {
         self.0.get_or_init(|| way);
     }
@@ -73,7 +74,7 @@ impl<F: FastPath> FastPath for Entrance<F> {
     async fn answer(&self, request: F::Request) -> F::Answer {
         match self.0.get() {
             Some(fast) => fast.answer(request).await,
-            // Cannot happen: only an open entrance has parsed a request.
+            // Cannot happen: `parse` returns no request before `open` has been called.
             None => pending().await,
         }
     }

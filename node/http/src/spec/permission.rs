@@ -5,36 +5,36 @@ use holdfast_node_access::{Identity, Role};
 /// Who may make a call. Operators may make every call that does not need a buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Permission {
-    /// Everybody, without a key.
+    /// Everybody may call, even without an API key.
     Anyone,
-    /// Viewers.
+    /// Viewers may call.
     Read,
-    /// Viewers and merchants.
+    /// Viewers and merchants may call.
     ReadSales,
-    /// Shops, viewers, merchants, and buyers for their own orders.
+    /// Shops, viewers and merchants may call. Buyers may call for their own orders.
     ReadOrders,
-    /// Shops, and buyers for their own orders.
+    /// Shops may call. Buyers may call for their own orders.
     Order,
-    /// Shops, buyers for their own orders, and merchants for orders that are confirmed at once.
+    /// Shops may call. Buyers may call for their own orders, and merchants for orders that are confirmed at once.
     Place,
-    /// Shops, merchants, and buyers for their own orders.
+    /// Shops and merchants may call. Buyers may call for their own orders.
     Release,
-    /// Shops. Only a shop may declare an order paid, never the buyer.
+    /// Shops may call. Buyers may not, because a buyer must never declare an order paid.
     Sell,
-    /// Shops and merchants.
+    /// Shops and merchants may call.
     Cancel,
-    /// Merchants.
+    /// Merchants may call.
     Manage,
-    /// The holders of a key for backups.
+    /// API keys with the role `backup` may call.
     Backup,
-    /// Operators only.
+    /// Only operators may call.
     Operate,
-    /// Buyers only, in every mode: the token says whom the call is about.
+    /// Only buyers may call, even in the modes `open` and `observe`, because the token says which buyer the call is about.
     Buyer,
 }
 
 impl Permission {
-    /// Whether `identity` may make the call. `buyers.rs` says what a buyer may do within it.
+    /// Whether `identity` may make the call. `gate/buyers.rs` further restricts what a buyer may request.
     pub(crate) fn allows(self, identity: &Identity) -> bool {
         self == Self::Anyone
             || match identity {

@@ -6,7 +6,7 @@ use holdfast_api::{ProblemKind, ProblemType};
 use utoipa::openapi::header::HeaderBuilder;
 use utoipa::openapi::{Object, Ref, RefOr, ResponseBuilder, Type, header};
 
-/// Name, type of the value, and description.
+/// A header's name, the type of its value, and its description.
 pub(crate) type ResponseHeader = (&'static str, Type, &'static str);
 
 const CACHE_CONTROL: ResponseHeader = ("Cache-Control", Type::String, "How long a cache may answer instead of a node. Mostly `no-store`.");
@@ -62,12 +62,12 @@ const ALL: [ResponseHeader; 14] = [
     KEEP_ALIVE,
 ];
 
-/// The names of all of them.
+/// The names of all response headers that the `OpenAPI` document describes.
 pub(crate) fn names() -> Vec<&'static str> {
     ALL.iter().map(|(name, ..)| *name).collect()
 }
 
-/// Every header, for the document's components.
+/// Describes every response header, for the `components` section of the `OpenAPI` document.
 pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
     let described = |(name, kind, description): ResponseHeader| {
         let header = HeaderBuilder::new().schema(Some(Object::with_type(kind))).description(Some(description)).build();
@@ -76,12 +76,12 @@ pub(super) fn components() -> BTreeMap<String, RefOr<header::Header>> {
     ALL.into_iter().map(described).collect()
 }
 
-/// Adds the headers of a call's success.
+/// Adds the headers of a successful response: the common headers, and the endpoint's own in `sends`.
 pub(super) fn of_success(response: ResponseBuilder, sends: &[ResponseHeader]) -> ResponseBuilder {
     add(add(response, &[CACHE_CONTROL, REQUEST_ID]), sends)
 }
 
-/// Adds the headers of a problem of one of these types.
+/// Adds the headers that an error response can have if its problem type is among `kinds`.
 pub(super) fn of_problem<'a>(response: ResponseBuilder, kinds: &(impl Iterator<Item = &'a ProblemKind> + Clone)) -> ResponseBuilder {
     let mut headers = vec![CACHE_CONTROL, REQUEST_ID, STAMP, DELIVERY, KEEP_ALIVE];
     headers.extend(kinds.clone().any(|kind| kind.retry_may_help()).then_some(RETRY_AFTER));

@@ -1,4 +1,4 @@
-//! `docs/reference/endpoints.md`: the endpoints as a page for people.
+//! Generates `docs/reference/endpoints.md`, the manual's list of endpoints.
 
 use super::{Answer, Call, Listener};
 
@@ -9,7 +9,7 @@ The admin listener serves every endpoint. The api listener serves those marked *
 [problem types](problems.md) the errors.
 ";
 
-/// The page for these topics and their calls.
+/// Renders the Markdown page, with one table of endpoints for each topic.
 pub(crate) fn page(topics: &[(&str, &[&Call])]) -> String {
     let section = |(topic, calls): &(&str, &[&Call])| {
         let rows: String = calls.iter().map(|call| row(call)).collect();

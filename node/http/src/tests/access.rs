@@ -34,7 +34,7 @@ async fn in_mode_keys_each_call_is_for_the_roles_of_the_table() {
     for call in calls() {
         let (_, allowed) = TABLE.iter().find(|(id, _)| *id == call.id).expect("the table has every call");
         let mut guarded = Guarded::new(Mode::Keys);
-        // Otherwise the feed would not end.
+        // Stop the node, or the response of the change feed would never end.
         guarded.shop.node.stopping.cancel();
         let (token, merchant) = (guarded.token("ann"), guarded.merchant());
         let backups = guarded.add_key("nightly", holdfast_node_access::Role::Backup);
@@ -97,7 +97,7 @@ async fn a_buyer_has_their_own_orders_and_no_others() {
     assert_eq!(guarded.api(&ann, get(&path)).await.status, 200);
     assert_eq!(guarded.api(&ann, step(&id, "extend")).await.status, 200);
 
-    // The answers are those of an order that does not exist.
+    // Bob gets the same responses for Ann's order as for an order that does not exist.
     let (last, shop) = (id.len() - 1, &guarded.shop);
     for request in [get(&path), step(&id, "extend"), step(&id, "release")] {
         let reply = guarded.api(&bob, request).await;
@@ -293,7 +293,7 @@ async fn operators_change_the_policy_and_their_acts_are_listed() {
     assert!(!log.to_string().contains(till.rsplit('.').next().unwrap()));
 }
 
-/// Otherwise whoever reaches a node before it asks for keys could take one for later.
+/// Otherwise anybody could create an API key in mode `open` or `observe`, and use it after the switch to mode `keys`.
 #[tokio::test]
 async fn a_key_is_given_to_operators_only_whatever_the_mode() {
     for mode in [Mode::Open, Mode::Observe, Mode::Keys] {

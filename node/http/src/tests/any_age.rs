@@ -15,7 +15,7 @@ pub(super) const DAY: u64 = 86_400_000;
 pub(super) const WHOLE: &str = r#"{"any_age":true}"#;
 pub(super) const ONE_UNIT: &str = r#"{"any_age":true,"lines":[{"sku":"tee","quantity":1}]}"#;
 
-/// Buys for good, and returns the order's id.
+/// Places an order that is confirmed at once, and returns its id.
 pub(super) async fn bought(shop: &Shop, buyer: &str, sku: &str, units: u32) -> String {
     let mut order = basket(buyer, &[(sku, units)]);
     order["confirm"] = true.into();
@@ -28,7 +28,7 @@ pub(super) async fn cancel(shop: &Shop, id: &str, key: &str, body: &str) -> Repl
     shop.api(json("POST", &format!("/v1/orders/{id}/cancel"), &headers[..usize::from(!key.is_empty())], body)).await
 }
 
-/// Lets the state forget every order.
+/// Advances cluster time until the state has forgotten every order.
 pub(crate) fn age(shop: &Shop) {
     for _ in 0..3 {
         shop.node.pass(31 * DAY);
@@ -40,7 +40,7 @@ async fn confirmed(shop: &Shop) -> Value {
     shop.get("/v1/skus/tee").await.body["confirmed"].clone()
 }
 
-/// Ann and Bob bought two units each long ago. Returns Ann's order.
+/// Sets up a shop where Ann and Bob bought two units each, and both orders are forgotten. Also returns the id of Ann's order.
 async fn old_order() -> (Shop, String) {
     let shop = Shop::selling(9);
     shop.node.raise(Level::L9_YEARS, None);
@@ -114,7 +114,7 @@ async fn a_list_reads_an_order_again_that_was_cancelled_during_its_read() {
     let (shop, id) = old_order().await;
     shop.node.publishes.store(false, Ordering::Relaxed);
     assert_eq!(cancel(&shop, &id, "", WHOLE).await.status, 200);
-    // The first wait is that of the list for the state at its start, as if the cancel had come just behind it.
+    // The list request waits twice for the order log. Only the second wait reveals the cancel, as if it had come during the read.
     shop.node.publishes_at_wait.store(2, Ordering::Relaxed);
     assert_eq!(rows(&shop.get("/v1/orders?status=confirmed").await.body["orders"], "buyer"), value!([["bob"]]));
 }

@@ -1,4 +1,4 @@
-//! What a request says is done or refused, by every call and on both listeners.
+//! No endpoint of either listener ignores a parameter or a body: it acts on them or refuses the request.
 
 use super::{Shop, get, json, one};
 use crate::router::calls;

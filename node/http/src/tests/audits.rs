@@ -10,7 +10,7 @@ async fn create(shop: &Shop, sku: Value) {
     assert_eq!(made.status, 201, "{made:?}");
 }
 
-/// The names on each page. Checks every audit against that of its SKU alone.
+/// Returns the SKU names on each page of `/v1/audits`. Asserts that each listed audit equals the response of `/v1/skus/{sku}/audit`.
 async fn pages(shop: &Shop, limit: u32) -> Vec<String> {
     let (mut pages, mut cursor) = (Vec::new(), Some("0".to_owned()));
     while let Some(from) = cursor {

@@ -18,7 +18,7 @@ pub(super) fn sale(sku: &str, quantity: u32, more: &Value) -> String {
     body.to_string()
 }
 
-/// The acts of the entry that has accepted an order.
+/// Returns the acts in the audit log that have the same log index as the order `placed`, each as a text without order ids.
 pub(super) async fn acts(door: &Guarded, placed: &Reply) -> Vec<String> {
     let log = door.admin(&door.viewer, get("/v1/access/log")).await.body;
     let own = log["acts"].as_array().unwrap().iter().rev().filter(|act| act["index"] == placed.body["index"]);

@@ -1,4 +1,5 @@
-//! Capacities: what health and metrics show, and the refusals whose cause only the handler knows. `tests/tests/capacities.rs` types the ways out.
+//! Capacities: what health and metrics show, and which capacity a refusal names. `tests/tests/capacities.rs` runs the commands that the
+//! refusals recommend.
 
 use std::sync::atomic::Ordering;
 
@@ -24,7 +25,7 @@ fn refuse_next(shop: &Shop, refusal: Refusal) {
     shop.node.script.lock().unwrap().push_back(Answer::Refused { refusal, index: LogIndex(1), stamp: Stamp(1) });
 }
 
-/// The names of the capacities with a warning, and the alarms.
+/// Reads the cluster's health. Returns the names of the capacities that have a warning, and the list of alarms.
 async fn worries(shop: &Shop) -> (Vec<String>, Value) {
     let health = shop.get("/v1/cluster/health").await.body;
     let warned = health["capacities"].as_array().unwrap().iter().filter(|capacity| capacity["warning"].is_string());

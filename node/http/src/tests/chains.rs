@@ -1,4 +1,4 @@
-//! What a node reads of a chain of replacements: stale forms, payments of other orders, its length and its first order.
+//! Chains of replacements: an outdated `if_units`, payments made for another order of the chain, and the limits on length and hold time.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_inventory::{Level, SettingsPatch};
@@ -20,7 +20,7 @@ pub(super) async fn pay(shop: &Shop, id: &str, payment: &str) -> Reply {
     shop.api(json("POST", &format!("/v1/orders/{id}/confirm"), &[], &value!({ "payment": payment }).to_string())).await
 }
 
-/// Orders one cap in place of `old`, with more fields. The key is the old id.
+/// Replaces the order `old` with an order for one `cap` that also has the fields in `more`. `old` is also the idempotency key.
 async fn replace(shop: &Shop, old: &str, more: Value) -> Reply {
     let mut body = basket("ann", &[("cap", 1)]);
     body["replaces"] = old.into();

@@ -1,4 +1,4 @@
-//! The commands for orders, against a fake node that listens on this machine.
+//! Runs the command line's commands for orders against a fake node that listens on this machine.
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
 use holdfast_client::api::{OrderInfo, OrderStatus};
@@ -13,7 +13,7 @@ use crate::port::Port as _;
 
 struct Node {
     shop: Shop,
-    /// The options with its addresses.
+    /// The flags `--api` and `--admin` with the addresses of this node.
     endpoints: String,
 }
 
@@ -31,7 +31,7 @@ impl Node {
         Self { shop, endpoints: format!("--api {api} --admin {admin}") }
     }
 
-    /// Parses a command line without blanks in its arguments.
+    /// Parses a command line. It is split at whitespace, so no argument may contain a space.
     fn parse(&self, line: &str, define: fn(clap::Command) -> clap::Command) -> clap::ArgMatches {
         let line = format!("holdfast {line} {}", self.endpoints);
         define(clap::Command::new("holdfast")).try_get_matches_from(line.split_whitespace()).unwrap_or_else(|error| panic!("{error}"))
@@ -83,7 +83,8 @@ async fn an_order_has_terms_and_is_found_by_them_and_goes_back_in_parts() {
     assert_eq!(node.shop.get("/v1/skus/boots").await.status, 404);
 }
 
-/// Release 0.2.0 stored all of these: the deeper ones came inside a string under the private key of `serde_json`.
+/// Release 0.2.0 could store each metadata value of this test. Callers got the deeply nested values past its depth limit as a string in the
+/// field `$serde_json::private::RawValue`.
 #[tokio::test]
 async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let node = Node::start().await;

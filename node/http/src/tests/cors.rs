@@ -1,4 +1,4 @@
-//! Pages of other origins: the api listener serves those that are listed, on both ways in.
+//! CORS: the api listener serves web pages of the configured origins, both through the router and on the fast path.
 
 use std::sync::Arc;
 

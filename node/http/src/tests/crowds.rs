@@ -1,4 +1,4 @@
-//! What a crowd of readers costs: counted in builds, and in the time of a paused clock.
+//! What many concurrent readers cost: how often their response is built, and how long they wait on Tokio's paused clock.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,7 +31,8 @@ const LINE: &str = "/v1/skus/drop/line";
 
 type Node = Arc<Gate<Arc<Fake>>>;
 
-/// The large sale `day` of trains with two seats, and the large sale `drop` with a line. Their gate is that of the api listener.
+/// Creates two sales of many SKUs: `day`, a train with two seats, and `drop`, which has a waiting line. Also returns the api listener's
+/// gate.
 async fn large_sales() -> (Shop, Node) {
     let mut shop = Shop::selling(9);
     let plan = value!({ "rows": [{ "name": "A", "seats": ["1", "2"] }] });
@@ -52,7 +53,8 @@ async fn large_sales() -> (Shop, Node) {
     (shop, gate)
 }
 
-/// The bodies that a crowd gets whose readers all arrive while the builds of this SKU wait. `meanwhile` runs before they begin.
+/// Sends `CROWD` concurrent reads of `paths`, and returns the response bodies. No shared response for `sku` can be built until all reads
+/// have arrived and `meanwhile` has run.
 async fn crowd(shop: &Shop, gate: &Node, sku: &str, paths: &[&str], meanwhile: impl Future) -> Vec<Bytes> {
     let sku = shop.node.inventory().sku_id(sku).unwrap();
     let taken = gate.app().builds.lane().turn(sku).await;
@@ -62,7 +64,7 @@ async fn crowd(shop: &Shop, gate: &Node, sku: &str, paths: &[&str], meanwhile: i
         answer.into_body().frame().await.unwrap().unwrap().into_data().unwrap()
     };
     let open = async {
-        // The paused clock moves when every reader waits.
+        // Tokio's paused clock advances only when all tasks are idle, so this sleep ends once every reader waits.
         sleep(Duration::from_millis(1)).await;
         meanwhile.await;
         drop(taken);
@@ -70,7 +72,7 @@ async fn crowd(shop: &Shop, gate: &Node, sku: &str, paths: &[&str], meanwhile: i
     tokio::join!(join_all(paths.iter().cycle().take(CROWD).map(read)), open).0
 }
 
-/// Readers of one build have the same bytes in memory.
+/// Counts how many responses were built. Readers that share a response get the same buffer, so this counts distinct addresses.
 fn builds(bodies: &[Bytes]) -> usize {
     bodies.iter().map(|body| body.as_ptr()).collect::<BTreeSet<_>>().len()
 }

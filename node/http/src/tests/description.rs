@@ -73,7 +73,7 @@ fn collect(value: &Value, found: &mut BTreeSet<String>) {
     }
 }
 
-/// Whether a handler has answered. It may not find what the path names.
+/// Whether the request reached a handler. A handler's own 404, such as `unknown-sku`, counts as reached.
 fn is_served(reply: &Reply) -> bool {
     ![404, 405].contains(&reply.status.as_u16()) || !["not-found", "method-not-allowed"].contains(&reply.problem())
 }
@@ -83,7 +83,7 @@ async fn every_described_call_is_served_by_its_listener() {
     for call in calls() {
         let shop = Shop::selling(1);
         let path = call.path.replace("{sku}", "tee").replace("{id}", "x").replace("{node}", "1");
-        // Otherwise the feed would not end.
+        // Stop the node, or the response of the change feed would never end.
         shop.node.stopping.cancel();
         let admin = shop.admin(json(call.method, &path, &[], "")).await;
         assert!(is_served(&admin), "{} on admin: {admin:?}", call.id);

@@ -1,4 +1,4 @@
-//! Erasing a buyer: no answer has the texts afterwards, and the units stay sold.
+//! Erasing a buyer: afterwards no response contains the buyer's personal data, and the units stay sold.
 
 use std::sync::atomic::Ordering;
 
@@ -18,7 +18,7 @@ async fn erase(shop: &Shop, dry_run: bool) -> Reply {
     shop.admin(json("POST", "/v1/erasures", &[], &value!({ "buyer": NAME, "dry_run": dry_run }).to_string())).await
 }
 
-/// A paid order of the buyer. Each of its texts begins with `private`.
+/// Places and pays an order, and returns its id. Its buyer, reference, metadata and payment id all contain the word `private`.
 async fn paid(shop: &Shop) -> String {
     let mut order = basket(NAME, &[("tee", 2)]);
     (order["reference"], order["metadata"]) = (value!("private-reference"), value!({ "street": "private-street" }));
@@ -190,7 +190,8 @@ pub(super) async fn an_erasure_that_was_broken_off_finishes_when_it_is_repeated(
     assert!(rest == 6 && shop.node.inventory().erased().len() == count, "the repetition did not find the rest");
 }
 
-/// A shop with a limit of two, and an order of two that was erased on its third day.
+/// Sets up a limit of two units per buyer, and a paid order of two units that is erased two days later. Returns the shop and the order's
+/// id.
 async fn erased_within_the_window() -> (Shop, String) {
     let shop = Shop::selling(9);
     shop.node.raise(Level::L11_CHANGES, None);

@@ -24,39 +24,39 @@ use crate::throttle::Meter;
 pub(crate) struct Fake {
     inventory: RwLock<Inventory>,
     orders: OrderLog,
-    /// Has no entries.
+    /// The Raft log that backups read. It stays empty.
     log_source: LogSource,
     applied: watch::Sender<LogIndex>,
     policy: watch::Sender<u64>,
     seq: AtomicU64,
     session: SessionId,
     _dir: tempfile::TempDir,
-    /// All applied entries, as a peer would have them.
+    /// The events of all applied entries, including events that were withheld from the order log.
     history: Mutex<Vec<(LogIndex, Stamp, Vec<Event>)>>,
     /// Whether applied entries reach the order log and the watchers of the applied index.
     pub(crate) publishes: AtomicBool,
-    /// If not zero, so many waits for an applied index succeed, and the last of them publishes what was held back.
+    /// A countdown of calls to `await_applied`, which succeed while it is above zero. The call that takes it to zero runs `publish`.
     pub(crate) publishes_at_wait: AtomicUsize,
-    /// Whether another node gets the next request too, and is faster.
+    /// If set, the next request is applied twice, as if another node had received it too and had been faster.
     pub(crate) has_rival: AtomicBool,
     /// Whether answers come without the events of their entry, as after a snapshot.
     pub(crate) skips_entries: AtomicBool,
-    /// Commands of operators until the cluster has no leader.
+    /// How many more operator commands succeed. Later commands fail with `NoLeader`.
     pub(crate) commands_left: AtomicUsize,
     /// Makes every request panic.
     pub(crate) is_broken: AtomicBool,
-    /// The next answers. Their requests are not applied.
+    /// Scripted answers for the next requests. A request that gets a scripted answer is not applied.
     pub(crate) script: Mutex<VecDeque<Answer>>,
-    /// Makes calls to the cluster fail.
+    /// If set, operator commands and linearizable reads fail with this error, and the node is not ready.
     pub(crate) unavailable: Mutex<Option<Unavailable>>,
     /// Number of requests and commands that reached the node.
     pub(crate) reached: AtomicUsize,
-    /// Whether the node has a read index, and whether it can get one.
+    /// Whether the node has a recent read index. `read_index_comes` says whether a request for a new read index succeeds.
     pub(crate) is_fresh: AtomicBool,
     pub(crate) read_index_comes: AtomicBool,
-    /// Whether a member runs a build that knows no higher level.
+    /// If set, raising the cluster's level fails, as if a member ran an older build.
     pub(crate) has_older_member: AtomicBool,
-    /// What the node says of the disks. It refuses nothing for that.
+    /// Whether the node reports full disks. The fake node still accepts orders then.
     pub(crate) is_out_of_space: AtomicBool,
     /// Whether a member never answers.
     pub(crate) has_hanging_member: AtomicBool,
@@ -65,10 +65,10 @@ pub(crate) struct Fake {
     /// Makes changes of members fail.
     pub(crate) member_error: Mutex<Option<MemberError>>,
     readiness: OnceLock<Readiness>,
-    /// What other members say about themselves.
+    /// The replies of the other members to a health request.
     pub(crate) others: Mutex<Vec<(NodeId, HealthReply)>>,
     meter: Meter,
-    /// What the node sheds.
+    /// The kinds of work that the node refuses as if it were overloaded.
     pub(crate) shed: Mutex<Vec<Work>>,
     /// Cluster time.
     pub(crate) now: AtomicU64,
@@ -167,7 +167,7 @@ impl Fake {
         applied
     }
 
-    /// Gives the order log the entries that were held back, and all further ones.
+    /// Appends the entries that were withheld while `publishes` was off to the order log, and turns `publishes` on again.
     pub(crate) fn publish(&self) {
         for (index, stamp, events) in &*self.history.lock().unwrap() {
             self.orders.append(*index, *stamp, events).unwrap();
@@ -176,7 +176,7 @@ impl Fake {
         self.publishes.store(true, Ordering::Relaxed);
     }
 
-    /// Runs `act` without writing its events to the order log, so that these pages are missing.
+    /// Runs `act` without writing its events to the order log, which leaves a gap in history.
     pub(crate) async fn without_pages<T>(&self, act: impl Future<Output = T>) -> T {
         self.publishes.store(false, Ordering::Relaxed);
         let done = act.await;

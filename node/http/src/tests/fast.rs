@@ -244,7 +244,7 @@ async fn a_panic_is_answered_and_the_connection_continues() {
     assert_eq!(ask(&mut stream, &post("k", "", &one("ann"))).await.status, "HTTP/1.1 201 Created");
 }
 
-/// Every connection has the memory for this future, also while it is idle.
+/// Every connection reserves memory for the future that `FastOrders::answer` returns, even while the connection is idle.
 #[tokio::test]
 async fn a_waiting_order_takes_little_memory() {
     let path = FastOrders::new(&Gate::new(Arc::new(Fake::selling(1)), Metrics::new(), HttpLimits::default(), None));

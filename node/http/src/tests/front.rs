@@ -43,7 +43,7 @@ async fn a_request_without_a_host_or_with_a_compressed_body_is_refused() {
     assert_eq!(shop.reached(), 0);
 }
 
-/// The HTTP library answers these itself. `docs/reference/problems.md` describes them.
+/// The HTTP library itself answers invalid HTTP and oversized headers. `docs/reference/problems.md` describes those responses.
 #[tokio::test]
 async fn what_is_no_request_is_answered_without_a_body() {
     let shop = Shop::selling(9);
@@ -64,7 +64,7 @@ async fn what_is_no_request_is_answered_without_a_body() {
         client.write_all(head.as_bytes()).await.unwrap();
         client.shutdown().await.unwrap();
         let mut received = Vec::new();
-        // Closing with unread bytes can reset the connection: only the bytes before it matter.
+        // The node may reset the connection if it closes with unread bytes. Ignore that error, and check what arrived before the reset.
         let _reset = client.read_to_end(&mut received).await;
         let received = String::from_utf8(received).unwrap();
         assert!(received.starts_with(&format!("HTTP/1.1 {status} ")), "{head:.40}: {received}");

@@ -13,7 +13,7 @@ use serde_json::{Value, json as value};
 use super::{Reply, Shop, get, json, one};
 use crate::port::{Condition, HealthReply, Port};
 
-/// Ann orders before a gap and after it. Within it Bob orders, and Ann's first order is confirmed.
+/// A shop with a gap in its history. Ann orders before and after the gap. Within the gap, Bob orders and Ann's first order is confirmed.
 struct Gapped {
     shop: Shop,
     before: Value,
@@ -43,7 +43,7 @@ async fn accept(shop: &Shop) -> Reply {
     shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await
 }
 
-/// The ids of known and unknown status on all pages, and whether any page named a gap.
+/// Reads all pages of an order list. Returns the ids in `orders`, the ids in `unknown`, and whether any page named an accepted gap.
 async fn listed(shop: &Shop, query: &str) -> (Vec<Value>, Vec<Value>, bool) {
     let (mut known, mut unknown, mut names_gap, mut cursor) = (Vec::new(), Vec::new(), false, String::new());
     loop {

@@ -1,4 +1,4 @@
-//! A fake node that knows keys.
+//! A fake node with API keys, for tests of authentication.
 
 use axum::body::Body;
 use base64::Engine as _;
@@ -15,7 +15,7 @@ use super::{Reply, Shop, json};
 use crate::app::HttpLimits;
 use crate::port::Port;
 
-/// A node with an access secret, and the holders of keys.
+/// A node with an access secret, and one API key each for an operator, a shop (`seller`) and a viewer.
 pub(super) struct Guarded {
     pub(super) shop: Shop,
     pub(super) root: Root,
@@ -44,12 +44,12 @@ impl Guarded {
         guarded
     }
 
-    /// Adds the key `anna.4` of a merchant.
+    /// Adds and returns a merchant's API key, which the audit log shows as `anna.4`.
     pub(super) fn merchant(&mut self) -> String {
         self.add_key("anna", Role::Merchant)
     }
 
-    /// Adds a key, at the level that its role needs.
+    /// Adds and returns an API key. First raises the cluster to the level that `role` needs.
     pub(super) fn add_key(&mut self, name: &str, role: Role) -> String {
         let (policy, given) = self.policy.create_key(&NewKey::new(name, role), Some(&self.root), START).unwrap();
         self.shop.node.raise(policy.level(), None);
@@ -69,7 +69,7 @@ impl Guarded {
         self.token_with(buyer, "")
     }
 
-    /// A token with further claims, each after a comma.
+    /// Signs a buyer's token with the additional claims in `more`, a JSON fragment such as `,"standing":3`.
     pub(super) fn token_with(&self, buyer: &str, more: &str) -> String {
         let (name, proof) = self.seller.rsplit_once('.').unwrap();
         let head = URL_SAFE_NO_PAD.encode(format!(r#"{{"alg":"HS256","kid":"{name}","typ":"JWT"}}"#));
@@ -88,7 +88,7 @@ impl Guarded {
     }
 }
 
-/// The request with a key or a token; without one if it is empty.
+/// Adds `key`, an API key or a token, as the `Authorization` header. Adds nothing if `key` is empty.
 pub(super) fn signed(mut request: Request<Body>, key: &str) -> Request<Body> {
     if !key.is_empty() {
         request.headers_mut().insert("authorization", HeaderValue::try_from(format!("Bearer {key}")).unwrap());

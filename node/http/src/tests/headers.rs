@@ -1,4 +1,4 @@
-//! The headers of answers: described, and with a word to caches.
+//! Response headers: the `OpenAPI` document describes each of them, and every response has `Cache-Control`.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use super::{Reply, Shop, get, json, one, order};
 use crate::router::{find, openapi_document};
 use crate::spec::Listener;
 
-/// Requests of all kinds, with good and bad answers.
+/// Requests for many endpoints. Some succeed and some are refused.
 fn requests() -> Vec<Request<axum::body::Body>> {
     let key = &[("idempotency-key", "k")];
     vec![

@@ -1,4 +1,4 @@
-//! What a buyer has.
+//! `GET /v1/me/skus/{sku}`: a buyer's own orders of a SKU, and the buyer's place in its waiting line.
 
 use std::sync::atomic::Ordering;
 

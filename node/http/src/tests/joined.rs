@@ -1,4 +1,5 @@
-//! Confirms in a batch, and joined orders: each gets the answer of a single request. Two equal shops are asked, one in each way.
+//! Each confirm or joined order in a batch gets the same answer as if it were sent alone. The tests send single requests to one fake node
+//! and a batch to an identical node, and compare the answers.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -17,7 +18,7 @@ use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::port::Work;
 
-/// The lack of a payment.
+/// The payment id that stands for a confirm without a `payment` field.
 const NONE: &str = "";
 
 async fn confirm_all(shop: &Shop, confirms: &[(String, &str)]) -> Reply {
@@ -39,7 +40,7 @@ fn as_result(reply: Reply) -> Value {
     value!({ "problem": problem })
 }
 
-/// Without the values that are random, or depend on the order in which the items were served.
+/// Overwrites the fields of `result` that are random or depend on the sequence in which a batch's items were served.
 fn comparable(mut result: Value) -> Value {
     for (part, field) in [("order", "index"), ("problem", "index"), ("problem", "request_id"), ("problem", "retry_after_ms")] {
         if let Some(value) = result.get_mut(part).and_then(|part| part.get_mut(field)) {
@@ -64,7 +65,8 @@ async fn counters(shop: &Shop) -> BTreeSet<String> {
     shop.get("/metrics").await.body.as_str().unwrap().lines().filter(is_counter).map(str::to_owned).collect()
 }
 
-/// Compares both ways. Returns the status of each order, or the name of each problem with what it says of a refund.
+/// Sends `confirms` singly to `one` and as a batch to `many`, and asserts equal results. Returns for each confirm the order's status, or
+/// the problem's name with its `refund_required`.
 async fn compare([one, many]: &[Shop; 2], confirms: &[(String, &str)]) -> Vec<String> {
     let mut singles = Vec::new();
     for (id, payment) in confirms {
@@ -101,7 +103,7 @@ async fn paid(shop: &Shop, buyer: &str, then: Option<&str>) -> String {
     id
 }
 
-/// Orders in every state, each with the payment that is named for it, and the outcome that is expected.
+/// Creates orders in every state. Returns each order's id, the payment id to confirm it with, and the expected outcome of that confirm.
 async fn states(shop: &Shop) -> Vec<((String, &'static str), &'static str)> {
     let late = SettingsPatch { hold_ttl: Some(Millis(60_000)), late_confirm: Some(LateConfirm::Reacquire), ..SettingsPatch::default() };
     shop.node.create("late", 9, late.clone());

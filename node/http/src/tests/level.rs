@@ -8,7 +8,7 @@ async fn level(shop: &Shop) -> u64 {
     shop.get("/v1/cluster").await.body["level"].as_u64().unwrap()
 }
 
-/// Keys longer than older builds accept, in every call that has one.
+/// Sends an order, a batch and an adjustment, each with an idempotency key that is longer than level 0 allows.
 async fn with_long_keys(shop: &Shop) -> Vec<Reply> {
     let (key, buyer) = ("k".repeat(65), one("ann"));
     let batch = format!(r#"{{"orders":[{}]}}"#, one("bob").replacen('{', &format!(r#"{{"idempotency_key":"{key}","#), 1));

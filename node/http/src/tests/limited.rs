@@ -1,4 +1,4 @@
-//! Limits and shedding, on each way that an order can take.
+//! Rate limits and load shedding of orders: through the router, on the fast path and in batches.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ async fn shop_with(limits: &str) -> Shop {
     shop
 }
 
-/// The status of an order, or the rule or type of its problem.
+/// Sums up a response body: an order gives its `status`, and a problem gives its `rule` or else its type.
 fn outcome(body: &Value) -> &str {
     body["rule"].as_str().or(body["type"].as_str()).or(body["status"].as_str()).unwrap().rsplit(':').next().unwrap()
 }

@@ -1,4 +1,4 @@
-//! Lines: joining, waiting, leaving, and who may.
+//! Waiting lines: joining, waiting and leaving, and which callers may do so.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

@@ -9,7 +9,7 @@ use super::fake::START;
 use super::line::{LINE, join};
 use super::{Reply, Shop, json};
 
-/// Two pages of the roll.
+/// Enough buyers that the roll needs a second page.
 const BUYERS: u32 = 1_003;
 
 type Forgery = fn(&mut Draw, &mut Vec<Roll>);

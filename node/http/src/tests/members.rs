@@ -1,4 +1,4 @@
-//! What operators want of the members.
+//! The endpoints with which operators list, change and remove members, and transfer the leadership.
 
 use holdfast_inventory::membership_reconciler::{Change, Pending, Wait};
 use holdfast_inventory::{Millis, NodeId};

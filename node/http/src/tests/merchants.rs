@@ -1,4 +1,4 @@
-//! The role `merchant`, and what a node tells a caller about itself.
+//! The role `merchant`, and `GET /v1/me`, which shows callers their own role and permissions.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -26,7 +26,7 @@ async fn the_first_merchant_raises_the_level_and_released_clients_read_its_key()
         ("older-member", Level::L3_ACCESS, 1)
     );
     node.has_older_member.store(false, Ordering::Relaxed);
-    // A request of the same instant would share the failure.
+    // Advance the clock. A request at the instant of the failed attempt to raise the level would get that attempt's error.
     tokio::time::advance(Duration::from_millis(1)).await;
     assert_eq!(create("Merchant").await.body["pointer"], "/role");
     let given = create("merchant").await.body;
@@ -75,7 +75,7 @@ async fn a_caller_is_told_the_operations_of_the_table_of_roles() {
             assert_eq!((&told.body["operations"], told.header("cache-control")), (&value!(expected), "no-store"), "{who}");
         }
     }
-    // The console needs it most when the cluster is broken.
+    // `/v1/me` must work without a recent read index, because the console needs it most when the cluster is broken.
     guarded.shop.node.is_fresh.store(false, Ordering::Relaxed);
     let (merchant, buyer) = (guarded.admin(&anna, get("/v1/me")).await.body, guarded.api(&token, get("/v1/me")).await.body);
     assert_eq!([&merchant["mode"], &merchant["role"], &merchant["key"], &buyer["buyer"]], ["keys", "merchant", "anna.4", "ann"]);

@@ -1,4 +1,4 @@
-//! Tests of all calls, through the entry point of requests, with a fake node.
+//! Tests of all endpoints. They send HTTP requests to `Front`, which has a fake node behind it.
 
 mod access;
 pub(crate) mod any_age;
@@ -89,14 +89,14 @@ use crate::metrics::Metrics;
 use crate::{AdminNames, Front};
 use fake::Fake;
 
-/// A fake node behind both routers.
+/// A fake node with the routers of its api and admin listeners.
 pub(crate) struct Shop {
     pub(crate) node: Arc<Fake>,
     api: Front<Arc<Fake>>,
     admin: Front<Arc<Fake>>,
 }
 
-/// A complete answer.
+/// An HTTP response whose body has been read to its end.
 #[derive(Debug)]
 pub(crate) struct Reply {
     pub(crate) status: StatusCode,
@@ -105,7 +105,7 @@ pub(crate) struct Reply {
 }
 
 impl Reply {
-    /// The problem's name. Also checks the form of the problem.
+    /// Asserts that the body is a well-formed problem, and returns its type without the URN prefix.
     pub(crate) fn problem(&self) -> &str {
         assert_eq!(self.headers["content-type"], "application/problem+json", "{self:?}");
         assert_eq!(self.body["status"], self.status.as_u16(), "{self:?}");
@@ -136,7 +136,7 @@ impl Shop {
         Self { node, api: Front::api(&gate), admin: Front::admin(&gate).with_names(AdminNames::new(["shop.example".to_owned()])) }
     }
 
-    /// Another node of the same cluster: it has the same state, and remembers nothing that this one was asked.
+    /// Simulates another node of the same cluster. It shares the state with `self`, but its HTTP layer starts with empty caches.
     pub(crate) fn neighbour(&self) -> Self {
         let gate = Gate::new(Arc::clone(&self.node), Metrics::new(), HttpLimits::default(), None);
         Self { node: Arc::clone(&self.node), api: Front::api(&gate), admin: Front::admin(&gate) }
@@ -150,7 +150,8 @@ impl Shop {
         call(self.admin.clone(), with_host(request)).await
     }
 
-    /// The unread answer of the admin listener, for streams and text.
+    /// Sends `request` to the admin listener, and returns the response with its body unread. For streams and other bodies that are not
+    /// JSON.
     pub(crate) async fn raw(&self, request: Request<Body>) -> axum::response::Response {
         self.admin.clone().oneshot(with_host(request)).await.unwrap()
     }
@@ -179,7 +180,7 @@ where
     Reply { status: head.status, headers: head.headers, body }
 }
 
-/// Every HTTP/1.1 request has a host.
+/// Adds the `Host` header, which HTTP/1.1 requires.
 pub(crate) fn with_host(mut request: Request<Body>) -> Request<Body> {
     request.headers_mut().insert("host", HeaderValue::from_static("shop.example"));
     request
@@ -199,7 +200,7 @@ pub(crate) fn order(key: &str, body: &str) -> Request<Body> {
     json("POST", "/v1/orders", &[("idempotency-key", key)], body)
 }
 
-/// One unit of `tee` for `buyer`.
+/// The JSON body of an order by `buyer` for one unit of `tee`.
 pub(crate) fn one(buyer: &str) -> String {
     format!(r#"{{"buyer":"{buyer}","lines":[{{"sku":"tee","quantity":1}}]}}"#)
 }

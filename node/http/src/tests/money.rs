@@ -1,5 +1,6 @@
-//! The model of a shop with prices. It follows the manual through random chains of replacements, with stale forms, double charges, and
-//! notices that are late, repeated and sent to any order. Sometimes the state forgets the whole chain.
+//! Checks that each buyer pays exactly for what she gets, if a shop charges and refunds as the manual says. A model shop runs random chains
+//! of replacements. Buyers submit outdated forms and pay twice. Payment notices (confirms) come late, repeatedly, and for any order of the
+//! chain. Sometimes the state forgets the whole chain.
 
 use holdfast_inventory::{Level, SettingsPatch};
 use proptest::collection::vec;
@@ -18,11 +19,11 @@ const CHAINS: usize = 150;
 
 #[derive(Clone, Debug)]
 enum Op {
-    /// Sends the form that was opened last, for a size and a quantity. She may pay the difference twice.
+    /// Replaces the order as the buyer last saw it. The fields are an index into `PRICES`, the quantity, and whether she is charged twice.
     Change(usize, u64, bool),
     OpenForm,
     RefundUnit,
-    /// The notice of a payment, and the order that gets it if it is a repetition.
+    /// Sends a confirm for the payment that the first index picks. If that payment is already kept, the second index picks the order.
     Notice(Index, Index),
     Cancel,
     Forget,
@@ -32,7 +33,7 @@ enum Op {
 enum Standing {
     Unnoticed,
     Kept,
-    /// Holdfast had forgotten its order, so only the shop's records have it.
+    /// The payment is not refunded, but only the shop has a record of it, because the order was already forgotten or cancelled.
     KeptByShop,
     Refunded,
 }
@@ -52,7 +53,7 @@ struct Buyer<'a> {
     form: Value,
     payments: Vec<Payment>,
     keys: u32,
-    /// So many orders of the chain are forgotten.
+    /// How many orders at the start of `chain` the state has forgotten.
     forgotten: usize,
 }
 
@@ -155,7 +156,7 @@ impl Buyer<'_> {
         self.form = new.body;
     }
 
-    /// Refunds what the chain shows after the cancel, as calling an event off does, and what only the shop has.
+    /// Cancels the newest order. Then refunds the payments that the orders of its chain list, and the payments that only the shop recorded.
     async fn cancel(&mut self) {
         let mut order = cancel(self.shop, self.chain.last().unwrap(), "", WHOLE).await.body;
         while order["status"] == "cancelled" {

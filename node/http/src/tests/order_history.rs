@@ -22,7 +22,7 @@ fn told(history: &Value) -> Vec<String> {
     history["events"].as_array().unwrap().iter().map(|event| format!("{} {}", event["type"].as_str().unwrap(), units(event))).collect()
 }
 
-/// The order log stores only the last status of each round of its writer, so a round ends after every step, after some, or after none.
+/// Of an order's statuses within one write (round), the order log stores only the last. So the test varies the number of steps per round.
 #[tokio::test]
 async fn it_has_every_event_however_the_order_log_has_stored_them() {
     for steps_a_round in [1, 2, 3, 100] {

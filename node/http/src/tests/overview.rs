@@ -1,4 +1,4 @@
-//! The call behind the console.
+//! `GET /v1/overview`, from which the console gets its data.
 
 use std::sync::atomic::Ordering;
 

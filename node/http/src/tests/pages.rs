@@ -1,4 +1,4 @@
-//! The pages for browsers, as far as no browser is needed.
+//! The tests of the built-in web pages that need no browser.
 
 use super::{Shop, call, get, json};
 

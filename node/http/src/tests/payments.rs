@@ -1,4 +1,5 @@
-//! Payments: one for each order, in every read; which refusals call for a refund; and who is recorded when units go back.
+//! Payments: an order keeps one payment id, and every read shows it. Also tests which refusals require a refund, and which returns of units
+//! the audit log records.
 
 use std::future::ready;
 use std::sync::atomic::Ordering;
@@ -21,7 +22,7 @@ async fn pay(shop: &Shop, id: &str, payment: &str) -> Reply {
     shop.api(json("POST", &format!("/v1/orders/{id}/confirm"), &[], &value!({ "payment": payment }).to_string())).await
 }
 
-/// The problem's name, and what it says of a refund.
+/// Returns the problem's name and its field `refund_required`, or `None` if that field is absent.
 fn refund(reply: &Reply) -> (&str, Option<bool>) {
     (reply.problem(), reply.body["refund_required"].as_bool())
 }
@@ -94,7 +95,7 @@ async fn every_refusal_of_a_confirm_that_leaves_the_buyer_without_units_calls_fo
     pay(&shop, &cancelled, "pay-1").await;
     shop.api(step(&cancelled, "cancel")).await;
     shop.node.now.fetch_add(1_000_000, Ordering::Relaxed);
-    // Also when the state has forgotten them.
+    // After three days the state has forgotten these orders, and the responses must stay the same.
     for days in [0, 3] {
         pass_days(&shop, days);
         for (id, problem) in [(&expired, "hold-expired"), (&released, "order-state"), (&cancelled, "order-state")] {
@@ -104,7 +105,7 @@ async fn every_refusal_of_a_confirm_that_leaves_the_buyer_without_units_calls_fo
         assert_eq!(refund(&pay(&shop, &cancelled, "pay-1").await), ("order-state", Some(false)));
         assert_eq!(refund(&shop.api(step(&released, "cancel")).await), ("order-state", None));
     }
-    // A restored cluster has the secret, and not the orders after its backup.
+    // Simulates a restored cluster: it has the same secret, so the order id is valid, but it lacks the orders placed after the backup.
     let restored = Shop::selling(9);
     (0..20).for_each(|_| drop(restored.node.command(Command::Tick)));
     assert_eq!(refund(&pay(&restored, &released, "pay-1").await), ("unknown-order", Some(true)));

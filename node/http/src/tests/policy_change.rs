@@ -44,7 +44,8 @@ async fn refusing_a_buyer_with_a_long_id_raises_the_level() {
     }
 }
 
-/// The problem of a call whose body arrives after `meanwhile` has become the policy. It must change nothing.
+/// Starts a request, sets the policy to `meanwhile`, and only then sends the body. Asserts that the request leaves the policy unchanged,
+/// and returns the name of its problem.
 async fn overtaken(guarded: &Guarded, key: &str, (method, path, body): (&str, &str, &'static str), meanwhile: &PolicyDoc) -> String {
     let (sender, late) = oneshot::channel::<&'static str>();
     let request = json(method, path, &[], "").map(|_| Body::from_stream(stream::once(late)));

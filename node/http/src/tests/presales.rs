@@ -1,4 +1,4 @@
-//! Presales: who gets in, within which bounds, and what a presale's name does where there is none.
+//! Presales: who may order, which limits apply, and what happens if an order names a presale that does not exist.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -28,7 +28,7 @@ fn fans() -> Value {
     value!({ "name": "fans", "opens_at": Time(START), "up_to": 3, "per_buyer_limit": 2 })
 }
 
-/// A concert whose presale runs.
+/// Creates the sale `tour` with the SKU `seat`. Its presale `fans` is open, and the public sale opens a minute later.
 async fn concert(mode: Mode) -> Guarded {
     let door = Guarded::new(mode);
     let tour =

@@ -1,4 +1,4 @@
-//! An order that replaces another: the links, retries, and what payments and cancels of the old one are answered.
+//! An order that replaces another: the links between the two, retries, and the responses to confirms and cancels of the replaced order.
 
 use std::sync::atomic::Ordering;
 
@@ -17,7 +17,7 @@ fn shop() -> Shop {
     shop
 }
 
-/// An order for one cap in place of `old`, with more fields.
+/// The JSON body of an order for one `cap` that replaces the order `old` and also has the fields in `more`.
 fn cap(old: &str, more: &Value) -> String {
     let mut body = basket("ann", &[("cap", 1)]);
     body["replaces"] = old.into();

@@ -23,7 +23,7 @@ pub(super) async fn report(shop: &Shop, sku: &str) -> Value {
     }
 }
 
-/// Three pairs of shoes in two sizes, in their presale. Holds last a minute.
+/// Creates the sale `shoe`, with three units shared by two sizes. Its presale is open, and holds last a minute.
 async fn shoes() -> Shop {
     let shop = Shop::selling(100_000);
     let presales = value!([{ "name": "fans", "opens_at": Time(START) }]);
@@ -49,7 +49,7 @@ async fn take(shop: &Shop, id: &str, name: &str) {
     assert_eq!(shop.api(step(id, name)).await.status, 200, "{name}");
 }
 
-/// A sale with every way in which units move. With `watched`, its report is read after each step.
+/// Runs a sale with holds, confirms, replacements, an expiry and returns. If `watched`, also reads the report whenever the clock advances.
 async fn eventful(watched: bool) -> Shop {
     let shop = shoes().await;
     let pass = async |ms| {

@@ -1,4 +1,4 @@
-//! Every response has the id of its own request, on each way through the listener.
+//! Every response has the id of its own request, whether the fast path, the router or the HTTP library serves the request.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::{FastOrders, Front};
 
-/// The id of the response, which a problem must repeat.
+/// Sends `request`, and returns the response's `X-Request-Id`. Asserts that a problem has the same id in its body.
 async fn id_of(client: &mut DuplexStream, request: &str) -> String {
     client.write_all(request.as_bytes()).await.unwrap();
     let mut bytes = Vec::with_capacity(1 << 16);

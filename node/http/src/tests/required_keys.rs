@@ -15,7 +15,7 @@ use crate::port::Port as _;
 
 const ORDER: &str = r#"{"buyer":"ann","lines":[{"sku":"tee-m","quantity":1}]}"#;
 
-/// The node, and the key of `holdfast key root`.
+/// Puts `node` behind a gate that always requires API keys. Also returns a root key, as `holdfast key root` would print it.
 fn requiring(node: Arc<Fake>, root: &Root) -> (Shop, String) {
     let gate = Gate::requiring_keys(Arc::clone(&node), Metrics::new(), HttpLimits::default(), root.clone());
     let key = root.key(&KeyName::root(START / 1_000 + 60)).reveal().to_owned();

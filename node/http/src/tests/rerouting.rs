@@ -1,4 +1,4 @@
-//! A node that does not sell asks nginx to reroute a write, and only if that had no effect.
+//! A node that does not sell asks nginx to send a write to another node, but only if the write has had no effect.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -21,7 +21,8 @@ use crate::{Entrance, FastOrders, Front};
 
 const REROUTE: &str = "Holdfast-Reroute: yes\r\n";
 
-/// The redirect is all or nothing: a 403 without it would reach the buyer.
+/// Whether `reply` asks nginx to reroute. Asserts that the empty 403 and `X-Accel-Redirect` only come together, because nginx would pass a
+/// 403 without that header on to the buyer.
 fn is_rerouted(reply: &Reply) -> bool {
     let is_rerouted = reply.header("x-accel-redirect") == Some("@reroute");
     assert_eq!(is_rerouted, reply.status == "HTTP/1.1 403 Forbidden" && reply.body == "", "{reply:?}");
@@ -36,7 +37,7 @@ async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_reques
     let id = ask(&mut client(), &post("held", REROUTE, &one("ann"))).await.body["id"].as_str().unwrap().to_owned();
     let batch = format!(r#"{{"orders":[{}]}}"#, one("bob").replacen('{', r#"{"idempotency_key":"b","#, 1));
     for answer in [Answer::Draining, Answer::OutcomeUnknown, Answer::NoLeader, Answer::Stale, Answer::Overloaded] {
-        // `TE` keeps the rest of a connection off the fast path, so each request gets a new one.
+        // After a `TE` header, a connection never returns to the fast path. So each request gets a new connection.
         for fields in ["", REROUTE, &format!("{REROUTE}TE: trailers\r\n")] {
             let order = post("k", fields, &one("bob"));
             let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: shop\r\n{fields}\r\n");

@@ -1,6 +1,6 @@
-//! The roles of each call, written down a second time for the tests in `access.rs`.
+//! Which roles may call each endpoint. `access.rs` checks the real permissions against this independent list.
 
-/// Who may make each call: nobody in particular, a buyer, a shop, a viewer, a merchant, a key for backups (`k`), an operator.
+/// Each endpoint's id, and who may call it: `n` no credential, `b` buyer, `s` shop, `v` viewer, `m` merchant, `k` backup, `o` operator.
 pub(super) const TABLE: &[(&str, &str)] = &[
     ("createSku", "mo"),
     ("listSkus", "vmo"),

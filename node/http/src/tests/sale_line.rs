@@ -1,4 +1,4 @@
-//! The line of a sale: choices, the board, and how a loser finds out.
+//! The waiting line of a sale: the buyers' choices of goods, the board, and how a buyer learns that nothing is left for them.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::port::Work;
 
 const LINE: &str = "/v1/skus/shoe/line";
 
-/// One pair in each of three sizes, one a person.
+/// Creates the sale `shoe` with a waiting line, three sizes of one unit each, and a limit of one unit per buyer.
 async fn shoes() -> Shop {
     let shop = Shop::selling(9);
     shop.admin(create(&value!({ "sku": "shoe", "kind": "sale", "per_buyer_limit": 1 }))).await;

@@ -1,4 +1,4 @@
-//! Creating, changing and listing sales. A wrong request gets a problem that names it, and changes nothing.
+//! Creating, changing and listing sales. A wrong request changes nothing, and its problem names the mistake.
 
 use std::sync::atomic::Ordering;
 

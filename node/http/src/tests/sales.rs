@@ -23,17 +23,17 @@ pub(super) fn basket(buyer: &str, lines: &[(&str, u32)]) -> Value {
     value!({ "buyer": buyer, "lines": lines.iter().map(|(sku, quantity)| value!({ "sku": sku, "quantity": quantity })).collect::<Vec<_>>() })
 }
 
-/// These fields of an object, with `null` for an absent one.
+/// Returns an array with the fields of `object` that `names` lists, separated by spaces. An absent field gives `null`.
 pub(super) fn fields(object: &Value, names: &str) -> Value {
     names.split(' ').map(|name| object[name].clone()).collect()
 }
 
-/// These fields of each object of a list.
+/// Applies `fields` to each object of `list`, and returns an array of the results.
 pub(super) fn rows(list: &Value, names: &str) -> Value {
     list.as_array().unwrap().iter().map(|object| fields(object, names)).collect()
 }
 
-/// A tour of 5 tickets, 3 a person: 3 on the floor, for adults or children, and 4 seats.
+/// The SKUs of the sale `tour`, which has 5 units, at most 3 per buyer. `adult` and `child` share the 3 units of `floor`, and `seat` has 4.
 fn tour() -> [Value; 5] {
     [
         value!({ "sku": "tour", "kind": "sale", "stock": 5, "per_buyer_limit": 3 }),

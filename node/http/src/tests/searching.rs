@@ -16,7 +16,7 @@ async fn step(shop: &Shop, id: &str, name: &str, body: &Value) {
     assert_eq!(reply.status, 200, "{reply:?}");
 }
 
-/// A hall in its presale, and the id of a hold of three seats.
+/// Creates the SKU `hall` with an open presale, and holds its three seats. Returns the shop and the id of the hold.
 async fn hall() -> (Shop, String) {
     let shop = Shop::selling(30_000);
     let plan = shop.admin(json("POST", "/v1/plans", &[], r#"{"rows":[{"name":"Stalls-A","seats":["1","12","120"]}]}"#)).await;

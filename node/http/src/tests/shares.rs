@@ -1,4 +1,4 @@
-//! What one buyer can take of a node, and for how long.
+//! Limits on what one buyer can use of a node: concurrent requests, long polls, streams and puzzles.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -1,4 +1,4 @@
-//! The shop page, as far as no browser is needed.
+//! The tests of the shop page that need no browser.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +46,8 @@ async fn a_node_has_empty_settings_and_the_script_for_older_copies() {
     assert_eq!(shop.api(get("/shop/page/line.js?1-2")).await.body, include_str!("../pages/line.js"));
 }
 
-/// The page repeats an order after a 5xx, a 429 and `key-in-progress`. Everything else ends the purchase, with its own text or a general one.
+/// The shop page retries an order after a 5xx, a 429 or `key-in-progress`. Any other problem ends the purchase, and the page shows the
+/// problem's text from `REFUSALS` or a general message.
 #[test]
 fn the_page_agrees_with_the_contract_about_problems() {
     let table = REFUSALS.split_once("const REFUSALS = {").unwrap().1.split_once("\n};").unwrap().0;
@@ -61,7 +62,7 @@ fn the_page_agrees_with_the_contract_about_problems() {
         assert_eq!(is_repeated, kind.retry_may_help(), "{kind}");
         assert!(is_repeated || kind.certainly_no_effect(), "{kind}: the page would say that nothing was ordered");
         let is_about_the_sale = kind.status() == 409 && !is_repeated && kind != ProblemType::OlderMember;
-        // Only an order with `replaces` gets these, and the page sends none.
+        // Only an order with `replaces` gets these problems, and the shop page never sends that field.
         let is_of_old_order =
             ["order-state", "hold-expired", "order-replaced", "order-erased", "no-write-off", "chain-too-long"].contains(&kind.name());
         assert!(!is_about_the_sale || is_of_old_order || explained.contains(kind.to_string().as_str()), "{kind} needs a text in REFUSALS");

@@ -1,4 +1,4 @@
-//! Signed requests. `tests/door/signed.py` sends those of another implementation.
+//! Signed requests. `tests/door/signed.py` also tests requests that an independent implementation has signed.
 
 use std::sync::atomic::Ordering;
 
@@ -19,7 +19,7 @@ const NOW: u64 = START / 1_000;
 /// Method, target, digest, idempotency key, signature input, signature and body.
 type Parts = [String; 7];
 
-/// An order whose signature covers all that it must, except `without`.
+/// Builds a signed order. The signature covers every required part of the request, except the part named `without`.
 fn sign(credential: &str, body: &str, created: u64, without: &str) -> Parts {
     let digest = format!("sha-256=:{}:", STANDARD.encode(Sha256::digest(body)));
     let all = [("@method", "POST"), ("@path", "/v1/orders"), ("@query", "?_=1"), ("content-digest", &digest), ("idempotency-key", "cart")];
@@ -39,7 +39,7 @@ fn signature(credential: &str, covered: &[(&str, &str)], created: u64) -> [Strin
     [format!("sig={input}"), format!("sig=:{}:", STANDARD.encode(mac.finalize().into_bytes()))]
 }
 
-/// `None` if the parts are no HTTP. An empty header is left out.
+/// Builds a request, and leaves out headers with an empty value. Returns `None` if the parts are not valid HTTP.
 fn request([method, target, digest, key, input, signature, body]: &Parts) -> Option<Request<Body>> {
     let request = Request::builder().method(method.as_str()).uri(target).header("content-type", "application/json");
     let headers = [("content-digest", digest), ("idempotency-key", key), ("signature-input", input), ("signature", signature)];

@@ -20,7 +20,8 @@ async fn create(shop: &Shop, sku: Value) {
     assert_eq!(reply.status, 201, "{reply:?}");
 }
 
-/// `tee` with 5 units, and a tour of 10 with a floor of 6 and a box of 7. Two adults hold the floor, and one has paid for the box.
+/// Creates `tee` (5 units) and the sale `Tour` (10) with `floor` (6) and `box` (7). Two units of `floor` are held, and one of `box` is
+/// sold.
 async fn tour() -> Shop {
     let shop = Shop::selling(5);
     create(&shop, value!({ "sku": "Tour", "kind": "sale", "stock": 10 })).await;

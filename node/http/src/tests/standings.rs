@@ -1,4 +1,4 @@
-//! A standing ends with its SKU, and no merchant can take it from goods.
+//! The minimum standing that a SKU demands of buyers: it ends with the SKU, and a merchant cannot lower it by moving goods out of a sale.
 
 use std::sync::atomic::Ordering;
 

@@ -1,4 +1,4 @@
-//! A request gets the same answer whichever way it takes, and however it arrives.
+//! The listener's own loop and the HTTP library give the same response to a request, however its bytes are split in transit.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::{FastOrders, Front};
 
-/// The library serves a request with this header, which means nothing to the node.
+/// A header that makes the listener hand the connection to the HTTP library. The handlers ignore it.
 const BY_THE_LIBRARY: &str = "TE: trailers\r\n";
 
 fn node() -> Arc<Gate<Arc<Fake>>> {
@@ -27,7 +27,7 @@ fn request(line: &str, fields: &str, body: &str) -> String {
     format!("{line} HTTP/1.1\r\nHost: shop\r\n{fields}{length}\r\n{body}")
 }
 
-/// Requests for the api listener. `key` is another one for each call, so that each changes something.
+/// Requests for the api listener. `key` is the buyer and the idempotency key, so pass a new value to get new orders instead of replays.
 fn for_shops(key: &str) -> Vec<String> {
     let json = "Content-Type: application/json\r\n";
     let batch = format!(r#"{{"orders":[{{"idempotency_key":"b{key}","buyer":"{key}","lines":[{{"sku":"tee","quantity":1}}]}}]}}"#);
@@ -65,14 +65,14 @@ fn for_operators(name: &str) -> Vec<String> {
     ]
 }
 
-/// The same request, served by the HTTP library.
+/// Adds a header to `request` that makes the HTTP library serve it.
 fn by_the_library(request: &str) -> String {
     request.replacen("\r\n", &format!("\r\n{BY_THE_LIBRARY}"), 1)
 }
 
 async fn in_two_parts(stream: &mut (impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin), request: &str, cut: usize) -> Reply {
     stream.write_all(&request.as_bytes()[..cut]).await.unwrap();
-    // The other end reads this part before it gets the rest.
+    // Let the node read the first part before the rest is sent.
     tokio::task::yield_now().await;
     stream.write_all(&request.as_bytes()[cut..]).await.unwrap();
     read(stream, request.starts_with("HEAD ")).await

@@ -1,9 +1,9 @@
-//! Answers as they arrive at a client.
+//! Sends raw HTTP requests over a stream, and parses the responses so that tests can compare them.
 
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-/// An answer without the parts that differ between requests.
+/// A response without the values that differ between equal requests, such as the date and the request id.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Reply {
     pub(crate) status: String,
@@ -22,7 +22,7 @@ pub(crate) async fn ask<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, reque
     read(stream, request.starts_with("HEAD ")).await
 }
 
-/// Reads one answer, after which nothing follows.
+/// Reads one response, and asserts that no further bytes came with it.
 pub(crate) async fn read<S: AsyncRead + Unpin>(stream: &mut S, has_no_body: bool) -> Reply {
     let mut bytes = Vec::new();
     let head = loop {

@@ -17,7 +17,7 @@ pub(crate) enum Counted {
     Solution = 3,
 }
 
-/// The bucket of one buyer, address or key.
+/// The token bucket of one buyer, IP address or API key.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bucket {
     pub(super) id: u64,
@@ -32,7 +32,7 @@ pub(crate) struct Allowance {
     pub(crate) rate: OrderRate,
     /// Orders that the caller may place now.
     pub(crate) left: u32,
-    /// Time until the caller may place one more order.
+    /// Time until `left` grows by one.
     pub(crate) more_in_ms: u32,
 }
 
@@ -51,7 +51,7 @@ impl Counted {
 }
 
 impl Bucket {
-    /// The bucket's id includes the rate, so that all callers start with a full bucket when an operator changes the limit.
+    /// Identifies the bucket of `whose`. The id also hashes `rate`, so all callers get a full bucket when an operator changes the limit.
     pub(crate) fn new(salt: Salt, counted: Counted, rate: OrderRate, whose: &[u8]) -> Self {
         let id = salt.hash(&[&[counted as u8], &rate.orders.to_le_bytes(), &rate.seconds.to_le_bytes(), whose]);
         Self { id, counted, rate }

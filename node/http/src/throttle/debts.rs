@@ -11,7 +11,7 @@ pub(super) const TICKS_PER_MS: u64 = 10_000;
 
 const ROW: usize = 8;
 const CELLS: usize = TABLE_BYTES / size_of::<u64>();
-/// The bits of a cell that have its time: enough for 20 days.
+/// Masks the bits of a cell that store when its bucket is full again. 44 bits of ticks cover 20 days.
 const TIME: u64 = (1 << 44) - 1;
 
 /// The debts of all buckets, by their hashes.
@@ -21,7 +21,7 @@ pub(super) struct Debts {
     cells: Vec<u64>,
     /// The latest cluster time passed to `advance`.
     now_ms: u64,
-    /// That time in ticks, on the scale that the cells use.
+    /// `now_ms` on the scale of the cells: in ticks since `advance` last rebased all times to zero.
     now: u64,
 }
 
@@ -56,7 +56,7 @@ impl Debts {
         self.cells[place] -= ticks.min(debt);
     }
 
-    /// The cell of a bucket and its debt. For an unknown bucket, the cell to replace and no debt.
+    /// Returns the index of the cell of bucket `id`, and its debt. If the bucket has no cell, returns the cell to evict and a debt of 0.
     fn find(&self, id: u64) -> (usize, u64) {
         #[expect(clippy::cast_possible_truncation, reason = "the low bits choose the row")]
         let first = id as usize % (CELLS / ROW) * ROW;
@@ -82,7 +82,7 @@ mod tests {
 
     const DAY_MS: u64 = 86_400_000;
 
-    /// As even as the hash of a buyer, and faster in a build without optimization.
+    /// Makes a bucket id for `buyer`. The ids spread as evenly as real hashes, but are faster to compute in an unoptimized build.
     fn id(buyer: u64) -> u64 {
         let mixed = buyer.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let mixed = (mixed ^ mixed >> 32).wrapping_mul(0xd6e8_feb8_6659_fd93);

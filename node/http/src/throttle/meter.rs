@@ -1,7 +1,7 @@
 //! Checks orders against their token buckets, and tracks the orders in flight.
 //!
-//! An order is charged when it is admitted, so that concurrent ones see it. The other nodes get the charge when the order has its answer,
-//! because until then it may be refunded.
+//! An order is charged to its buckets when it is admitted, so that concurrent orders see the charge. The other nodes get the charge only
+//! when the order has its answer, because until then the charge may be refunded.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Mutex;
@@ -15,7 +15,7 @@ use super::debts::Debts;
 use super::limits::MAX_UNSHARED;
 use super::{Allowance, Bucket, Counted};
 
-/// The buckets of an order: that of its buyer or its puzzle, and that of its address or key.
+/// The token buckets that an order is charged to: first the buyer's or a solved puzzle's, then the IP address's or the API key's.
 type Buckets = [Option<Bucket>; 2];
 
 /// The buckets and the orders in flight of one node.
@@ -28,12 +28,12 @@ pub struct Meter {
 #[derive(Default)]
 struct State {
     debts: Debts,
-    /// Buyer and key of each order that has a [`Pass`].
+    /// The hashes of the buyer and of the idempotency key, for each order that has a [`Pass`].
     in_flight: BTreeSet<(u128, u128)>,
     unshared: HashMap<u64, u64>,
 }
 
-/// What a node has charged to one bucket. Sent as it is: never add a field.
+/// What a node has charged to one bucket. Never add a field: nodes of different versions exchange this struct.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Charge {
     id: u64,
@@ -47,11 +47,11 @@ pub(crate) enum Stop {
     SameOrder,
     /// Another order of the buyer is in flight.
     OtherOrder,
-    /// This bucket is empty.
+    /// One of the order's token buckets is empty. The `Allowance` describes that bucket.
     Empty(Allowance),
 }
 
-/// An admitted order. It is in flight until this is dropped.
+/// An admitted order. The order counts as in flight until its `Pass` is dropped.
 pub(crate) struct Pass<'a> {
     meter: &'a Meter,
     order: (u128, u128),
@@ -62,7 +62,7 @@ pub(crate) struct Pass<'a> {
 }
 
 impl Meter {
-    /// Admits and charges an order. With `alone`, only if its buyer has no other one in flight.
+    /// Admits an order and charges it to `buckets`. If `alone` is set, refuses the order while its buyer has another order in flight.
     pub(crate) fn admit(&self, now_ms: u64, (buyer, key): (BuyerHash, KeyHash), alone: bool, buckets: Buckets) -> Result<Pass<'_>, Stop> {
         let order = (buyer.0, key.0);
         let mut state = locked(&self.state);
@@ -113,8 +113,9 @@ impl Meter {
 }
 
 impl Pass<'_> {
-    /// Finishes the order, and returns the remaining allowance if it stays charged. Replays are refunded, and so are attempts that the node
-    /// asks the caller to repeat. A repeated join is charged, because it takes space in the log.
+    /// Finishes the order. Returns the remaining allowance, or `None` if no limit applies or the charge is refunded. The charge is refunded
+    /// for a replay, and for an attempt that the node asks the caller to repeat. A repeated join of a waiting line stays charged, because
+    /// it takes space in the log.
     pub(crate) fn settle(mut self, answer: &Answer) -> Option<Allowance> {
         self.is_refunded = match answer {
             Answer::Accepted { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::OutcomeUnknown => false,

@@ -44,13 +44,13 @@ impl From<Network> for String {
     }
 }
 
-/// Whether `address` is that of a trusted proxy.
+/// Whether `address` belongs to a trusted proxy.
 pub(crate) fn is_trusted(trusted: &[Network], address: IpAddr) -> bool {
     trusted.iter().any(|network| network.contains(address.to_canonical()))
 }
 
-/// The client address to rate-limit, from `peer` and the values of `X-Forwarded-For`. An IPv6 address is cut to its /64, which one
-/// household has. If a trusted proxy wrote an invalid address, calls `unreadable` and uses that proxy's own.
+/// Finds the client address to rate-limit, from `peer` and the values of `X-Forwarded-For`. An IPv6 address is cut to its /64 prefix,
+/// because one household has a whole /64. If a trusted proxy wrote an invalid address, calls `unreadable` and uses that proxy's address.
 pub fn caller_address<'a>(
     trusted: &[Network],
     peer: IpAddr,

@@ -1,8 +1,8 @@
 //! Proof of work that lets one request exceed a rate limit.
 //!
-//! A challenge is a hash of the minute, the idempotency key and a serial number. The key alone would let a solution be reused, because a
-//! buyer's joins share one key, and so do an order's attempts. So each solution has a bucket with a single token, whose use the nodes
-//! exchange like any other. The key's next puzzle has the next serial number.
+//! A challenge is a hash of the current minute, the idempotency key and a serial number. All attempts of an order share one idempotency
+//! key, and so do a buyer's joins of a waiting line. To keep them from reusing a solution, each challenge has a token bucket that admits
+//! one request. Nodes exchange its charge like any other charge. Once that bucket is empty, the next puzzle has the next serial number.
 
 use holdfast_api::{OrderRate, Puzzle};
 use holdfast_inventory::KeyHash;
@@ -22,12 +22,13 @@ pub(crate) struct Puzzles<'a> {
 }
 
 impl Puzzles<'_> {
-    /// The next puzzle, unless all of this minute are spent.
+    /// Returns the next unused puzzle, or `None` if this idempotency key has used all its puzzles of the current minute.
     pub(crate) fn pose(self) -> Option<Puzzle> {
         self.unspent(self.period()).map(|(challenge, _)| Puzzle { challenge, bits: self.bits })
     }
 
-    /// The bucket to charge, if `solution` solves the next puzzle of this minute or of the one before.
+    /// Checks `solution` against the next unused puzzle of this minute and of the previous minute. Returns the bucket of the solved puzzle,
+    /// or `None` if it solves neither.
     pub(crate) fn solved_by(self, solution: u64) -> Option<Bucket> {
         let mut open = [self.period(), self.period().saturating_sub(1)].into_iter().filter_map(|period| self.unspent(period));
         open.find_map(|(challenge, bucket)| {
@@ -40,10 +41,10 @@ impl Puzzles<'_> {
         self.now_ms / 1_000 / u64::from(PUZZLE_PERIOD_SECONDS)
     }
 
-    /// The first challenge of a period that is not spent, and its bucket.
+    /// Returns the first challenge of `period` whose solution has not been used, and its bucket. `None` if all have been used.
     fn unspent(self, period: u64) -> Option<(String, Bucket)> {
         (0..MAX_PUZZLES_OF_KEY).find_map(|serial| {
-            // Serial number 0 is not hashed, so that the first puzzle equals that of release 0.2.0.
+            // Serial number 0 is not hashed, so that the first puzzle is the same as on a node of release 0.2.0.
             let serial = if serial == 0 { &[][..] } else { &[serial] };
             let hash = self.salt.hash(&[b"puzzle", &period.to_le_bytes(), &self.key.0.to_le_bytes(), serial]);
             let once = OrderRate { orders: 1, seconds: 2 * PUZZLE_PERIOD_SECONDS };

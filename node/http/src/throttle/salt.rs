@@ -6,7 +6,7 @@ use std::hash::Hasher as _;
 use holdfast_inventory::Hashes;
 use siphasher::sip::SipHasher13;
 
-/// A secret of the cluster.
+/// The secret key for hashing bucket ids and puzzles. It is the same on all nodes.
 #[derive(Clone, Copy)]
 pub(crate) struct Salt([u8; 16]);
 

@@ -1,4 +1,4 @@
-//! Meters by themselves, and as a cluster.
+//! Tests of a single `Meter`, and of several that exchange their charges as the nodes of a cluster do.
 
 use holdfast_api::OrderRate;
 use holdfast_inventory::{BuyerHash, Hashes, KeyHash, Secret};

@@ -1,8 +1,8 @@
-//! A request takes at most four times its size plus 1 MiB, whatever it says. A merchant's plan is the exception: it is parsed on another
+//! No request uses more memory than four times its size plus 1 MiB. The upload of a seating plan is the exception: it is parsed on another
 //! thread, and `MAX_PLAN_ENTRIES` bounds it.
 //!
-//! The allocator counts the peak of one thread: the request itself, its handler, and its answer while it is read. A list that grows counts
-//! with its old and its new capacity.
+//! The allocator measures the peak memory of one thread, which includes the request, its handler and its response. While a `Vec` grows,
+//! both its old and its new buffer count.
 
 use axum::body::Body;
 use bytes::Bytes;
@@ -20,7 +20,7 @@ use crate::spec::{Call, Listener};
 use crate::tests::guarded::Guarded;
 use crate::tests::{Shop, one, with_host};
 
-/// Large enough that a fifth copy of a body exceeds the bound, and just above a power of two, where a growing list wastes most.
+/// A body size at which five copies exceed the memory bound. It is just above a power of two, where a growing `Vec` wastes most.
 const LARGE_BYTES: usize = (1 << 20) + (64 << 10);
 const ORDER: &str = r#""buyer":"ann","lines":[{"sku":"tee","quantity":1}]"#;
 
@@ -31,7 +31,7 @@ struct Scale {
 }
 
 impl Scale {
-    /// With these limits a batch is parsed on the thread that is counted.
+    /// Raises `max_body_bytes`, so that even a large batch is parsed on the test's thread, where allocations are measured.
     fn new() -> Self {
         Self::of(Shop::with_limits(9, HttpLimits { max_body_bytes: 16 << 20, ..HttpLimits::default() }))
     }
@@ -42,7 +42,7 @@ impl Scale {
         Self { runtime, shop, order_id }
     }
 
-    /// Sends a request as it arrives from the network, in pieces, and checks the bound.
+    /// Sends a request in pieces, as the network would. Asserts that it uses no more memory than four times its size plus 1 MiB.
     fn weigh(&self, call: &Call, query: &str, headers: &[(&str, &str)], body: &str) -> StatusCode {
         let word = |word: &'static str| match word {
             "{sku}" => "tee",
@@ -79,7 +79,7 @@ fn call(id: &str) -> &'static Call {
     calls().find(|call| call.id == id).unwrap()
 }
 
-/// About `bytes` of `item`, with commas between.
+/// Repeats `item`, separated by commas, to a length of about `bytes`.
 fn many(item: &str, bytes: usize) -> String {
     vec![item; bytes / (item.len() + 1)].join(",")
 }
@@ -88,7 +88,7 @@ fn keys(count: usize, value: &str) -> String {
     (0..count).map(|number| format!(r#""{number:x}":{value}"#)).collect::<Vec<_>>().join(",")
 }
 
-/// Values that take much more as a tree, as a list or in a message than as text. The last ones are just within the bounds of a body.
+/// JSON values that grow a lot when they are parsed or quoted in an error message. The last three are just within the limits of a body.
 fn hostile_values(size: usize) -> Vec<String> {
     let entries = MAX_BODY_ENTRIES - 8;
     vec![
@@ -119,7 +119,7 @@ fn fields(schemas: &serde_json::Value, call: &Call) -> Vec<String> {
 fn no_body_of_any_call_exceeds_the_bound() {
     let (scale, values) = (Scale::new(), hostile_values(MAX_BODY_BYTES));
     let schemas = scale.runtime.block_on(scale.shop.get("/openapi.json")).body["components"]["schemas"].take();
-    // Calls without a body share one reader.
+    // All endpoints that take no body share the code that refuses a body, so two of them are enough to test.
     for call in calls().filter(|call| call.has_body() || ["extendOrder", "readSku"].contains(&call.id)) {
         let fields = fields(&schemas, call);
         for value in &values {
@@ -131,7 +131,7 @@ fn no_body_of_any_call_exceeds_the_bound() {
     }
 }
 
-/// All calls share these three readers.
+/// Tests only four endpoints, because all others read their bodies with the same code as these.
 #[test]
 fn no_large_body_exceeds_the_bound() {
     let scale = Scale::new();
@@ -179,7 +179,7 @@ fn no_batch_of_refused_orders_exceeds_the_bound() {
 
 #[test]
 fn no_query_and_no_header_exceeds_the_bound() {
-    // The HTTP library refuses a longer URL.
+    // Each query has about 65,000 bytes, because the HTTP library refuses a URL above 64 KiB.
     let queries = ["+&", "_&", "&", "limit=%7f", "buyer=+"].map(|part| format!("?{}+", part.repeat(65_000 / part.len())));
     let scale = Scale::new();
     for call in calls().filter(|call| call.query.is_some()) {
@@ -187,7 +187,7 @@ fn no_query_and_no_header_exceeds_the_bound() {
             assert!(scale.weigh(call, query, &[], "").is_client_error(), "{} {query:.20}", call.id);
         }
     }
-    // The longest head that can be configured.
+    // 1 MiB is the highest limit that can be configured for the headers of a request.
     let long = |part: &str| part.repeat((1 << 20) / part.len());
     assert_eq!(scale.weigh(call("patchSku"), "", &[("if-match", &long(r#""1","#))], "{}"), 400);
     for name in ["idempotency-key", "apply-before", "x-forwarded-for", "origin", "content-type", "holdfast-solution"] {

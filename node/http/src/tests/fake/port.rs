@@ -24,7 +24,7 @@ impl Port for Arc<Fake> {
         self.judge(request)
     }
 
-    /// One that always fails. The tests of the whole system have the real one.
+    /// Returns a program that always fails, in place of `holdfast`, which parses uploads. The system tests run the real program.
     fn program(&self) -> std::io::Result<std::path::PathBuf> {
         Ok("/bin/false".into())
     }

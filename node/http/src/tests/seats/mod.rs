@@ -13,7 +13,7 @@ use serde_json::{Value, json as value};
 use super::sales::create;
 use super::{Reply, Shop, get, json};
 
-/// The seats of the plan, by number. The second row's name needs an escape.
+/// The seat names of `plan()`, in the order of their numbers. The second row's name has a quote, to test JSON escaping.
 const SEATS: [&str; 7] = ["A-1", "A-2", "A-3", "A-4", "B\"-1", "B\"-2", "B\"-3"];
 
 fn plan() -> Value {
@@ -27,7 +27,7 @@ async fn add_plan(shop: &Shop, plan: &Value) -> Reply {
     shop.admin(json("POST", "/v1/plans", &[], &plan.to_string())).await
 }
 
-/// The hall `hall`, the train `train` from Bonn by Köln to Essen, and the sale `floor` whose seats `adult` and `child` share.
+/// Creates SKUs with seats: `hall`, `train` (Bonn, Köln, Essen), and the sale `floor`, whose goods `adult` and `child` share its seats.
 async fn venue() -> Shop {
     let shop = Shop::selling(9);
     let id = add_plan(&shop, &plan()).await.body["id"].clone();
@@ -44,17 +44,17 @@ async fn venue() -> Shop {
     shop
 }
 
-/// A line with these seats.
+/// An order line that asks for exactly these seats.
 fn chosen(sku: &str, seats: &[&str]) -> Value {
     value!({ "sku": sku, "quantity": seats.len(), "seats": seats })
 }
 
-/// A line that leaves the seats to the node.
+/// An order line that lets the node choose the seats.
 fn best(sku: &str, quantity: u32) -> Value {
     value!({ "sku": sku, "quantity": quantity })
 }
 
-/// The line with one more field.
+/// Returns the JSON object `line` with `field` set to `value`.
 fn with(mut line: Value, field: &str, value: impl Into<Value>) -> Value {
     line[field] = value.into();
     line
@@ -68,7 +68,7 @@ async fn order(shop: &Shop, key: &str, lines: &[Value]) -> Reply {
     shop.buy(key, &body(lines)).await
 }
 
-/// Holds these lines, and returns the order's id.
+/// Places a hold with these order lines, and returns the order's id.
 async fn held(shop: &Shop, key: &str, lines: &[Value]) -> String {
     let reply = order(shop, key, lines).await;
     reply.body["id"].as_str().unwrap_or_else(|| panic!("{reply:?}")).to_owned()
@@ -79,7 +79,7 @@ async fn adjust(shop: &Shop, sku: &str, key: &str, field: &str, value: Value) ->
     shop.admin(json("POST", &format!("/v1/skus/{sku}/adjustments"), &[("idempotency-key", key)], &body.to_string())).await
 }
 
-/// The names of the seats in a field of a map.
+/// Decodes a bitmap of a seat map, such as its field `free`, into seat names.
 fn names(bits: &Value) -> Vec<&'static str> {
     serde_json::from_value::<SeatBits>(bits.clone()).unwrap().iter().map(|seat| SEATS[seat]).collect()
 }

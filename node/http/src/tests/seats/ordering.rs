@@ -1,4 +1,4 @@
-//! New orders with seats, on all three ways in, and their retries.
+//! New orders with seats and their retries: through the router, on the fast path and in batches.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -29,7 +29,7 @@ enum Way {
 const WAYS: [Way; 3] = [Way::Router, Way::Fast, Way::Batch];
 
 impl Way {
-    /// The order or the problem.
+    /// Places an order, and returns the JSON of the order or, if it is refused, of the problem.
     async fn place(self, shop: &Shop, key: &str, body: &str) -> Value {
         match self {
             Self::Router => shop.buy(key, body).await.body,
@@ -42,7 +42,7 @@ impl Way {
         }
     }
 
-    /// The problem's type and its pointer into the order.
+    /// Places an order that must be refused. Returns the problem's type and its JSON pointer, relative to the order.
     async fn refused(self, shop: &Shop, key: &str, lines: &[Value]) -> String {
         let problem = self.place(shop, key, &body(lines)).await;
         let kind = problem["type"].as_str().unwrap_or_else(|| panic!("{problem}")).rsplit(':').next().unwrap();
@@ -61,7 +61,7 @@ pub(in crate::tests) async fn every_answer_to_a_key_has_the_seats_that_the_order
     for (way, confirm) in WAYS.into_iter().flat_map(|way| [(way, false), (way, true)]) {
         let shop = venue().await;
         let body = value!({ "buyer": "ann", "lines": [best("tee", 1), best("hall", 2)], "confirm": confirm }).to_string();
-        // The order log lacks the order, so an answer that needed it would fail.
+        // Keep the order out of the order log, to prove that the first response does not read its seats from there.
         shop.node.publishes.store(false, Ordering::Relaxed);
         let first = way.place(&shop, "k", &body).await;
         shop.node.publish();

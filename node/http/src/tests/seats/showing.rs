@@ -13,7 +13,7 @@ use crate::tests::guarded::{Guarded, step};
 use crate::tests::sales::{create, fields, rows};
 use crate::tests::{Shop, get, json, order};
 
-/// The whole feed, up to an adjustment that marks its end.
+/// Returns all events of the change feed. The stream never ends, so this first adjusts a stock and then reads up to that event.
 pub(super) async fn events(shop: &Shop) -> Vec<Value> {
     let mark = json("POST", "/v1/skus/tee/adjustments", &[("idempotency-key", "end")], r#"{"delta":1,"reason":"the end"}"#);
     assert_eq!(shop.admin(mark).await.status, 200);
