@@ -9,10 +9,10 @@ use crate::fate::Effect;
 use crate::orders::with_query;
 use crate::{Client, ClientError};
 
-/// Each change may be repeated: the second time it has no further effect. It is answered when no node acts by the earlier policy
-/// any more, after some seconds: set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
+/// Repeating a change has no further effect. The response takes some seconds, because it waits until no node uses the earlier policy. So
+/// set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
 impl Client {
-    /// Who may ask, without secrets.
+    /// Reads the access policy, such as the mode and the names of the keys. It contains no secrets.
     pub async fn access_info(&self) -> Result<AccessInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::ACCESS.to_owned())).await
     }
@@ -41,7 +41,7 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// One page of what operators did, newest first. Pass the answer's `next` as `before` of the next page. The page names the accepted
+    /// Reads one page of the audit log, newest first. Pass the answer's `next` as `before` of the next page. The page names the accepted
     /// gaps in history in which entries may be missing.
     pub async fn act_page(&self, query: ActQuery) -> Result<ActPage, ClientError> {
         let values = [("before", query.before.map(|index| index.to_string())), ("limit", query.limit.map(|limit| limit.to_string()))];

@@ -1,4 +1,4 @@
-//! The reads behind the console and the shop page.
+//! The read-only calls that the console and the shop page use.
 
 use holdfast_api::{
     CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, RefundPage, RefundQuery, ReportProgress, SkuSort, SkuTable,
@@ -18,7 +18,7 @@ impl Client {
         self.answer(&Call::read(listener, paths::ME.to_owned())).await
     }
 
-    /// What the buyer has of a SKU or a sale. The client's credential must be that buyer's token, in every mode.
+    /// Reads a buyer's orders and place for a SKU or a sale. The client's credential must be that buyer's token, whatever the access mode.
     pub async fn holdings(&self, sku: &str) -> Result<Holdings, ClientError> {
         self.answer(&Call::read(Listener::Api, paths::fill(paths::HOLDINGS, sku))).await
     }
@@ -33,7 +33,7 @@ impl Client {
         self.answer(&Call::write(Listener::Admin, Effect::None, paths::IMPORT_LOOKUP.to_owned()).with_body(lookup)?).await
     }
 
-    /// Lets a node work on the report of a sale for a moment. Repeat the call until its answer has the report.
+    /// Asks a node to compute the next part of a sale's report. Repeat the call until the response contains the finished report.
     pub async fn sale_report(&self, sku: &str) -> Result<ReportProgress, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::REPORT, sku))).await
     }

@@ -23,18 +23,20 @@ pub struct BackupStream {
 }
 
 impl Client {
-    /// Begins a backup at the first node that can give one. It has every order that was acknowledged before this call. The cluster records it
-    /// when it is sent.
+    /// Starts to download a backup from the first node that can send one. The backup has every order that was acknowledged before this
+    /// call. The cluster records the backup as soon as the node has sent it.
     pub async fn backup(&self, query: BackupQuery) -> Result<BackupStream, ClientError> {
         self.download(with_query(paths::BACKUP, query)).await
     }
 
-    /// Begins the same file, which the cluster records only with [its receipt](Self::record_backup). Nodes before 0.5.0 answer `not-found`.
+    /// Like `backup`, but the cluster records the backup only when you send [its receipt](Self::record_backup). Nodes before 0.5.0 answer
+    /// `not-found`.
     pub async fn backup_base(&self, query: BackupQuery) -> Result<BackupStream, ClientError> {
         self.download(with_query(paths::BACKUP_BASE, query)).await
     }
 
-    /// Begins a log file at the first node that still has its entries. It ends after every order that was acknowledged before this call.
+    /// Starts to download the log entries after `query.after`, from the first node that still has them. The file reaches past every order
+    /// that was acknowledged before this call.
     pub async fn backup_log(&self, query: BackupLogQuery) -> Result<BackupStream, ClientError> {
         self.download(format!("{}?after={}", paths::BACKUP_LOG, query.after.unwrap_or(0))).await
     }

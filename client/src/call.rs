@@ -23,16 +23,16 @@ use crate::transport::{Fault, NodeRequest, Reply};
 use crate::verdict::{AnswerContext, Verdict};
 use crate::{Client, ClientError, puzzle};
 
-/// A call of the interface.
+/// One API call: its HTTP request, and what is needed to retry it safely.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub(crate) listener: Listener,
     pub(crate) effect: Effect,
     pub(crate) key: Option<String>,
     pub(crate) request: NodeRequest,
-    /// How long the node is asked to delay its answer.
+    /// For a long poll, how long the node may delay its response. Zero for other calls.
     pub(crate) wait: Duration,
-    /// Identifies repetitions of this call. `None`: only an identical request is one.
+    /// Identifies repetitions of this call. With `None`, only an identical request counts as a repetition.
     pub(crate) identity: Option<Identity>,
 }
 
@@ -53,9 +53,9 @@ pub(crate) struct Attempt {
 
 /// The first attempt of a call.
 pub(crate) enum First {
-    /// Not sent yet. The attempt holds this slot until it ends.
+    /// Not sent yet. If there is a `Slot`, the attempt holds it until it ends, so that further calls wait and are joined.
     Unsent(Option<Slot>),
-    /// Already sent in a joined request. Has the call's fate from before that request.
+    /// Already sent in a joined request. The `Fate` says which attempts were open before that request.
     Made(Fate, Box<Attempt>),
 }
 
@@ -92,12 +92,12 @@ impl Client {
     pub(crate) async fn answer<T: DeserializeOwned>(&self, call: &Call) -> Result<T, ClientError> {
         let mut fate = Fate::Settled;
         let Some(identity) = self.identity(call) else { return read_body(&self.reply(call, &mut fate).await?) };
-        // Shares the open attempts with this client's earlier and later calls of the same request.
+        // Track unanswered attempts across calls: one from an earlier call of the same request may still take effect.
         let tracked = self.shared.open_steps.track(identity, &mut fate);
         read_body(&self.reply(call, tracked.fate).await?)
     }
 
-    /// The identity that a call shares with its repetitions, if it has a deadline.
+    /// Returns the identity that `call` shares with its repetitions; `None` for a call without an `Apply-Before` deadline.
     fn identity(&self, call: &Call) -> Option<Identity> {
         call.identity.or_else(|| (call.effect == Effect::Bounded).then(|| self.same_request(call)))
     }
@@ -106,17 +106,18 @@ impl Client {
         self.shared.successes.identify((&call.request.method, &call.request.target, &call.key, &call.request.body))
     }
 
-    /// Makes `call` until an answer is final. On entry `fate` says which attempts of earlier calls with the same key are still open. On
-    /// return, or if the call is dropped, it includes those of this one.
+    /// Retries `call` until a response is final. On entry, `fate` has the unanswered attempts of earlier calls with the same idempotency
+    /// key. On return, or if the future is dropped, it also has this call's unanswered attempts.
     pub(crate) async fn reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
         self.reply_from(First::Unsent(None), call, Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait), fate).await
     }
 
-    /// Like [`reply`](Self::reply), for a call that has begun.
+    /// Like [`reply`](Self::reply), but starts with `next`, a first attempt that may have been sent already in a joined request.
     pub(crate) async fn reply_from(&self, mut next: First, call: &Call, mut pace: Pace<'_>, fate: &mut Fate) -> Result<Reply, ClientError> {
         let (successes, identity, mut call) = (&self.shared.successes, self.identity(call), Cow::Borrowed(call));
         let (mut succeeded_at, mut reasons, mut recheck) = (None, Reasons::default(), Recheck::default());
-        // Whether all open attempts have this body. Those of an earlier call or another process may share only the key.
+        // Whether all unanswered attempts are known to have this call's body. Attempts of an earlier call or another process may have the
+        // same idempotency key with another body.
         let mut are_alike = if let First::Made(before, _) = &next { before.is_settled() } else { fate.is_settled() };
         loop {
             let (before, attempt) = match std::mem::replace(&mut next, First::Unsent(None)) {
@@ -145,7 +146,8 @@ impl Client {
                 Ok(reply) => {
                     let mut problem = read_problem(&reply);
                     are_alike &= problem.kind() != Some(ProblemType::KeyInProgress);
-                    // A refusal with a stamp depends on the cluster's state.
+                    // An invalid request fails in every attempt. A refusal with a stamp does not prove that: it depends on the cluster's
+                    // state.
                     let is_wrong = are_alike && before != Fate::Open && reply.stamp_ms().is_none() && refuses_every_copy(&problem);
                     let context = AnswerContext {
                         before: if is_wrong { Fate::Settled } else { before },
@@ -189,7 +191,7 @@ impl Client {
     }
 
     /// Sends `call` once, to the current node. If that node does not serve, the next attempt goes to another one. Before anything is sent,
-    /// calls `sending` with the request and the time until which it may be applied. That is `repeated_deadline`, if there is one.
+    /// calls `sending` with the request and the time until which it may be applied. `repeated_deadline`, if given, is used as that time.
     pub(crate) async fn attempt(
         &self,
         call: &Call,
@@ -197,7 +199,8 @@ impl Client {
         repeated_deadline: Option<u64>,
         mut sending: impl FnMut(&mut NodeRequest, Option<u64>),
     ) -> Result<Attempt, ClientError> {
-        // Choose the node and start the timeout only after the wait. Long polls take no permit, so that they cannot block orders.
+        // Wait for one of the `max_in_flight` permits before choosing the node and starting the timeout. Long polls take no permit, so that
+        // they cannot block orders.
         let turn = if call.wait.is_zero() { self.shared.transport.turn(turn_deadline).await.map(Some) } else { Ok(None) };
         let deadline = Instant::now() + self.shared.config.attempt_timeout + call.wait;
         let endpoints = self.shared.endpoints(call.listener);
@@ -250,11 +253,12 @@ impl Client {
         Ok(self.shared.clock.now_ms().map(|now| now.saturating_add(millis(self.shared.config.attempt_timeout))))
     }
 
-    /// Updates cluster time from an answer of the node at `node_index`, and leaves that node if it does not serve.
+    /// Updates cluster time from an answer of the node at `node_index`, and switches to another node after a server error.
     pub(crate) fn learn_from(&self, listener: Listener, node_index: usize, reply: &Reply) {
         let refusal = (reply.status == 503).then(|| read_problem(reply).kind()).flatten();
         if reply.status.is_server_error() {
-            // Otherwise the client would stay at a drained node once the others have been slow, and spend all its retries there.
+            // Avoid a drained node for a while. Otherwise, once the other nodes have been slow, the client would spend all its retries
+            // there.
             self.shared.endpoints(listener).leave(node_index, refusal == Some(ProblemType::Draining));
         }
         if let Some(ms) = reply.stamp_ms() {
@@ -275,7 +279,7 @@ pub(crate) fn give_up(call: &Call, fate: Fate, succeeded_at: Option<u64>, proble
     }
 }
 
-/// Fails if a success belongs to another request.
+/// Fails if `body`, a successful response, belongs to another request than `call`.
 pub(crate) fn check_subject(call: &Call, body: &[u8]) -> Result<(), ClientError> {
     let foreign = foreign_field(&call.request, body);
     foreign.map_or(Ok(()), |field| Err(ClientError::Protocol { detail: format!("it has another {field} than the request") }))
@@ -290,7 +294,7 @@ pub(crate) fn read_json<T: DeserializeOwned>(status: StatusCode, body: &[u8]) ->
     crate::json::parse(body).map_err(|error| ClientError::Protocol { detail: format!("{status} with {error}") })
 }
 
-/// Parses the problem of any other answer. It has no type if something between client and node answered.
+/// Parses the problem in an unsuccessful response. A body that is not a problem, such as a proxy's page, gets the type `about:blank`.
 pub(crate) fn read_problem(reply: &Reply) -> Problem {
     let status = reply.status.as_u16();
     match serde_json::from_slice::<Problem>(&reply.body) {

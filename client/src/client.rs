@@ -16,15 +16,15 @@ use crate::{ClientConfig, ClientError, Trust};
 
 /// Calls the nodes of one cluster. Clones share everything. Needs a tokio runtime with time and IO.
 ///
-/// A shop uses [`Holdfast`](crate::Holdfast) instead. A method that is described as an older form names its successor.
+/// A shop uses [`Holdfast`](crate::Holdfast) instead. Methods marked "older form" are kept for compatibility, and name their successors.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
-    /// Its `Debug` output hides it.
+    /// The `Authorization` header. It is marked as sensitive, so `Debug` hides its value.
     pub(crate) authorization: Option<HeaderValue>,
     pub(crate) max_puzzle_bits: u32,
     pub(crate) join_calls: bool,
-    /// Only calls with the same credential share a request.
+    /// Joins concurrent calls. Each credential has its own joiner, because a request carries only one credential.
     pub(crate) joiner: Option<Arc<Joiner>>,
 }
 
@@ -70,7 +70,8 @@ impl Client {
         })
     }
 
-    /// This client with another key or token, such as a buyer's next one. It shares connections, cluster time and retries with this one.
+    /// Returns a client with another API key or token, such as a buyer's renewed token. Both clients share their connections, cluster time
+    /// and retry budget.
     pub fn with_credential(&self, credential: &Credential) -> Result<Self, ClientError> {
         let authorization = Some(authorization(credential)?);
         Ok(Self { joiner: Joiner::of(authorization.as_ref()), authorization, ..self.clone() })

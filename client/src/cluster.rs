@@ -55,7 +55,7 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Hands the leadership over, and returns the node that leads then. Repeated without `to`, it hands over once more.
+    /// Transfers the leadership, and returns the new leader. If `transfer.to` is not set, repeating the call transfers it again.
     pub async fn transfer_leader(&self, transfer: &TransferLeader) -> Result<Leader, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::LEADER.to_owned()).with_body(transfer)?).await
     }

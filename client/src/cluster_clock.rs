@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use crate::limits::{TIME_DOUBTED, TIME_KEPT};
 
-/// A low estimate of cluster time: a node's answer plus the time since it arrived.
+/// An estimate of cluster time that errs low: the time that a node reported, plus the time since that response arrived.
 #[derive(Debug, Default)]
 pub(crate) struct ClusterClock(Mutex<Option<Sample>>);
 

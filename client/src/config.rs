@@ -18,7 +18,7 @@ pub struct ClientConfig {
     pub credential: Option<Credential>,
     /// The authorities that may sign the certificates of `https://` nodes.
     pub trust: Trust,
-    /// Longest time for one attempt. Also how long it may take effect, in cluster time.
+    /// Timeout of one attempt. It also sets the attempt's `Apply-Before` deadline, after which the cluster does not apply it.
     pub attempt_timeout: Duration,
     /// Longest time to open a connection. A TLS handshake counts towards `attempt_timeout` instead.
     pub connect_timeout: Duration,
@@ -29,12 +29,12 @@ pub struct ClientConfig {
     pub pause_first: Duration,
     /// Longest backoff before any retry, unless the node asks for a longer one.
     pub pause_longest: Duration,
-    /// Retries that all calls together may use before new calls have earned more.
+    /// Size of the retry budget that all calls share. Each retry takes one from the budget, and new calls refill it.
     pub retry_burst: u32,
-    /// Retries earned by a hundred calls.
+    /// How many retries every hundred new calls add to the shared retry budget.
     pub retries_per_hundred_calls: u32,
     /// Most attempts in flight at once, over all calls. Further ones wait for up to `retry_for`, and their `attempt_timeout` begins
-    /// afterwards. Feeds and reads that wait for a place do not count.
+    /// afterwards. Change feeds, and long polls for a place in a line, do not count.
     pub max_in_flight: usize,
 }
 

@@ -1,7 +1,7 @@
-//! Judges a problem that came through a proxy. The proxy may have sent a copy of the attempt to another node, so the attempt stays open.
+//! Judges a problem that came through a proxy. The proxy may have sent a copy of the attempt to another node, where it may still succeed.
 //!
-//! A new attempt could be copied in turn. So a refusal is *rechecked*: the request is repeated with the deadline that it had, until a node
-//! has passed that deadline. That node replays the copy's success, or proves that there was none.
+//! A new attempt could be copied too. So a refusal is *rechecked*: the request is repeated with its original `Apply-Before` deadline, until
+//! a node's cluster time has passed that deadline. That node replays the copy's success, or proves that no copy succeeded.
 
 use std::time::Duration;
 
@@ -12,21 +12,22 @@ use crate::limits::{FOREIGN_REQUEST_MS, RECHECK_PAUSE};
 use crate::transport::Reply;
 use crate::verdict::{AnswerContext, Verdict, judge};
 
-/// Conflicts that a copy of the request would get too, because orders and places never return to an earlier state.
+/// Problem types that a proxy's copy of the request would get too, because orders and places never return to an earlier state.
 const LASTING: [&str; 7] =
     ["hold-expired", "order-state", "order-replaced", "more-than-left", "order-erased", "place-state", "older-member"];
 
-/// The refusal that a call is rechecking, if any.
+/// A refusal that came through a proxy, kept while the call checks that no copy of the request has succeeded.
 #[derive(Debug, Default)]
 pub(crate) struct Recheck(Option<Box<Problem>>);
 
 impl Recheck {
-    /// The deadline that the next attempt must repeat.
+    /// The `Apply-Before` deadline that the next attempt must reuse; `None` if no refusal is being rechecked.
     pub(crate) fn deadline(&self, fate: Fate) -> Option<u64> {
         self.0.as_ref().and(fate.until_ms())
     }
 
-    /// Like [`judge`]. Replaces `problem` by the rechecked refusal when that is proven.
+    /// Like [`judge`], but allows for copies that a proxy may have sent. Once no copy can have succeeded, replaces `problem` with the
+    /// refusal that was being rechecked.
     pub(crate) fn judge(&mut self, problem: &mut Problem, reply: &Reply, context: AnswerContext, fate: &mut Fate) -> Verdict {
         let is_too_late = problem.pointer.as_deref() == Some("header/apply-before") && problem.index.is_some();
         if let Some(refusal) = self.0.take_if(|_| is_too_late && fate.is_settled_at(context.stamp)) {
@@ -41,10 +42,10 @@ impl Recheck {
             (Verdict::Retry { .. }, Fate::OpenUntil(_)) if self.0.is_some() => RECHECK_PAUSE,
             (Verdict::Retry { .. }, Fate::OpenUntil(until)) if is_in_doubt => {
                 self.0 = Some(Box::new(problem.clone()));
-                // The stamp of an idle cluster is seconds old.
+                // Wait until the deadline. Limit the wait, because an idle cluster's stamp can be seconds old.
                 Duration::from_millis(until.saturating_sub(context.stamp.unwrap_or(0)).min(FOREIGN_REQUEST_MS))
             }
-            // Without a deadline no answer can settle it.
+            // The request has no deadline, so no later response can prove that a copy failed. This wait makes the call give up.
             (Verdict::Retry { .. }, Fate::Open) if is_in_doubt => Duration::MAX,
             _ => return verdict,
         };
@@ -52,7 +53,8 @@ impl Recheck {
     }
 }
 
-/// Whether the response came straight from a node, or from a proxy that says it made no copy. Nodes before 0.4.0 mark no response.
+/// Whether the response came straight from a node, or from a proxy that says it made no copy. Nodes before 0.4.0 send no
+/// `Holdfast-Delivery` header.
 pub(crate) fn was_delivered_once(reply: &Reply) -> bool {
     let has = |name| reply.headers.contains_key(name);
     match reply.header(headers::HOLDFAST_DELIVERY) {
@@ -63,12 +65,13 @@ pub(crate) fn was_delivered_once(reply: &Reply) -> bool {
     }
 }
 
-/// Whether the request itself is wrong, so that an unanswered attempt had no effect either. Attempts differ in their headers.
+/// Whether the request is malformed, so that its unanswered attempts had no effect either. A malformed header does not count, because
+/// headers differ between attempts.
 pub(crate) fn refuses_every_copy(problem: &Problem) -> bool {
     problem.kind() == Some(ProblemType::Malformed) && !problem.pointer.as_ref().is_some_and(|pointer| pointer.starts_with("header/"))
 }
 
-/// Whether the problem depends on the node or the moment, and not on the request alone.
+/// Whether a proxy's copy of the request may succeed despite `problem`, because the problem depends on the node or the moment.
 fn copy_may_succeed(problem: &Problem, effect: Effect) -> bool {
     match (effect, problem.status) {
         (Effect::None, _) => false,
@@ -78,7 +81,8 @@ fn copy_may_succeed(problem: &Problem, effect: Effect) -> bool {
     }
 }
 
-/// A held or expired order can still be paid. Then a copy could cancel or replace it.
+/// Whether a later copy of the request would get the same conflict. That is not certain for a held or expired order that can still be paid:
+/// after the payment, a copy could cancel or replace it.
 fn is_lasting(problem: &Problem) -> bool {
     let name = problem.urn.rsplit(':').next().unwrap_or_default();
     let may_be_paid = problem.order_status == Some(OrderStatus::Held) || name == "hold-expired" && problem.refund_required != Some(true);

@@ -49,10 +49,10 @@ impl fmt::Display for IdempotencyKey {
     }
 }
 
-/// An order to place. It has its key from the start, so placing it again after an unknown outcome or a dropped call never buys twice. It
-/// also remembers which earlier attempts may still take effect.
+/// An order to place. It has its idempotency key from the start, so placing it again after an unknown outcome or a dropped call never buys
+/// twice. It also remembers which earlier attempts may still take effect.
 ///
-/// Not `Clone`: a copy would not know the open attempts of the other.
+/// It is not `Clone`, because a clone would not learn of the original's unanswered attempts.
 #[derive(Debug)]
 pub struct OrderDraft {
     pub(crate) key: IdempotencyKey,
@@ -61,13 +61,13 @@ pub struct OrderDraft {
 }
 
 impl OrderDraft {
-    /// An order of `buyer` without lines, to be held, with a new random key.
+    /// Creates a draft for `buyer` with no lines and a new random idempotency key. By default the order will be a hold.
     pub fn new(buyer: impl Into<String>) -> Self {
         let buyer: String = buyer.into();
         Self { key: IdempotencyKey::random(), order: NewOrder::new(buyer, Vec::new()), fate: Fate::Settled }
     }
 
-    /// Adds a line. If the SKU has a plan, it gets the best seats side by side, for the whole route.
+    /// Adds an order line. If the SKU has a seating plan, the line gets the best seats side by side, on a train for the whole route.
     #[must_use]
     pub fn line(self, sku: impl Into<String>, quantity: u32) -> Self {
         let sku: String = sku.into();
@@ -88,7 +88,7 @@ impl OrderDraft {
         self
     }
 
-    /// Holds the order for this time instead of that of its SKUs, whose `max_hold_ttl_ms` must allow it.
+    /// Holds the order for `time` instead of its SKUs' hold time. Their `max_hold_ttl_ms` must allow that.
     #[must_use]
     pub fn held_for(mut self, time: Duration) -> Self {
         self.order.hold_ttl_ms = Some(millis(time));
@@ -109,23 +109,23 @@ impl OrderDraft {
         self
     }
 
-    /// Orders in this presale, to which the shop has found the buyer entitled. It has no effect unless such a presale runs. A buyer's token
-    /// must not send this: it names its presale itself.
+    /// Places the order in the presale `name`. The shop must have checked that the buyer is entitled. This has no effect unless that
+    /// presale is running. Do not use it with a buyer's token, which names its own presale.
     #[must_use]
     pub fn presale(mut self, name: impl Into<String>) -> Self {
         self.order.presale = Some(Cow::Owned(name.into()));
         self
     }
 
-    /// Ends the order `id` in the same step: the buyer has that order or this one, never both and never neither. The draft is the whole
-    /// new order. It must be [`confirmed`](Self::confirmed) exactly if the old one is. Not for a buyer's token, and not in a batch.
+    /// Replaces the order `id` atomically: the buyer has either the old order or the new one. The draft describes the whole new order. It
+    /// must be [`confirmed`](Self::confirmed) if, and only if, the old order is. Not allowed with a buyer's token, or in a batch.
     #[must_use]
     pub fn replacing(mut self, id: impl Into<String>) -> Self {
         self.order.replaces = Some(Cow::Owned(id.into()));
         self
     }
 
-    /// [Replaces](Self::replacing) the order only if that still has so many units over all its lines. So a form that was opened before a
+    /// [Replaces](Self::replacing) the old order only if it still has `units` units over all its lines. So a form that was opened before a
     /// partial refund cannot bring the refunded units back.
     #[must_use]
     pub fn if_units(mut self, units: u64) -> Self {
@@ -133,7 +133,7 @@ impl OrderDraft {
         self
     }
 
-    /// Lets it [replace](Self::replacing) an order that is older than the cluster's cancel window.
+    /// Lets the draft [replace](Self::replacing) an order that is older than the cluster's cancel window.
     #[must_use]
     pub fn any_age(mut self) -> Self {
         self.order.any_age = true;
@@ -161,11 +161,10 @@ impl OrderDraft {
         self
     }
 
-    /// Uses this key instead: one that you stored before a restart, for example.
+    /// Uses `key` instead of the random idempotency key, for example a key that you stored before a restart.
     ///
-    /// A client knows the attempts of its own earlier calls with this key, but not those of another process. For
-    /// [`attempt_timeout`](crate::ClientConfig::attempt_timeout) after the last of those, one may still succeed after this draft was
-    /// refused.
+    /// A client tracks its own earlier attempts with this key, but not those of another process. Another process's attempt may still
+    /// succeed within [`attempt_timeout`](crate::ClientConfig::attempt_timeout) of being sent, even if this draft was refused meanwhile.
     #[must_use]
     pub fn under(mut self, key: IdempotencyKey) -> Self {
         self.key = key;
@@ -177,7 +176,7 @@ impl OrderDraft {
         &self.key
     }
 
-    /// An idempotency key is scoped to its buyer, and identifies the same order alone and in a batch.
+    /// Identifies the order by its buyer and idempotency key, as the cluster does. The result is the same alone and in a batch.
     pub(crate) fn identity(&self, successes: &Successes) -> Identity {
         successes.identify((&self.order.buyer, &self.key))
     }

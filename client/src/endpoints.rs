@@ -40,7 +40,7 @@ impl fmt::Display for Authority {
     }
 }
 
-/// The nodes of one kind of listener.
+/// The addresses of all nodes' api listeners, or of their admin listeners.
 #[derive(Debug)]
 pub(crate) struct Endpoints {
     nodes: Vec<Authority>,
@@ -50,7 +50,7 @@ pub(crate) struct Endpoints {
 }
 
 impl Endpoints {
-    /// Parses addresses like `https://host:port`, `http://host:port` or `host:port`, which is plain too.
+    /// Parses addresses like `https://host:port`, `http://host:port` or `host:port`. Only the first form uses TLS.
     pub(crate) fn parse(addresses: &[String]) -> Result<Self, ClientError> {
         let nodes = addresses.iter().map(|address| authority(address)).collect::<Result<_, _>>()?;
         Ok(Self { nodes, current: AtomicUsize::new(0), avoided_since: Mutex::new(vec![None; addresses.len()]) })
@@ -72,8 +72,8 @@ impl Endpoints {
         self.leave(node_index, false);
     }
 
-    /// Like [`fail_over`](Self::fail_over). With `avoids` the node is skipped for a while, so that it costs one attempt and not
-    /// one in each round.
+    /// Like [`fail_over`](Self::fail_over). If `avoids` is set, later failovers skip this node for `AVOIDED_FOR`, so that it does not waste
+    /// an attempt on every pass through the nodes.
     pub(crate) fn leave(&self, node_index: usize, avoids: bool) {
         let mut avoided_since = self.avoided_since.lock().unwrap_or_else(PoisonError::into_inner);
         avoided_since[node_index] = avoids.then(Instant::now);

@@ -9,12 +9,13 @@ pub enum ClientError {
     /// A definite refusal: no attempt of this call had an effect, and none will.
     #[error("{0}")]
     Refused(Box<Problem>),
-    /// The request was sent, and it may or may not have taken effect. Make the same call again with the same key to find out.
+    /// The request was sent, and it may or may not have taken effect. Make the same call again with the same idempotency key to find out.
     #[error("the outcome is unknown: {detail}")]
     Unknown {
         /// The request's idempotency key, if it has one.
         key: Option<String>,
-        /// Cluster time in milliseconds from which a definite answer to the same request is final. `None` if the request has no such time.
+        /// The cluster time, in milliseconds, from which the unanswered attempts can no longer take effect. `None` if there is no such
+        /// deadline.
         until_ms: Option<u64>,
         /// The last failure.
         detail: String,
@@ -56,13 +57,13 @@ impl ClientError {
         self.problem().and_then(|problem| problem.urn.strip_prefix(URN_PREFIX))
     }
 
-    /// Whether the payment of a refused confirm must go back to the buyer. After any other error the order may be confirmed.
+    /// Whether the payment of a refused confirm must go back to the buyer. After any other error the order may have been confirmed.
     pub fn refund_required(&self) -> bool {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(true))
     }
 
-    /// Whether the payment of a refused confirm has bought this order, which was replaced or cancelled since. Neither refund it nor
-    /// confirm again.
+    /// Whether a confirm was refused because its payment has already bought the order, which was replaced or cancelled since. Do not refund
+    /// the payment, and do not confirm again.
     pub fn is_payment_settled(&self) -> bool {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(false))
     }

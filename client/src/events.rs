@@ -30,7 +30,7 @@ pub struct EventStream {
     listener: Listener,
     target: String,
     last: Option<EventId>,
-    /// Where to continue before the first event.
+    /// The position at which the first connection began. A reconnect resumes there if no event has been returned yet.
     start: Option<EventId>,
     /// The cluster of the newest connection.
     cluster_id: Option<String>,
@@ -89,7 +89,8 @@ impl EventStream {
         Self { needs_cluster_id: true, ..self }
     }
 
-    /// The cluster of the event that was returned last, until the next call for one. It changes if a restored cluster takes the addresses.
+    /// The id of the cluster that sent the last returned event. Read it before you ask for the next event. The id changes if a restored
+    /// cluster takes over the nodes' addresses.
     pub fn cluster_id(&self) -> Option<&str> {
         self.cluster_id.as_deref()
     }
@@ -101,7 +102,8 @@ impl EventStream {
         self.next_from(|_| Ok(())).await
     }
 
-    /// The next event. `accept` judges the cluster of each new connection, before an event of it is read.
+    /// Waits for the next event. Calls `accept` with the cluster id of each new connection, and fails before reading from it if `accept`
+    /// fails.
     pub(crate) async fn next_from<E: From<ClientError>>(&mut self, mut accept: impl FnMut(&str) -> Result<(), E>) -> Result<FeedEvent, E> {
         let mut empty_since = None;
         loop {
@@ -126,7 +128,8 @@ impl EventStream {
                     }
                     Ok(None) => {
                         self.disconnect();
-                        // A node sends an id first. A proxy that reaches no node sends an empty feed, so that browsers reconnect.
+                        // Give up if feeds stay empty for `retry_for`. A node always sends an event id first, so an empty feed comes from a
+                        // proxy that reaches no node and wants browsers to reconnect.
                         let now = Instant::now();
                         if now - *empty_since.get_or_insert(now) > self.client.shared.config.retry_for {
                             return Err(ClientError::Unavailable { problem: None, detail: "no node serves the feed".into() }.into());
@@ -188,7 +191,7 @@ impl EventStream {
         }
     }
 
-    /// A connection, and the id of its cluster.
+    /// Opens the feed at the current node. Returns the connection, and the cluster's id if it is known.
     async fn open(&self, call: &Call, deadline: Instant) -> Result<Result<(Connection, Option<String>), OpenError>, ClientError> {
         let endpoints = self.client.shared.endpoints(self.listener);
         let Some((node_index, node)) = endpoints.current() else {
@@ -215,8 +218,8 @@ impl EventStream {
         Ok(Err(error))
     }
 
-    /// The cluster of a feed that `node` has begun with these headers. The feed is open first, so a node that is replaced meanwhile cannot
-    /// lend it the id of the earlier cluster.
+    /// Reads the cluster id from the feed's response headers, or else asks `node` if the id is required. The feed is opened before asking,
+    /// so that a restored cluster's feed never gets the id of the cluster that it replaced.
     async fn cluster_of(&self, node: &Authority, head: &HeaderMap, deadline: Instant) -> Result<Option<String>, OpenError> {
         let named = head.get(headers::HOLDFAST_CLUSTER).and_then(|id| id.to_str().ok());
         if named.is_some() || !self.needs_cluster_id {
@@ -234,7 +237,7 @@ impl EventStream {
     }
 }
 
-/// A proxy's page has no events, so it would look like a feed that stays silent for ever.
+/// Whether the content type, if any, is an event stream. Without this check, a proxy's HTML page would look like a feed without events.
 fn is_feed(head: &HeaderMap) -> bool {
     head.get(http::header::CONTENT_TYPE).is_none_or(|kind| kind.as_bytes().starts_with(headers::EVENT_STREAM.as_bytes()))
 }

@@ -3,7 +3,7 @@
 /// How long an unanswered request may still take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
-    /// Not at all: it only reads.
+    /// The request only reads, so it never has an effect.
     None,
     /// Until the cluster time in its `Apply-Before` header.
     Bounded,
@@ -11,7 +11,8 @@ pub(crate) enum Effect {
     Unbounded,
 }
 
-/// The attempts of one request whose outcome is open. Lives as long as the request's key.
+/// Whether a request has *open* attempts: ones that got no definite response, and may take effect. It is kept for as long as the request's
+/// idempotency key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Fate {
     /// No attempt is open: none was sent, or each of them certainly had no effect.
@@ -48,7 +49,7 @@ impl Fate {
         self == Self::Settled
     }
 
-    /// Cluster time in milliseconds from which a definite answer is final.
+    /// The cluster time, in milliseconds, from which no open attempt can be applied; `None` if none is open, or if there is no deadline.
     pub(crate) fn until_ms(self) -> Option<u64> {
         match self {
             Self::OpenUntil(ms) => Some(ms),

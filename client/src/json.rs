@@ -1,12 +1,13 @@
 //! Parses the JSON of answers.
 //!
-//! `serde_json` reads 127 levels. Release 0.2.0 stored deeper metadata, and one such order must not make a whole list unreadable.
+//! `serde_json` reads at most 127 levels of nesting. Release 0.2.0 stored deeper metadata, and one such order must not make a whole list
+//! unreadable.
 
 use serde::de::DeserializeOwned;
 
 use crate::limits::MAX_ANSWER_DEPTH;
 
-/// Parses a body of at most [`MAX_ANSWER_DEPTH`] levels.
+/// Parses a body that is nested at most [`MAX_ANSWER_DEPTH`] levels deep.
 pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
     match serde_json::from_slice(body) {
         Err(error) if error.is_syntax() && depth(body) <= MAX_ANSWER_DEPTH => {
@@ -19,7 +20,7 @@ pub(crate) fn parse<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
     }
 }
 
-/// The most lists and objects that are open at once.
+/// Returns how deeply the arrays and objects in `body` are nested.
 fn depth(body: &[u8]) -> usize {
     let (mut open, mut most) = (0_usize, 0);
     let (mut in_text, mut escaped) = (false, false);
@@ -57,7 +58,7 @@ mod tests {
         assert!(parse::<BatchAnswer>(format!("{body}]").as_bytes()).is_err());
     }
 
-    /// An event buffers its unknown fields, recursively.
+    /// Uses an `Event` because serde buffers its unknown fields recursively, which could overflow the stack.
     #[test]
     fn a_deeper_answer_is_an_error_and_not_a_crash() {
         let event = |levels| {

@@ -1,6 +1,6 @@
 //! Typed client of Holdfast: places, confirms and lists orders, and follows the change feed.
 //!
-//! [`Holdfast`] has the groups and names of the SDKs. Place an order, take the payment, confirm:
+//! [`Holdfast`] groups and names its methods as the SDKs do. Place an order, take the payment, confirm:
 //!
 //! ```no_run
 //! # use holdfast_client::api::OrderInfo;
@@ -47,8 +47,8 @@
 //!
 //! # Many buyers at once
 //!
-//! Share one client between all tasks. While two orders are unanswered, further ones wait for at most 100 ms and then go in one request, and
-//! so do confirms. Each call keeps its own key, answer and error. [`Holdfast::with_join_calls`] switches this off.
+//! Share one client between all tasks. While two orders are unanswered, further ones wait for at most 100 ms and then go in one request,
+//! and so do confirms. Each call keeps its own idempotency key, answer and error. [`Holdfast::with_join_calls`] switches this off.
 //!
 //! # Keys and tokens
 //!

@@ -20,7 +20,7 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Draws a line with the public number that its beacon names. Repeating it with the same number changes nothing.
+    /// Runs the draw of a line with the `number` that its beacon has published. Repeating the call with the same number changes nothing.
     pub async fn enter_number(&self, sku: &str, number: &str) -> Result<LineBoard, ClientError> {
         let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::DRAW, sku));
         self.answer(&call.with_body(&DrawLine { beacon: number.to_owned() })?).await
@@ -53,7 +53,7 @@ impl Client {
         self.answer(&Call { wait, ..Call::read(Listener::Api, target) }).await
     }
 
-    /// Leaves a line. If the turn came first, it is refused with `place-state`: release the order instead.
+    /// Leaves a line. If the place has already got an order, the call is refused with `place-state`: release that order instead.
     pub async fn leave_place(&self, id: &str) -> Result<LinePlace, ClientError> {
         let mut call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE, id));
         call.request.method = Method::DELETE;
@@ -86,7 +86,7 @@ impl Client {
         Ok(self.places(sku, &query).await?.places.pop())
     }
 
-    /// Removes a buyer's place for good, which the public record shows. If it has an order, that is refused with `place-state`.
+    /// Removes a buyer's place for good. The line's public record shows the removal. Refused with `place-state` if the place has an order.
     pub async fn remove_place(&self, sku: &str, buyer: &str) -> Result<LinePlace, ClientError> {
         let target = with_query(&paths::fill(paths::PLACES, sku), &[("buyer", Some(buyer.to_owned()))]);
         let mut call = Call::write(Listener::Api, Effect::Bounded, target);

@@ -28,7 +28,8 @@ impl Client {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::CALL_OFF, sku))).await
     }
 
-    /// Removes buyers from a line for good, or takes that back. After a lost answer, the results may call them unchanged.
+    /// Removes buyers from a line for good, or undoes their removal. If a response was lost, the retry may report those buyers as
+    /// unchanged.
     pub async fn remove_buyers(&self, sku: &str, removal: &RemoveBuyers) -> Result<Removals, ClientError> {
         let effect = if removal.dry_run { Effect::None } else { Effect::Unbounded };
         self.answer(&Call::write(Listener::Admin, effect, paths::fill(paths::REMOVALS, sku)).with_body(removal)?).await

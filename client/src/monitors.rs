@@ -19,7 +19,7 @@ impl Client {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::WEBHOOK_MONITORS.to_owned()).with_body(report)?).await
     }
 
-    /// Removes the monitors of a program. If it still runs, its next report adds them again.
+    /// Removes the monitors of the backup or webhook sender `name`. If that program still runs, its next report adds them again.
     pub async fn remove_monitors(&self, name: &str) -> Result<MonitorsChanged, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, format!("{}?name={}", paths::MONITORS, paths::encode(name)));
         call.request.method = Method::DELETE;

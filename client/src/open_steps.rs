@@ -1,7 +1,7 @@
-//! The open attempts of calls that have ended.
+//! Remembers the *open* attempts of finished calls: those that got no definite response, and may still take effect.
 //!
 //! Without this, a confirm that is repeated after an unknown outcome could report `hold-expired` while its first attempt may still succeed.
-//! An order whose draft is rebuilt with the same key could report `sold-out`.
+//! An order whose draft is rebuilt with the same idempotency key could report `sold-out`.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -21,7 +21,7 @@ pub(crate) struct Recalled {
     until: Option<u64>,
 }
 
-/// The fate of one request during a call. Dropping this saves the fate, so a cancelled call saves it too.
+/// Tracks a request's unanswered attempts during a call. Dropping this saves them in `OpenSteps`, even if the call was cancelled.
 pub(crate) struct Tracked<'a> {
     pub(crate) fate: &'a mut Fate,
     recalled: Recalled,
@@ -42,14 +42,14 @@ impl OpenSteps {
         Recalled { request, until }
     }
 
-    /// Remembers the fate with which a call has ended.
+    /// Saves the deadline of a finished call's unanswered attempts, or forgets the request if `fate` has no deadline.
     pub(crate) fn keep(&self, recalled: Recalled, fate: Fate) {
         if fate.until_ms() == recalled.until {
             return;
         }
         let mut all = self.locked();
         let Some(until) = fate.until_ms() else {
-            // A call that ran at the same time may have left a later attempt.
+            // Keep the entry if it has changed: a concurrent call has then recorded a later attempt.
             if all.get(&recalled.request).copied() == recalled.until {
                 all.remove(&recalled.request);
             }

@@ -1,4 +1,4 @@
-//! Parses HTTP/1.1 answers that have a length, without copying.
+//! Parses HTTP/1.1 responses that have a `Content-Length`, without copying.
 
 use holdfast_api::{ProblemType, URN_PREFIX, headers};
 
@@ -60,7 +60,7 @@ impl Answer<'_> {
         matches!(self.status, 200 | 201)
     }
 
-    /// The problem type, if the body is a problem of the contract with its own status.
+    /// The problem type in the body; `None` if there is no known type, or if the HTTP status does not belong to that type.
     pub(super) fn problem(&self) -> Option<ProblemType> {
         problem_in(self.body).filter(|kind| kind.status() == self.status)
     }

@@ -54,7 +54,7 @@ async fn wait_for_quiet(session: &Session<'_>) -> Result<bool, BenchError> {
     let (deadline, mut lasting) = (Instant::now() + QUIET_WITHIN, true);
     for own in session.own_skus.iter().filter(|own| own.hold_ttl_ms > 0) {
         let ttl = Duration::from_millis(own.hold_ttl_ms);
-        // These holds last longer than the check.
+        // This SKU's holds will not expire during the check, so there is no need to wait for them.
         if session.began.elapsed() + FEED_WITHIN < ttl {
             continue;
         }
@@ -69,7 +69,8 @@ async fn wait_for_quiet(session: &Session<'_>) -> Result<bool, BenchError> {
     Ok(lasting)
 }
 
-/// Makes an adjustment of stock that marks the end of the feed. Records it like any other call.
+/// Adds one unit of stock, so that its event marks the end of the run in the change feed. Records the call for the oracle, and returns the
+/// adjustment's reference.
 async fn mark_the_end(session: &Session<'_>, recorder: &Recorder, own: &OwnSku) -> Result<String, BenchError> {
     let reference = format!("{}-end", own.name);
     let adjustment = AdjustStock { delta: 1, reason: "holdfast bench ends".into(), reference: Some(reference.clone()) };
@@ -89,7 +90,7 @@ async fn read_ledger(session: &Session<'_>, recorder: &Recorder, last: &str) -> 
     let reading = async {
         loop {
             let event = match feed.next_or_gap().await? {
-                // It moves no unit. `Event` has no type for it, so the ledger would report an unknown event.
+                // Skip amendments, which move no units. `Event` has no variant for them, so the ledger would report an unknown event.
                 FeedEvent::Change(event) if matches!(event.change, FeedChange::OrderAmended { .. }) => continue,
                 event => Event::from(event),
             };

@@ -62,8 +62,8 @@ struct Reader<'a> {
     part: Vec<u8>,
     /// `part` is not parsed again before it has this many bytes.
     needed: usize,
-    /// Fires some time after the current request should have been answered. It is set again only when it fires, because setting it for each
-    /// request would cost more than everything else here.
+    /// The timer that detects an overdue response. It is reset only when it fires, because resetting it for each request would cost more
+    /// than the rest of reading a response.
     alarm: Pin<Box<Sleep>>,
 }
 
@@ -89,7 +89,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Ready when the request has waited too long.
+    /// Becomes ready when the request in flight has had no response for `ANSWER_WITHIN`.
     fn poll_alarm(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             ready!(self.alarm.as_mut().poll(cx));
@@ -102,7 +102,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Handles received bytes.
+    /// Parses newly received bytes. Returns `None` while the response is incomplete.
     fn take(&mut self, bytes: &[u8]) -> Option<Next> {
         if self.part.is_empty() {
             return match parse(bytes) {

@@ -7,7 +7,7 @@ use crate::ClientError;
 /// Why a run could not start or had to end.
 #[derive(Debug, Error)]
 pub enum BenchError {
-    /// A call to the cluster outside the load failed.
+    /// A call that is not part of the measured load failed, such as the creation of a SKU.
     #[error(transparent)]
     Client(#[from] ClientError),
     /// The cluster cannot serve. Nothing was sent.

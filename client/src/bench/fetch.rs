@@ -11,7 +11,7 @@ use super::link::connect;
 use super::request;
 use super::target::Target;
 
-/// Status and body of `GET path`, within [`LOOK_WITHIN`].
+/// Sends `GET path`, and returns the status and body of the response. Fails after [`LOOK_WITHIN`].
 pub(super) async fn get(target: &Target, path: &str) -> io::Result<(u16, Vec<u8>)> {
     timeout(LOOK_WITHIN, ask(target, path)).await?
 }

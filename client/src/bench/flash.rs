@@ -18,7 +18,7 @@ use crate::ClientError;
 /// The size of a sale.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SalePlan {
-    /// Requests. All are due within a tenth of the time that the cluster needs for them at its plateau.
+    /// The number of orders to send. They are scheduled at ten times `plateau`, the cluster's maximum throughput in orders a second.
     pub(super) requests: u64,
     pub(super) plateau: f64,
     pub(super) connections: usize,
@@ -26,14 +26,14 @@ pub(super) struct SalePlan {
     pub(super) patience: Duration,
 }
 
-/// Runs one sale for each of `percents`: the stock as a share of the requests.
+/// Runs one flash sale for each value in `percents`, which gives the stock as a percentage of the number of requests.
 pub(super) async fn sales(
     session: &mut Session<'_>,
     plan: &SalePlan,
     percents: &[f64],
     violations: &mut Vec<String>,
 ) -> Result<Vec<Point>, BenchError> {
-    // Takes single orders before and after each sale, to see when the cluster is as fast as before.
+    // A separate SKU for measuring latency before and after each sale, which shows when the cluster has recovered.
     let quiet = session.create(AMPLE_STOCK).await?;
     let mut points = Vec::new();
     for percent in percents {
@@ -71,12 +71,12 @@ async fn sale(
     let fault = find_fault(audit.conserved && audit.adds_up(), stock, sold, counts);
     violations.extend(fault.iter().map(|fault| format!("{what}: {fault}")));
     let flash = Flash { recovered_after_s, sound: fault.is_none(), ..figures(plan, stock, sold, &measured) };
-    // The sale ends with its last answer, long before `patience` is over.
+    // End the measured time at the last response, which usually comes long before the time limit `plan.patience`.
     measured.tally.window.until = measured.began + measured.took;
     Ok(Point { flash: Some(flash), saturated: None, offered_per_second: Some(flash.wanted_per_second), ..Point::of(&load, &measured) })
 }
 
-/// Rejects holds that could end before the audit: their units would look lost or sold twice.
+/// Rejects a hold time so short that holds could expire before the audit: their units would look lost or sold twice.
 fn check_holds(hold_ttl_ms: u64, patience: Duration) -> Result<(), ClientError> {
     let least = u64::try_from((patience + ANSWER_WITHIN + RECOVERY_WITHIN).as_millis()).unwrap_or(u64::MAX);
     if hold_ttl_ms == 0 || hold_ttl_ms >= least {
@@ -103,7 +103,7 @@ fn figures(plan: &SalePlan, stock: u64, sold: u64, measured: &Measured) -> Flash
     }
 }
 
-/// What is wrong after a sale of `stock` units in orders of one unit.
+/// Compares the units `sold` with the stock and with the responses, for orders of one unit each. Describes the first mismatch, if any.
 fn find_fault(is_conserved: bool, stock: u64, sold: u64, counts: &Counts) -> Option<String> {
     let least = counts.acknowledged;
     let most = least + counts.unknown_orders();
@@ -118,7 +118,7 @@ fn find_fault(is_conserved: bool, stock: u64, sold: u64, counts: &Counts) -> Opt
     }
 }
 
-/// The 99th percentile of single orders without other load; `None` if none was acknowledged.
+/// Measures the 99th percentile of order latency on the idle cluster; `None` if no order was acknowledged.
 async fn baseline(session: &mut Session<'_>, sku: &Arc<str>) -> Result<Option<Duration>, BenchError> {
     let what = "before the sale".to_owned();
     let pace = Pace::Open { per_second: BASELINE_ORDERS as f64, count: BASELINE_ORDERS as u64 };
@@ -127,7 +127,7 @@ async fn baseline(session: &mut Session<'_>, sku: &Arc<str>) -> Result<Option<Du
     Ok(point.latency.acknowledged.map(|quantiles| Duration::from_secs_f64(quantiles.p99_ms / 1e3)))
 }
 
-/// The time from the last answer until single orders are as fast as before; `None` if that takes too long.
+/// Measures the seconds from `last`, the sale's last response, until order latency is near `before` again; `None` if that takes too long.
 async fn recovery(session: &mut Session<'_>, sku: &Arc<str>, before: Duration, last: Instant) -> Result<Option<f64>, BenchError> {
     let (began, bound) = (Instant::now(), before.saturating_mul(RECOVERED_FACTOR));
     let mut latencies = Vec::new();
@@ -142,13 +142,14 @@ async fn recovery(session: &mut Session<'_>, sku: &Arc<str>, before: Duration, l
     Ok(None)
 }
 
-/// When the first of enough consecutive fast orders was sent.
+/// If the last `RECOVERED_ORDERS` orders each took at most `bound`, returns when the first of them was sent. Each item of `latencies` is an
+/// order's sending time and its latency.
 fn recovered(latencies: &[(Duration, Duration)], bound: Duration) -> Option<Duration> {
     let row = &latencies[latencies.len().checked_sub(RECOVERED_ORDERS)?..];
     row.iter().all(|(_, latency)| *latency <= bound).then(|| row[0].0)
 }
 
-/// The latency of one order. It is recorded for the oracle like all others.
+/// Places one order and returns its latency, or `Duration::MAX` if it was not acknowledged. The oracle sees this order too.
 async fn one_order(session: &mut Session<'_>, sku: &Arc<str>) -> Result<Duration, BenchError> {
     let load = Load {
         what: "after the sale".to_owned(),

@@ -7,7 +7,7 @@ use super::limits::{BUSY_SHARE, LATE_SEND, STARVED_SHARE};
 use super::machine::ThreadUse;
 use super::thread::ThreadCost;
 
-/// What the generator used, and whether it was the bottleneck.
+/// The load generator's processor use, and whether the generator was the bottleneck.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Generator {
     /// Processor time for a request, including the kernel, in microseconds; `None` if nothing was answered.
@@ -16,14 +16,14 @@ pub struct Generator {
     pub busy_share: f64,
     /// Share of the time in which a thread could have run but had no core.
     pub starved_share: f64,
-    /// Open loop: how late requests were sent although a connection was free. 99th percentile, in milliseconds.
+    /// At a fixed request rate: how late requests were sent although a connection was free. 99th percentile, in milliseconds.
     pub lag_p99_ms: Option<f64>,
     /// Why the figures may show the generator's limit and not the cluster's; `None` if they do not.
     pub limit: Option<String>,
 }
 
 impl Generator {
-    /// For threads that together got `answered` answers.
+    /// Computes the figures from the processor use of `threads`, which together received `answered` responses.
     pub(super) fn of(threads: &[ThreadCost], answered: u64, lag: &Histogram) -> Self {
         let share = |part: fn(&ThreadUse) -> std::time::Duration| {
             let of_each = threads.iter().map(|thread| part(&thread.sending).as_secs_f64() / thread.sending.wall.as_secs_f64().max(1e-9));
@@ -74,7 +74,7 @@ mod tests {
             starved: Duration::from_millis(starved_ms),
             ..used
         };
-        // It waited long for the last answer.
+        // The thread then waited five more seconds for the last response.
         let whole = ThreadUse { wall: Duration::from_secs(6), ..sending };
         let cost = ThreadCost { sending, whole };
         let mut lag = Histogram::default();

@@ -1,7 +1,8 @@
-//! Whole purchases through the [client](crate::Holdfast), which joins concurrent calls into few requests: what a shop's process gets.
+//! Measures whole purchases through the [client](crate::Holdfast), which joins concurrent calls into few requests. This shows the
+//! throughput that one process of a shop can reach.
 //!
-//! Each thread is such a process, with a client of its own that begins at another node. Each of its buyers calls `create` and then
-//! `confirm`, with the fields of [`purchase`](super::purchase). The client repeats failed attempts, so counts and latencies are of calls.
+//! Each thread acts as one shop process, with its own client. The clients start at different nodes. Each buyer calls `create` and then
+//! `confirm`, with the fields of [`purchase`](super::purchase). The client retries by itself, so the figures count calls, not attempts.
 //!
 //! To measure the cluster instead of the client, a [`Plan`] can choose the lean generator, which writes the joined requests itself.
 
@@ -31,18 +32,19 @@ use super::worker::Signals;
 use super::{lean, machine};
 use crate::{ClientError, Holdfast, IdempotencyKey, OrderDraft};
 
-/// Who buys, and how. Setting any field after `key` chooses the lean generator.
+/// The settings of a run of joined purchases. If any field after `key` is set, the generator bypasses the client and writes the joined
+/// requests itself.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Plan {
-    /// Buyers of all threads. Each makes one purchase after the other.
+    /// The number of concurrent buyers, over all threads. Each makes one purchase after the other.
     pub buyers: usize,
-    /// The key of their calls, such as a shop's; `None`: the key of the settings, which also creates the SKU.
+    /// The API key for the buyers' calls, such as a shop's. `None` uses the credential in `Settings`, which also creates the SKU.
     pub key: Option<Credential>,
-    /// Calls in each request, limited to 256 and to the number of buyers. Default: that limit, or with a rate enough for 500 requests a
-    /// second.
+    /// Calls in each request: at most 256, and at most `buyers`. The default is that maximum or, if `rate` is set, the number that results
+    /// in 500 requests a second.
     pub per_request: Option<usize>,
-    /// Holds that are placed before the measurement. So many stay open, and each confirm takes one of them at random.
+    /// The number of holds to place before the measurement. This many stay open throughout, and each confirm picks one at random.
     pub open_holds: usize,
     /// Purchases a second; `None`: as many as the cluster takes.
     pub rate: Option<f64>,
@@ -56,8 +58,8 @@ impl Default for Plan {
     }
 }
 
-/// Measures joined purchases, and reports them as [`purchase::run`](super::purchase::run) does. With the client, the point's `connections`
-/// are the buyers.
+/// Measures joined purchases, and reports them as [`purchase::run`](super::purchase::run) does. If the calls go through the client,
+/// `connections` in the report is the number of buyers.
 ///
 /// The oracle needs each attempt, which the client does not show, so [`Settings::check`] is refused. It is a violation if the cluster has
 /// confirmed more or fewer orders than the buyers' answers allow.
@@ -130,7 +132,7 @@ async fn sell(client: Holdfast, sku: Arc<str>, metadata: Metadata, mut setup: Th
     let (sending, ended) = (machine::thread_use().since(before), Instant::now());
     buyers.join_all().await;
     let mut tally = shop.tally.borrow().clone();
-    // After an interrupt the measurement ended earlier.
+    // An interrupt may have ended the measurement before `window.until`.
     tally.window.until = ended.min(window.until);
     Some(ThreadResult { tally, cost: ThreadCost { sending, whole: machine::thread_use().since(before) } })
 }
@@ -162,7 +164,7 @@ impl Shop {
         let began = Instant::now();
         let answer = call.await;
         let verdict = match &answer {
-            // Each key has one call, so a replay is the first answer for its order.
+            // Only this call uses its idempotency key, so even a replayed response counts as a new order.
             Ok(_) => Verdict::Success { replayed: false },
             Err(ClientError::Unknown { .. }) => Verdict::Unknown(None),
             Err(error) => error.problem().and_then(Problem::kind).map_or(Verdict::Error, Verdict::Refused),

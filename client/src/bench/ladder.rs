@@ -1,4 +1,5 @@
-//! The ladder: doubles the connections until more of them gain nothing. Each connection sends its next request when it has an answer.
+//! The ladder benchmark: doubles the number of connections until the throughput stops rising. Each connection sends its next request as
+//! soon as it has a response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use super::session::Session;
 use super::thread::Pace;
 use super::work::Orders;
 
-/// Whether the rates of 1, 2, 4 … connections show that more gain nothing: two doublings gained less than 3 % each.
+/// Whether the last two doublings each raised the throughput by less than 3 %. `rates` has the throughput with 1, 2, 4 … connections.
 pub(super) fn is_over(rates: &[f64]) -> bool {
     match rates {
         [.., one, two, three] => *two < one * (1.0 + GAIN_LEAST) && *three < two * (1.0 + GAIN_LEAST),
@@ -19,14 +20,16 @@ pub(super) fn is_over(rates: &[f64]) -> bool {
     }
 }
 
-/// The first step within 3 % of the best rate. Returns its own rate, because the best of many is high by chance.
+/// Finds where the throughput levels off: the first pair of connections and rate in `rungs` that is within 3 % of the best rate. The best
+/// rate itself is not returned, because the best of many measurements is high by chance.
 pub(super) fn plateau(rungs: &[(usize, f64)]) -> Option<Plateau> {
     let best = rungs.iter().map(|(_, rate)| *rate).fold(0.0, f64::max);
     let &(connections, per_second) = rungs.iter().find(|(_, rate)| *rate * (1.0 + GAIN_LEAST) >= best)?;
     Some(Plateau { per_second, connections: Some(connections) })
 }
 
-/// Measures steps from one connection to `most`. Stops with a note if the generator fails at a step.
+/// Measures with 1, 2, 4 … up to `most` connections. If the generator fails after the first measurement, adds a note and returns the
+/// results so far.
 pub(super) async fn climb(session: &mut Session<'_>, most: usize, measured: Duration) -> Result<Vec<Point>, BenchError> {
     let sku = session.create(AMPLE_STOCK).await?;
     let (mut points, mut connections) = (Vec::new(), 1);
@@ -59,7 +62,7 @@ pub(super) async fn orders(session: &mut Session<'_>, load: &Load, sku: &Arc<str
     Ok(Point { saturated, ..point })
 }
 
-/// The plateau of the measured steps.
+/// Finds the throughput at which these measurements level off; `None` if there are no measurements.
 pub(super) fn plateau_of(points: &[Point]) -> Option<Plateau> {
     let rungs: Vec<_> = points.iter().map(|point| (point.connections, point.acknowledged_per_second)).collect();
     plateau(&rungs)

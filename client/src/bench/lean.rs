@@ -38,7 +38,7 @@ pub(super) async fn point(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>
         if plan.purchases.is_some() { (Duration::ZERO, Duration::from_secs(MAX_SECONDS)) } else { (WARM_UP, session.settings.measured) };
     let load = Load { what, connections, pace: pace(plan.rate, size), warm_up, measured };
     let measured = session.measure(&load, work(plan.purchases.unwrap_or(u64::MAX))).await?;
-    // `compare` reads this note, because the released types of a report cannot gain a field.
+    // The benchmark comparison parses this note. The figure is in a note because the report's released types cannot gain a field.
     session.notes.extend(measured.tally.longest_warm.map(|(took, due)| {
         let (ms, second) = (took.as_secs_f64() * 1e3, due.as_secs_f64());
         format!("after the first {} s, the longest call took {ms:.1} ms and was due at {second:.1} s", COLD_START.as_secs())

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 /// Most connections at once, over all threads.
 pub const MAX_CONNECTIONS: usize = 16_384;
-/// Default for the most connections of a ladder.
+/// Default for the most connections that the `ladder` benchmark tries.
 pub const LADDER_TOP: usize = 2_048;
-/// A doubling of connections that gains less than this share gains nothing. Two of them end a ladder.
+/// The `ladder` benchmark ends when two consecutive doublings of the connections each raise the throughput by less than this fraction.
 pub const GAIN_LEAST: f64 = 0.03;
 /// Most threads.
 pub const MAX_THREADS: usize = 64;
-/// Longest measurement of one point.
+/// Longest duration of one measurement, in seconds.
 pub const MAX_SECONDS: u64 = 3_600;
-/// Load before each measurement, to warm up connections, slices and caches.
+/// Duration of the load before each measurement, to warm up connections, slices and caches.
 pub const WARM_UP: Duration = Duration::from_millis(300);
 /// A request without an answer after this time has an unknown outcome. Longer than a node lets an order wait.
 pub const ANSWER_WITHIN: Duration = Duration::from_secs(5);
@@ -28,47 +28,47 @@ pub const MAX_HEADERS: usize = 32;
 pub const READ_BYTES: usize = 64 << 10;
 /// Shortest sleep of a generator that waits for the next request to be due.
 pub const PACE_GRAIN: Duration = Duration::from_micros(100);
-/// How often it looks for free connections, or for the last answers.
+/// How often a generator thread checks for a free connection, or for the last responses of a measurement.
 pub const IDLE_GRAIN: Duration = Duration::from_millis(1);
 /// Longest sleep of a generator, so that it notices an interrupt.
 pub const LONGEST_SLEEP: Duration = Duration::from_millis(50);
 /// How often progress is shown.
 pub const TOLD_EVERY: Duration = Duration::from_millis(100);
-/// Length of one slot of a timeline.
+/// A report's timeline counts the responses in slots of this length.
 pub const SLOT: Duration = Duration::from_millis(50);
-/// Most slots of a timeline. Later answers are in none.
+/// Most slots in a report's timeline. Later responses are left out of the timeline.
 pub const MAX_SLOTS: usize = 4_096;
 /// Longest wait until every node has units of a new SKU.
 pub const SPREAD_WITHIN: Duration = Duration::from_secs(2);
-/// How long a node that does not serve is asked again.
+/// Longest wait for a node to become ready at the start of a run.
 pub const READY_WITHIN: Duration = Duration::from_secs(2);
 /// Longest wait for one node's answer about its state.
 pub const LOOK_WITHIN: Duration = Duration::from_secs(2);
 /// Stock of a SKU that is not meant to sell out.
 pub const AMPLE_STOCK: u64 = 10_000_000_000;
-/// Default for the connections of purchases.
+/// Default number of connections in the `purchase` benchmark.
 pub const PURCHASE_CONNECTIONS: usize = 512;
-/// Limit per buyer of their SKU. The nodes count each buyer's units, and no buyer reaches it.
+/// Per-buyer limit of the SKU in the `purchase` benchmark. It makes the nodes count each buyer's units, but no buyer reaches it.
 pub const PURCHASE_BUYER_LIMIT: u32 = 4;
 /// Most holds that stay open during purchases, about 60 bytes each.
 pub const MAX_OPEN_HOLDS: usize = 10_000_000;
-/// Rate at which they are offered: more than any cluster accepts, so that no connection waits.
+/// Request rate for placing the open holds before a measurement: more than any cluster accepts, so that no connection is idle.
 pub const OPEN_HOLDS_PER_SECOND: f64 = 1e9;
-/// Default for the buyers of joined purchases.
+/// Default number of concurrent buyers when purchases use joined calls.
 pub const JOINED_BUYERS: usize = 2_048;
-/// Default for the requests a second into which purchases at a fixed rate are joined.
+/// At a fixed rate of purchases, calls are by default joined so that this many requests are sent each second.
 pub(super) const JOINED_REQUESTS_PER_SECOND: f64 = 500.0;
-/// The longest call is also reported without this first part of a measurement.
+/// The report also gives the highest latency after this initial part of a measurement.
 pub(super) const COLD_START: Duration = Duration::from_secs(10);
-/// Default hold of a mix, in milliseconds. Short enough for some holds to expire.
+/// Default hold time in the `mix` benchmark, in milliseconds. Short enough for some holds to expire.
 pub const MIX_HOLD_MS: u64 = 2_000;
-/// Most requests that a point may offer. Those that were never sent are counted one by one at its end.
+/// Most requests that one measurement may schedule. The bound exists because unsent requests are counted one by one at the end.
 pub const MAX_OFFERED: f64 = 1e9;
 /// Most requests of a flash sale.
 pub const MAX_FLASH_REQUESTS: u64 = 100_000_000;
-/// Most SKUs of a mix.
+/// Most SKUs in the `mix` benchmark.
 pub const MAX_SKUS: usize = 10_000;
-/// Most calls kept for the oracle, about 400 bytes each. The run ends there.
+/// Most calls kept for the oracle, about 400 bytes each. The run ends when it reaches this number.
 pub const MAX_CHECKED_CALLS: usize = 3_000_000;
 /// Longest time to read the change feed for the oracle.
 pub const FEED_WITHIN: Duration = Duration::from_mins(5);
@@ -78,33 +78,33 @@ pub const QUIET_WITHIN: Duration = Duration::from_secs(30);
 pub const BUSY_SHARE: f64 = 0.9;
 /// A generator thread that waits for a core for more than this share of the time may be the bottleneck.
 pub const STARVED_SHARE: f64 = 0.3;
-/// An open loop whose requests are sent later than this although a connection was free is limited by the generator. 99th percentile.
+/// The generator counts as the bottleneck if over 1 % of the requests that found a free connection were sent more than this late.
 pub const LATE_SEND: Duration = Duration::from_millis(2);
-/// A point that achieves less than this share of the offered rate is saturated.
+/// The cluster counts as saturated if it achieves less than this fraction of the offered request rate.
 pub const ACHIEVED_LEAST: f64 = 0.99;
-/// Largest relative difference between the connections and rate × latency that is not reported.
+/// By Little's law, rate × latency should equal the number of connections. The report warns if they differ by more than this fraction.
 pub const LITTLE_TOLERANCE: f64 = 0.05;
-/// A flash sale offers this many times the plateau.
+/// A flash sale schedules its requests at this multiple of the cluster's maximum throughput.
 pub const FLASH_FACTOR: f64 = 10.0;
 /// The cluster has recovered from a flash sale after this many consecutive fast orders.
 pub const RECOVERED_ORDERS: usize = 10;
-/// An order is fast if it takes at most this many times the 99th percentile from before the sale.
+/// After a flash sale, an order counts as fast if its latency is at most this multiple of the 99th percentile before the sale.
 pub const RECOVERED_FACTOR: u32 = 2;
-/// Longest wait for that recovery.
+/// Longest wait for the latency to recover after a flash sale.
 pub const RECOVERY_WITHIN: Duration = Duration::from_secs(15);
 /// Orders that measure the latency before a sale.
 pub const BASELINE_ORDERS: usize = 100;
 /// How often the memory of the nodes is read.
 pub const MEMORY_EVERY: Duration = Duration::from_millis(20);
-/// Most retries of a request in a mix.
+/// Most retries of a request in the `mix` benchmark.
 pub const MAX_RETRIES: u8 = 3;
 /// Pause before the first retry. Doubles for each further one.
 pub const RETRY_PAUSE: Duration = Duration::from_millis(25);
-/// Most orders of a mix, for each thread, that wait to be confirmed or released. Further ones are left to expire.
+/// Most confirms and releases that one thread of the `mix` benchmark queues. Further holds are left to expire.
 pub const MAX_FOLLOW_UPS: usize = 65_536;
-/// Orders that each thread of a mix remembers, to read and to repeat them.
+/// Orders that each thread of the `mix` benchmark remembers, so that it can read them or send them again.
 pub const REMEMBERED_ORDERS: usize = 1_024;
-/// How long a buyer asks for a definite answer, where a sale by button is compared with one by line.
+/// How long a buyer in the `line` benchmark retries to get a definite response.
 pub const BUYER_PATIENCE: Duration = Duration::from_secs(30);
 /// Time from the last buyer's joining to the draw, and from the draw to the opening.
 pub const LINE_PAUSE: Duration = Duration::from_secs(3);

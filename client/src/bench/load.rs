@@ -21,7 +21,7 @@ pub(super) struct Load {
 }
 
 impl Load {
-    /// Rejects more requests than can be counted one by one.
+    /// Rejects a load that schedules more than `MAX_OFFERED` requests, because unsent requests are counted one by one at the end.
     pub(super) fn check_size(&self) -> Result<(), ClientError> {
         let Pace::Open { per_second, count } = self.pace else { return Ok(()) };
         let offered = (per_second * (self.warm_up + self.measured).as_secs_f64()).min(count as f64);
@@ -44,7 +44,7 @@ pub(super) struct Measured {
     pub(super) took: Duration,
     /// Processor time of all nodes.
     pub(super) servers_cpu: Option<Duration>,
-    /// Processor time of each serial part at its busiest node.
+    /// Processor time of each single-threaded part of a node, taken from the node where that part was busiest.
     pub(super) serial: Option<Seconds>,
     /// Memory of all nodes together, in bytes.
     pub(super) peak_memory: Option<u64>,

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// What a generator thread has used, in total or between two readings.
+/// The wall time and processor time of a generator thread, in total or between two readings.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ThreadUse {
     pub(super) at: Instant,
@@ -25,7 +25,7 @@ impl ThreadUse {
     }
 }
 
-/// What the calling thread has used so far.
+/// Reads how long the calling thread has run, and waited for a core, so far.
 pub(super) fn thread_use() -> ThreadUse {
     let schedule = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     let starved_ns = schedule.split_whitespace().nth(1).and_then(|number| number.parse().ok()).unwrap_or(0);
@@ -40,7 +40,7 @@ pub(super) fn process_cpu(pid: u32) -> Option<Duration> {
     Some(Duration::from_secs_f64(ticks as f64 / rustix::param::clock_ticks_per_second() as f64))
 }
 
-/// Fields 14 and 15. The process name before them may contain anything, even `)`.
+/// Adds user and kernel time, fields 14 and 15 of `/proc/PID/stat`. The process name before them may contain anything, even `)`.
 fn cpu_ticks(stat: &str) -> Option<u64> {
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace().skip(11);
     Some(fields.next()?.parse::<u64>().ok()? + fields.next()?.parse::<u64>().ok()?)

@@ -49,7 +49,7 @@ impl Session<'_> {
         let mut running = self.start(load, make).await?;
         let serial_before = self.serial.read().await;
         let cpu_before = self.servers.cpu().await;
-        // Slightly in the future, so that all threads are waiting for it.
+        // Start slightly in the future, so that all threads can begin at the same moment.
         let start = Instant::now() + Duration::from_millis(5);
         let window = Window { start, from: start + load.warm_up, until: start + load.warm_up + load.measured };
         running.go.send_replace(Some(window));
@@ -60,7 +60,7 @@ impl Session<'_> {
             self.notes.push(format!("{}: no serial times, because a node stopped answering or was restarted", load.what));
         }
         let mut tally = Tally::new(window);
-        // After an interrupt the measurement ended earlier.
+        // An interrupt may have ended the threads before `window.until`.
         tally.window.until = done.iter().map(|thread| thread.tally.window.until).min().unwrap_or(window.until);
         for thread in &done {
             tally.add(&thread.tally);

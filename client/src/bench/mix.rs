@@ -1,4 +1,4 @@
-//! The mix: the requests of a typical shop.
+//! The `mix` benchmark: sends orders, confirms, releases and reads, as a typical shop does.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use super::report::Point;
 use super::session::Session;
 use super::thread::Pace;
 
-/// The composition of a mix.
+/// The settings of the `mix` benchmark, which imitates a typical shop's requests.
 #[derive(Clone, Copy, Debug)]
 pub struct Mix {
     /// Number of SKUs. With 1 all orders are for one hot SKU.
@@ -23,11 +23,11 @@ pub struct Mix {
     pub shares: Shares,
     /// Connections.
     pub connections: usize,
-    /// Requests a second in an open loop; `None` for a closed loop.
+    /// A fixed rate of requests a second. With `None`, each connection sends its next request as soon as it has a response.
     pub rate: Option<f64>,
 }
 
-/// Measures a mix.
+/// Creates the SKUs of `mix`, and measures its load once.
 pub(super) async fn point(session: &mut Session<'_>, mix: &Mix) -> Result<Point, BenchError> {
     let hold_ttl_ms = session.settings.hold_ttl_ms.unwrap_or(MIX_HOLD_MS);
     let skus: Arc<[Arc<str>]> = session.create_many(mix.skus, mix.stock, hold_ttl_ms).await?.into();

@@ -18,16 +18,16 @@ use super::work::{Request, Work};
 use super::zipf::Zipf;
 use crate::oracle::Step;
 
-/// Shares in percent.
+/// How often each kind of request occurs in the `mix` benchmark, in percent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shares {
-    /// Accepted orders that are confirmed.
+    /// Percentage of accepted orders that are confirmed.
     pub confirm: u32,
-    /// Accepted orders that are released. The others are left to expire.
+    /// Percentage of accepted orders that are released. Orders that are neither confirmed nor released expire.
     pub release: u32,
-    /// Requests that repeat an accepted order with its key.
+    /// Percentage of requests that repeat an accepted order with the same idempotency key.
     pub duplicates: u32,
-    /// Requests that read: half an order, half a SKU.
+    /// Percentage of requests that are reads. Half of them read an order, and half a SKU's availability.
     pub reads: u32,
 }
 
@@ -132,7 +132,7 @@ impl Mixed {
         }
         let is_retry = attempt > 0 && attempt != DUPLICATE;
         let verdict = match outcome.verdict() {
-            // An unanswered attempt had placed it, so this is its first acknowledgement.
+            // An earlier, unanswered attempt placed the order, so this replay is its first acknowledgement.
             Verdict::Success { replayed: true } if is_retry => Verdict::Success { replayed: false },
             verdict => verdict,
         };

@@ -5,15 +5,15 @@
 //! with the results so far. It creates its own SKUs, `bench-…`, and closes them at the end. Their orders stay in the cluster until it
 //! forgets them.
 //!
-//! Outside `joined`, a request costs one write and one read on one thread, without an HTTP library or a timer: whatever the generator
-//! uses on a shared machine is missing for the nodes.
+//! Outside `joined`, a request costs one write and one read on one thread, without an HTTP library or a timer: on a shared machine, the
+//! generator takes its processor time away from the nodes.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `run`, `settings`, `error`, `limits` | a run from its caller's view |
-//! | `ladder`, `rate`, `flash`, `mix`, `batch` | the modes |
+//! | `ladder`, `rate`, `flash`, `mix`, `batch` | one benchmark each |
 //! | `purchase`, `joined`, `lean` | whole purchases: as single requests, joined by the client, and joined by the generator itself |
-//! | `line` | one sale by button and by line |
+//! | `line` | the same sale with direct orders and with a waiting line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
 //! | `work`, `outcome`, `mixed`, `request`, `answer`, `target` | what is requested, as bytes and back |

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-/// Sleeps of one thread that end within tens of microseconds on Linux, which has a timer for it, and within a millisecond or two elsewhere.
+/// A timer for one thread. It is precise to tens of microseconds on Linux, where it uses `timerfd`, and to a millisecond or two elsewhere.
 #[derive(Debug)]
 pub(super) struct Pacer {
     #[cfg(target_os = "linux")]

@@ -1,8 +1,8 @@
-//! Whole purchases, as a shop makes them: a hold with UUIDs as buyer and key, a reference and metadata, then a confirm with a payment id.
-//! The SKU has a limit per buyer.
+//! Whole purchases, as a shop makes them: a hold with UUIDs as buyer and idempotency key, a reference and metadata, then a confirm with a
+//! payment id. The SKU has a limit per buyer.
 //!
-//! A purchase costs the nodes several times what a bare hold does, and most of the difference is history. So only a run of minutes shows the
-//! rate that a cluster sustains.
+//! A purchase costs the nodes several times what a bare hold does, and most of the difference is the writing of history. So only a run of
+//! minutes shows the rate that a cluster sustains.
 //!
 //! A confirm that follows its hold at once finds the order in the processor's cache. Real buyers pay minutes later and in any order, which
 //! [`Plan::open_holds`] imitates.
@@ -35,8 +35,8 @@ use crate::oracle::Step;
 pub struct Plan {
     /// Connections. Each has one request in flight.
     pub connections: usize,
-    /// Holds that are placed before the measurement. So many stay open, and each confirm takes one of them at random. With 0, a hold is
-    /// paid at once.
+    /// The number of holds to place before the measurement. This many stay open throughout, and each confirm picks one at random. With 0,
+    /// each hold is confirmed at once.
     pub open_holds: usize,
     /// Purchases a second; `None`: each connection sends its next request when it has an answer.
     pub rate: Option<f64>,
@@ -48,7 +48,7 @@ impl Default for Plan {
     }
 }
 
-/// Measures purchases, with the promises of [`run`](super::run()). In its point, `acknowledged_per_second` and all processor times count
+/// Measures purchases, with the promises of [`run`](super::run()). In the report, `acknowledged_per_second` and all processor times count
 /// confirmed purchases.
 pub async fn run(settings: &Settings, plan: Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
     check_plan(settings, plan.open_holds, plan.rate)?;
@@ -85,7 +85,7 @@ pub(super) fn pace(rate: Option<f64>, calls_per_request: usize) -> Pace {
     rate.map_or(Pace::Closed, |rate| Pace::Open { per_second: 2.0 * rate / calls_per_request as f64, count: u64::MAX })
 }
 
-/// Fills `held` before the measurement.
+/// Places `open_holds` holds before the measurement. `work` collects their ids in `held`.
 pub(super) async fn place_holds(
     session: &mut Session<'_>,
     held: &Held,
@@ -107,7 +107,7 @@ pub(super) async fn place_holds(
     Ok(())
 }
 
-/// The ids of the orders that are not paid yet, of all threads. There are at most as many as open holds and calls in flight together.
+/// The ids of the unpaid orders, shared by all threads. Their number is at most `open_holds` plus the calls in flight.
 #[derive(Default)]
 pub(super) struct Held(Mutex<Vec<Box<str>>>);
 
@@ -116,7 +116,7 @@ impl Held {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes `take` of them at random, if at least `keep` remain.
+    /// Removes and returns `take` random order ids; `None` if fewer than `keep` would remain.
     pub(super) fn take_beyond(&self, keep: usize, take: usize) -> Option<Vec<Box<str>>> {
         let mut held = self.lock();
         let count = held.len();
@@ -130,13 +130,13 @@ struct Purchases {
     sku: Arc<str>,
     next: u64,
     held: Arc<Held>,
-    /// Orders beyond this many are confirmed before any new one is placed.
+    /// While more holds than this are open, the next request is a confirm instead of a new hold.
     open_holds: usize,
     recorder: Option<Arc<Recorder>>,
 }
 
 impl Purchases {
-    /// Key and buyer of the hold that was request `number`. A payment takes the first of its two.
+    /// The two UUIDs of request `number`. A hold uses them as idempotency key and buyer. A confirm uses the first as its payment id.
     fn names(&self, number: u64) -> [Uuid; 2] {
         [0, 1].map(|which| self.uuids.get(2 * number + which))
     }

@@ -1,4 +1,4 @@
-//! Sends requests at fixed rates, however fast the answers come: measures latency below and above the plateau.
+//! Sends requests at fixed rates, however fast the answers come: measures latency below and above the cluster's maximum throughput.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::report::Point;
 use super::session::Session;
 use super::thread::Pace;
 
-/// Measures each of `percents` of `plateau`.
+/// Measures once for each value in `percents`, at that percentage of `plateau`, the cluster's maximum throughput.
 pub(super) async fn points(
     session: &mut Session<'_>,
     plateau: f64,

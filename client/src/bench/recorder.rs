@@ -33,7 +33,7 @@ impl Recorder {
         Self { began: Instant::now(), recording: Mutex::default(), full: AtomicBool::new(false) }
     }
 
-    /// Whether no more calls may be made. A call that is not recorded would look like an order that no client asked for.
+    /// Whether the recording is full. The run must then stop, because an unrecorded order would look like one that no client asked for.
     pub(super) fn is_full(&self) -> bool {
         self.full.load(Ordering::Relaxed)
     }

@@ -4,10 +4,10 @@
 
 use holdfast_api::paths;
 
-/// Makes the names of orders: each buyer and key is a letter, this prefix and a number.
+/// Generates unique buyer names and idempotency keys. Each consists of a letter, `prefix` and the order's number.
 #[derive(Clone, Debug)]
 pub(super) struct Names {
-    /// `4f1c09aa-3-`: the run, and a number that no other thread or measurement has.
+    /// For example `4f1c09aa-3-`: the run's random id, and a number that no other thread or measurement has.
     prefix: Box<[u8]>,
 }
 
@@ -21,7 +21,7 @@ impl Names {
         format!("b{}{number}", String::from_utf8_lossy(&self.prefix))
     }
 
-    /// Key of order `number`.
+    /// Idempotency key of order `number`.
     pub(super) fn key(&self, number: u64) -> String {
         format!("k{}{number}", String::from_utf8_lossy(&self.prefix))
     }
@@ -30,7 +30,7 @@ impl Names {
 /// The text of a UUID.
 pub(super) type Uuid = [u8; 36];
 
-/// Makes UUIDs that look random, so that they spread over the nodes' indexes as a shop's do. A number always gives the same one.
+/// Makes UUIDs that look random, so that they spread over the nodes' indexes as a shop's do. The same number always gives the same UUID.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Uuids([u64; 2]);
 
@@ -65,13 +65,13 @@ pub(super) fn checkout(out: &mut Vec<u8>, host: &str, key: &Uuid, buyer: &Uuid, 
     json(out, &checkout_fields(b"{", key, buyer, sku));
 }
 
-/// `start`, and then the JSON of a purchase's hold without its opening brace.
+/// Returns the pieces of a hold's JSON body, with `start` in place of the opening brace.
 fn checkout_fields<'a>(start: &'a [u8], key: &'a Uuid, buyer: &'a Uuid, sku: &'a str) -> [&'a [u8]; 10] {
     let (reference, rest) = (br#"","quantity":1}],"reference":"WEB-"#, br#"","metadata":"#);
     [start, br#""buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest, METADATA.as_bytes(), b"}"]
 }
 
-/// Writes a joined request with a [`checkout`] for each key and buyer. `list` is scratch space.
+/// Writes a joined request with a [`checkout`] for each idempotency key and buyer. `list` is scratch space.
 pub(super) fn checkouts(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, sku: &str, names: impl Iterator<Item = [Uuid; 2]>) {
     list.clear();
     for [key, buyer] in names {
@@ -90,7 +90,7 @@ pub(super) fn payments<'a>(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, pa
     joined(out, host, paths::ORDERS_CONFIRMS, br#"{"confirms":["#, list);
 }
 
-/// Each item of `list` starts with a comma.
+/// Writes a `POST` whose body is `start`, the items of `list`, and `]}`. Each item starts with a comma, and the first comma is dropped.
 fn joined(out: &mut Vec<u8>, host: &str, path: &str, start: &[u8], list: &[u8]) {
     append(out, &[b"POST ", path.as_bytes(), b" HTTP/1.1\r\nHost: ", host.as_bytes()]);
     json(out, &[start, list.get(1..).unwrap_or_default(), b"]}"]);

@@ -17,25 +17,25 @@ use super::{batch, check, flash, ladder, mix, rate};
 /// What to measure.
 #[derive(Clone, Debug)]
 pub enum Mode {
-    /// Closed loop with 1, 2, 4 … connections, until two doublings gain less than 3 %.
+    /// Finds the maximum throughput: measures with 1, 2, 4 … connections, until two doublings each gain less than 3 %.
     Ladder {
         /// Most connections.
         most: usize,
     },
-    /// Open loop at shares of the plateau.
+    /// Sends orders at fixed rates, which are percentages of the cluster's maximum throughput.
     Rate {
-        /// The plateau in requests a second; `None`: a ladder finds it first.
+        /// The cluster's maximum throughput in requests a second. With `None` it is measured first.
         plateau: Option<f64>,
-        /// Shares of the plateau, in percent.
+        /// The rates to measure, in percent of `plateau`.
         percents: Vec<u32>,
         /// Connections. A request that is due while none is free waits for one, and its latency includes the wait.
         connections: usize,
     },
-    /// Flash sales, with stock for a share of the requests.
+    /// Flash sales: bursts of orders, with stock for only some of them.
     Flash {
-        /// The plateau in requests a second; `None`: a ladder finds it first.
+        /// The cluster's maximum throughput in requests a second. With `None` it is measured first.
         plateau: Option<f64>,
-        /// Requests of each sale; `None`: as many as the plateau answers in the measured time.
+        /// Requests of each sale. `None` means `plateau` times the seconds of `Settings::measured`.
         requests: Option<u64>,
         /// Stock of each sale, in percent of its requests.
         percents: Vec<f64>,
@@ -136,7 +136,7 @@ fn reached(point: &Point) -> Option<String> {
     ))
 }
 
-/// The given plateau, or one found by a short ladder.
+/// Returns the cluster's maximum throughput: `given`, or else the result of a short `ladder` benchmark.
 async fn find_plateau(session: &mut Session<'_>, given: Option<f64>) -> Result<Plateau, BenchError> {
     if let Some(per_second) = given {
         return Ok(Plateau { per_second, connections: None });

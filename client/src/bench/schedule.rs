@@ -1,4 +1,4 @@
-//! When each request of an open loop should be sent, however the earlier ones ended.
+//! Schedules requests at a fixed rate, regardless of when responses arrive (an open loop).
 
 use std::time::{Duration, Instant};
 
@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 pub(super) struct Schedule {
     start: Instant,
     per_second: f64,
-    /// This schedule has every `step`-th request of the rate, starting with `next`.
+    /// The number of threads that share the rate. This thread sends every `step`-th request, starting with number `next`.
     step: u64,
     next: u64,
-    /// Requests of all schedules of the rate together.
+    /// The total number of requests, over all threads.
     count: u64,
 }
 
 impl Schedule {
-    /// The share of one of `threads` in `count` requests that start at `start`.
+    /// Creates the schedule of `thread`. All `threads` take turns to send `count` requests in total, beginning at `start`.
     pub(super) fn new(start: Instant, per_second: f64, count: u64, thread: usize, threads: usize) -> Self {
         Self { start, per_second, step: threads.max(1) as u64, next: thread as u64, count }
     }
@@ -55,7 +55,7 @@ mod tests {
         let mut schedule = Schedule::new(start, 1_000.0, u64::MAX, 0, 1);
         assert_eq!(schedule.take(start, end), Some(start));
         assert_eq!(schedule.take(start, end), None, "the second is not due yet");
-        // Nothing could be sent for 100 ms: everything of that time is still there, with its own time.
+        // After a stall of 100 ms, every request that fell due meanwhile is still there, with its original time.
         let stalled: Vec<_> = schedule.left_before(start + Duration::from_millis(100)).collect();
         assert_eq!(stalled.len(), 99);
         assert_eq!(stalled[0], start + Duration::from_millis(1));

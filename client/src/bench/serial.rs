@@ -13,8 +13,8 @@ const PARTS: [&str; 5] = ["desk", "consensus", "log", "apply", "order_log"];
 /// Processor time of each of [`PARTS`].
 pub(super) type Seconds = [f64; 5];
 
-/// Processor time of each serial part at the node where it is longest, in microseconds for a request that the cluster answered. For
-/// batches: for an order. For purchases: for a confirmed one.
+/// Processor time of each single-threaded part of a node, taken from the node where that part was busiest. Times are in microseconds for
+/// each answered request. The `batch` benchmark divides by orders instead, and the `purchase` benchmark by confirmed orders.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Serial {
     /// Admitting and answering, under the Desk's lock.
@@ -23,36 +23,37 @@ pub struct Serial {
     pub consensus_us: f64,
     /// Writing the Raft log, without the wait for the disk.
     pub log_us: f64,
-    /// Applying the log, with the Desk's answers.
+    /// Applying log entries, including the Desk's responses to the orders in them.
     pub apply_us: f64,
-    /// The rate at which the longest part would fill a core: one of these, or the writer of the order log.
+    /// The rate at which the slowest part would fill a core. That part is one of the four above, or the writer of the order log.
     pub ceiling_per_second: f64,
 }
 
 impl Serial {
-    /// Shares `spent` among `requests`.
+    /// Divides the processor times in `spent` by `requests`; `None` without times or without requests.
     pub(super) fn of(spent: Option<Seconds>, requests: u64) -> Option<Self> {
         let parts @ [desk_us, consensus_us, log_us, apply_us, _] = spent?.map(|seconds| seconds * 1e6 / requests as f64);
         let longest = parts.into_iter().fold(0.0, f64::max);
         (requests > 0 && longest > 0.0).then(|| Self { desk_us, consensus_us, log_us, apply_us, ceiling_per_second: 1e6 / longest })
     }
 
-    /// The part that sets the ceiling, and its microseconds. This released type has no field for the order log.
+    /// Returns the name and microseconds of the slowest part. This released type has no field for the order log, so that part's time is
+    /// derived from `ceiling_per_second`.
     pub(super) fn longest(self) -> (&'static str, f64) {
         let mut fields = PARTS.into_iter().zip([self.desk_us, self.consensus_us, self.log_us, self.apply_us]);
         fields.find(|(_, us)| 1e6 / us <= self.ceiling_per_second).unwrap_or((PARTS[4], 1e6 / self.ceiling_per_second))
     }
 }
 
-/// The admin listeners that report their serial parts.
+/// The admin listeners whose metrics have the processor time of a node's single-threaded parts.
 pub(super) struct SerialSources {
     nodes: Vec<Target>,
-    /// How many of them report all parts. Release 0.3.0 does not report the order log.
+    /// How many of `nodes` report all parts. Release 0.3.0 does not report the order log.
     pub(super) complete: usize,
 }
 
 impl SerialSources {
-    /// Leaves out nodes that are down, or of an older build.
+    /// Finds the listeners in `admin` that report these times. Leaves out nodes that are down, or too old to have the metric.
     pub(super) async fn find(admin: &[Target]) -> Self {
         let mut found = Self { nodes: Vec::new(), complete: 0 };
         for node in admin {
@@ -64,7 +65,7 @@ impl SerialSources {
         found
     }
 
-    /// The counters of each node; none if one does not answer.
+    /// Reads each node's processor time by part; `None` if any node does not answer.
     pub(super) async fn read(&self) -> Option<Vec<Seconds>> {
         let mut all = Vec::new();
         for node in &self.nodes {
@@ -81,7 +82,7 @@ async fn read(node: &Target) -> Option<(Seconds, bool)> {
     Some(([desk?, consensus?, log?, apply?, order_log.unwrap_or(0.0)], order_log.is_some()))
 }
 
-/// For each part the most that a node spent between two readings; none if a counter fell, as after a restart.
+/// Returns, for each part, the most processor time that any node spent between two readings; `None` if a counter fell, as after a restart.
 pub(super) fn busiest(before: &[Seconds], after: &[Seconds]) -> Option<Seconds> {
     before.iter().zip(after).try_fold(Seconds::default(), |most, (before, after)| {
         let has_grown = before.iter().zip(after).all(|(before, after)| before <= after);

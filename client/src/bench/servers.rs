@@ -10,17 +10,17 @@ use super::listeners;
 use super::machine::{process_cpu, process_memory};
 use super::target::Target;
 
-/// The conventional name of a process's processor time, in seconds.
+/// The standard Prometheus metric for a process's processor time, in seconds.
 const CPU_METRIC: &str = "process_cpu_seconds_total";
 
-/// Where the figures come from.
+/// The source of the nodes' processor time and memory.
 #[derive(Clone, Debug)]
 pub(super) enum Servers {
     /// The kernel, by process id.
     Processes(Vec<u32>),
     /// The metrics of these nodes.
     Metrics(Vec<Target>),
-    /// Not at all.
+    /// No source is available.
     Unknown,
 }
 
@@ -65,7 +65,7 @@ async fn sum(nodes: &[Target], metric: &str) -> Option<f64> {
     (!nodes.is_empty()).then_some(sum)
 }
 
-/// The value of the series `metric`, which includes its labels.
+/// Finds the value of a series in a page of metrics. `metric` is the series' name with its labels.
 pub(super) fn sample(text: &str, metric: &str) -> Option<f64> {
     text.lines().find_map(|line| line.strip_prefix(metric)?.strip_prefix(' ')?.trim().parse().ok())
 }

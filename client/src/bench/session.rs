@@ -28,7 +28,7 @@ pub(super) struct OwnSku {
     pub(super) per_buyer_limit: Option<u32>,
 }
 
-/// A run.
+/// The state of one benchmark run. It has nothing to do with a node's session.
 pub(super) struct Session<'a> {
     pub(super) settings: Settings,
     pub(super) client: Client,
@@ -118,7 +118,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Names that nothing else in the run has.
+    /// Returns a new generator of buyer names and idempotency keys that are unique within the run.
     pub(super) fn names(&mut self) -> Names {
         self.blocks += 1;
         Names::new(&self.run, self.blocks)
@@ -129,7 +129,7 @@ impl<'a> Session<'a> {
         self.create_with_limit(stock, None).await
     }
 
-    /// The same with a limit per buyer.
+    /// Like `create`, with an optional limit per buyer.
     pub(super) async fn create_with_limit(&mut self, stock: u64, limit: Option<u32>) -> Result<Arc<str>, BenchError> {
         let sku = self.put_on_sale(stock, self.settings.hold_ttl_ms, limit).await?;
         self.spread(&sku, stock).await?;

@@ -1,4 +1,4 @@
-//! Settings for all modes.
+//! Settings that all benchmarks share.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ pub struct Settings {
     pub nodes: ClientConfig,
     /// Threads of the generator, at least one.
     pub threads: usize,
-    /// How long each point is measured.
+    /// Duration of each measurement. A run may have several.
     pub measured: Duration,
     /// Process ids of the nodes. Needed only if they run on this machine and are not found by their listening ports.
     pub pids: Vec<u32>,
@@ -25,7 +25,7 @@ pub struct Settings {
 pub trait Watcher: Send + Sync {
     /// Called several times a second during a measurement.
     fn measures(&self, progress: &Progress<'_>);
-    /// Called once for each finished step, with a description.
+    /// Called with a message about work outside the measurements, such as closing the SKUs.
     fn did(&self, what: &str);
 }
 

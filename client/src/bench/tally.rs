@@ -25,11 +25,11 @@ pub struct Counts {
     pub reads: u64,
     /// Definite refusals, by problem type.
     pub refused: BTreeMap<&'static str, u64>,
-    /// Requests that may have had an effect: `no-answer`, or the problem type that says so.
+    /// Requests that may have had an effect, by problem type. Those without a response count under `no-answer`.
     pub unknown: BTreeMap<&'static str, u64>,
     /// Answers that break the contract, and connections that could not be opened.
     pub errors: u64,
-    /// Requests of an open loop that were due but never sent, because no connection was free.
+    /// Requests at a fixed rate that were due but never sent, because no connection was free.
     pub unsent: u64,
 }
 
@@ -40,7 +40,7 @@ pub(super) enum Verdict {
     Success { replayed: bool },
     /// It was definitely refused.
     Refused(ProblemType),
-    /// Unknown: there was no answer, or the answer says so.
+    /// The outcome is unknown: no response came (`None`), or this problem leaves the outcome open.
     Unknown(Option<ProblemType>),
     /// The answer breaks the contract.
     Error,
@@ -59,7 +59,7 @@ pub(super) enum Kind {
 pub(super) struct Times {
     /// When it should have been sent.
     pub(super) intended: Instant,
-    /// Before any of it was sent.
+    /// The time just before its first byte was sent.
     pub(super) began: Instant,
     /// When the whole answer had arrived, or the request was given up.
     pub(super) ended: Instant,
@@ -76,7 +76,7 @@ pub(super) struct Window {
     pub(super) until: Instant,
 }
 
-/// Answers in one slot of the timeline.
+/// The responses within one interval of 50 ms of a report's timeline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Slot {
     /// Orders acknowledged.
@@ -92,7 +92,7 @@ pub(super) struct Latencies {
     pub(super) refused: Histogram,
     pub(super) steps: Histogram,
     pub(super) reads: Histogram,
-    /// Requests with an unknown outcome: until the answer that said so, or until they were given up.
+    /// Latency of requests with an unknown outcome, up to their error response or timeout.
     pub(super) unknown: Histogram,
 }
 
@@ -245,7 +245,7 @@ impl Tally {
         }
     }
 
-    /// Counts in the timeline slot of `at`. Answers after the last slot are in none.
+    /// Adds `many` to the counter that `count` selects, in the timeline slot of `at`. Does nothing beyond the last slot.
     fn mark(&mut self, at: Instant, count: impl FnOnce(&mut Slot) -> &mut u32, many: u64) {
         let since = at.saturating_duration_since(self.window.start).as_nanos() / SLOT.as_nanos();
         let Some(place) = usize::try_from(since).ok().filter(|place| *place < MAX_SLOTS) else { return };

@@ -9,7 +9,7 @@ use rustls::pki_types::ServerName;
 
 use crate::{ClientError, Trust};
 
-/// What follows `Host: ` in the head of every request: the host and, with a key, the line `Authorization`. Its `Debug` output hides it.
+/// The text after `Host: ` in every request: the host, and then the `Authorization` header if there is an API key. `Debug` hides the text.
 #[derive(Clone)]
 pub(super) struct Head(pub(super) Arc<str>);
 
@@ -22,7 +22,7 @@ impl fmt::Debug for Head {
 /// One node's listener.
 #[derive(Clone, Debug)]
 pub(super) struct Target {
-    /// As it was given, `host:port`.
+    /// The `host:port` that the user gave, unresolved.
     pub(super) host: Arc<str>,
     pub(super) head: Head,
     pub(super) address: SocketAddr,

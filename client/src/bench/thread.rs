@@ -31,7 +31,7 @@ pub(super) enum Pace {
 pub(super) struct ThreadSetup {
     pub(super) number: usize,
     pub(super) threads: usize,
-    /// One for each connection.
+    /// The node of each of this thread's connections.
     pub(super) targets: Vec<Target>,
     pub(super) pace: Pace,
     pub(super) signals: Arc<Signals>,
@@ -49,9 +49,9 @@ pub(super) struct ThreadResult {
 /// The processor time of one thread.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ThreadCost {
-    /// While requests were sent: shows whether the thread could keep up.
+    /// Time used while requests were being sent. It shows whether the thread could keep up.
     pub(super) sending: ThreadUse,
-    /// Including the wait for the last answers, which may be long and idle: shows what the answers cost.
+    /// Time used up to the last response, which may include a long idle wait. It gives the processor time for each request.
     pub(super) whole: ThreadUse,
 }
 
@@ -119,7 +119,7 @@ async fn keep_time(worker: &Worker, pacer: &mut Pacer) -> io::Result<()> {
         }
         let pause = match worker.due() {
             None => IDLE_GRAIN * 5,
-            // Connections that get their answers send what is due by themselves.
+            // All connections are busy. Each sends the next due request by itself when its response arrives.
             Some(_) if !worker.has_idle() => IDLE_GRAIN,
             Some(due) => due.saturating_duration_since(Instant::now()).clamp(PACE_GRAIN, LONGEST_SLEEP),
         };

@@ -13,7 +13,7 @@ use crate::oracle::Step;
 /// A request that was written.
 #[derive(Debug)]
 pub(super) enum Request {
-    /// An order: its number, the position of its SKU, and how often it was sent before.
+    /// An order: its number, the position of its SKU, and how many times it was sent before.
     Order { number: u64, sku: usize, attempt: u8 },
     /// `count` orders from number `first` on.
     Batch { first: u64, count: u64 },

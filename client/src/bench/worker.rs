@@ -143,7 +143,7 @@ impl Worker {
         !self.idle.borrow().is_empty()
     }
 
-    /// Whether an open loop has sent all its requests.
+    /// Whether all scheduled requests have been sent. Always false without a fixed rate.
     pub(super) fn is_exhausted(&self) -> bool {
         self.running.get().is_some_and(|running| matches!(&*running.source.borrow(), Source::Open(schedule) if schedule.due().is_none()))
     }
@@ -180,7 +180,7 @@ impl Worker {
         true
     }
 
-    /// When the next request should have been sent, if it may be sent now.
+    /// Takes the next request if one may be sent now, and returns the time at which it was due.
     fn take(&self, running: &Running, now: Instant) -> Option<Instant> {
         let end = running.window.until;
         match &mut *running.source.borrow_mut() {
@@ -200,7 +200,7 @@ impl Worker {
         self.connections[connection].flight.borrow().as_ref().map(|flight| flight.began)
     }
 
-    /// Records the result of the request on `connection`; `None` if it got no answer.
+    /// Records the result of the request on `connection`; `answer` is `None` if no valid response came.
     pub(super) fn finish_request(&self, connection: usize, answer: Option<super::answer::Answer<'_>>, is_invalid: bool) {
         let (place, running) = (&self.connections[connection], self.running.get());
         let (Some(flight), Some(running)) = (place.flight.borrow_mut().take(), running) else { return };
@@ -218,7 +218,7 @@ impl Worker {
         self.finish_request(connection, None, is_invalid);
     }
 
-    /// All counts. Requests without an answer are counted as such, and due requests that were never sent as unsent.
+    /// Ends the measurement and returns its counts. Requests still in flight count as unanswered, and due requests as unsent.
     pub(super) fn finish(&self) -> Option<Tally> {
         for connection in 0..self.connections.len() {
             self.finish_request(connection, None, false);

@@ -1,4 +1,4 @@
-//! Draws SKUs by Zipf's law. The first is the hottest.
+//! Picks random SKUs by Zipf's law. The first SKU is picked most often.
 
 use rand::{Rng, RngExt};
 
@@ -10,7 +10,7 @@ pub struct Zipf {
 }
 
 impl Zipf {
-    /// For `n` items, at least one. `s` is the exponent.
+    /// Creates the distribution over `n` items, at least one, with the exponent `s`.
     pub fn new(n: usize, s: f64) -> Self {
         let mut sum = 0.0;
         let mut up_to: Vec<f64> = Vec::with_capacity(n.max(1));

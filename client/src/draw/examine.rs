@@ -1,4 +1,5 @@
-//! Checks a draw like the [`Verifier`], and also reads its public record: a right order of turns says nothing of how the turns ended. Pure.
+//! Checks a draw like the [`Verifier`], and also reads the public record of how each ticket ended, which correct ranks alone do not show.
+//! Does no IO.
 
 use std::collections::BTreeMap;
 
@@ -12,16 +13,16 @@ use super::{Flaw, Shuffle, Verified, Verifier};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum Objection {
-    /// Its order does not follow from the public data.
+    /// The order of serving does not follow from the public data.
     #[error(transparent)]
     Flaw(#[from] Flaw),
-    /// Another spelling of the number gave another order.
+    /// The beacon's number is not written in its announced format. Each spelling of a number gives different ranks.
     #[error("the number is not spelled in the format of its beacon")]
     Misspelled,
-    /// The format differs from the saved one.
+    /// The beacon's format differs from the format on the board that was saved before the draw.
     #[error("the format of the beacon differs from the saved board")]
     FormatChanged,
-    /// The line could be run down to any rank.
+    /// An offer was held for less time than promised. By letting offers expire quickly, an operator could reach any rank.
     #[error("an offer was held for a shorter time than the saved board promises")]
     OfferShortened,
     /// The record contradicts the list of served tickets for this ticket, or lists it twice.
@@ -33,10 +34,10 @@ pub enum Objection {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Examined {
-    /// The order, and who was served.
+    /// The verified draw and its winners.
     #[serde(flatten)]
     pub verified: Verified,
-    /// The one spelling that the number could have, if the beacon has a format, and has it on the saved board too.
+    /// The format that fixes how the beacon's number is spelled; `None` if the board, or the saved board compared with it, has no format.
     pub beacon_format: Option<BeaconFormat>,
     /// The shortest time for which an offer was held, in milliseconds.
     pub shortest_offer_ms: Option<u64>,
@@ -46,7 +47,8 @@ pub struct Examined {
     pub passes: Vec<FateCount>,
     /// The tickets whose place or offer a shop or an operator has ended or changed, also those whose turn has not come.
     pub interventions: Vec<TicketRecord>,
-    /// The tickets whose order was exchanged. One is also among the `interventions` if the unit that it freed served a later rank.
+    /// The tickets whose order was exchanged. Such a ticket is also in `interventions` if the exchange freed a unit that went to a later
+    /// rank.
     pub exchanges: Vec<TicketRecord>,
 }
 
@@ -64,7 +66,7 @@ pub struct FateCount {
 
 type Counts = BTreeMap<(TicketFate, Option<Party>), usize>;
 
-/// A check in progress. Give it every page of the roll, in order.
+/// A check of a draw and its record, in progress. Pass every page of the roll to `read`, in order, and then call `finish`.
 #[derive(Clone, Debug)]
 pub struct Examiner {
     verifier: Verifier,
@@ -76,7 +78,7 @@ pub struct Examiner {
 }
 
 impl Examiner {
-    /// Checks secret, seed and the spelling of the number.
+    /// Starts the check: verifies the board's secret and seed, and the spelling of the beacon's number.
     pub fn new(board: &LineBoard) -> Result<Self, Objection> {
         let verifier = Verifier::new(&board.board)?;
         let number = board.board.draw.as_ref().and_then(|draw| draw.number.as_deref());
@@ -87,18 +89,19 @@ impl Examiner {
         Ok(Self { verifier, board: board.clone(), offers, passes, interventions, exchanges })
     }
 
-    /// The order that the board's seed gives.
+    /// The mapping between tickets and ranks that follows from the board's seed.
     pub fn shuffle(&self) -> &Shuffle {
         self.verifier.shuffle()
     }
 
-    /// Checks that the line has kept the terms of `saved`, a board from after `draw_at` and before the number was known.
+    /// Checks that the line has kept the terms of `saved`, a board from after `draw_at` and before the beacon's number was known.
     pub fn compare(&mut self, saved: &LineBoard) -> Result<(), Objection> {
         self.verifier.compare(&saved.board)?;
         if saved.beacon_format.is_some_and(|format| Some(format) != self.board.beacon_format) {
             return Err(Objection::FormatChanged);
         }
-        // The client of release 0.2.0 saves a board without its format. Then nothing shows that the format is older than the number.
+        // Report only a format that the saved board has, which proves that it was fixed before the number was known. The client of release
+        // 0.2.0 saves boards without the format.
         self.board.beacon_format = saved.beacon_format;
         match self.board.shortest_offer_ms.zip(saved.board.offer_ttl_ms) {
             Some((shortest, promised)) if shortest < promised => Err(Objection::OfferShortened),
@@ -106,7 +109,7 @@ impl Examiner {
         }
     }
 
-    /// Takes the next page.
+    /// Checks the next page of the roll, and counts the fates of its tickets.
     pub fn read(&mut self, RollPage { roll, record, .. }: &RollPage) -> Result<(), Objection> {
         self.verifier.read(roll)?;
         let mut next = u64::from(roll.from);
@@ -128,7 +131,7 @@ impl Examiner {
         Ok(())
     }
 
-    /// Checks the chain of all receipts.
+    /// Checks the hash chain of all receipts, and returns the result.
     pub fn finish(self) -> Result<Examined, Objection> {
         let verified = self.verifier.finish()?;
         Ok(Examined {

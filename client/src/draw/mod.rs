@@ -1,6 +1,6 @@
 //! Recomputes a draw from public data, as `docs/reference/draw-proof.md` describes it.
 //!
-//! It shares no code with the nodes, so a mistake in their shuffle does not verify itself.
+//! It shares no code with the nodes, so a mistake in their shuffle is not repeated here.
 
 mod examine;
 mod shuffle;

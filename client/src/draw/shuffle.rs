@@ -1,11 +1,11 @@
-//! The order of a drawn line: the swap-or-not shuffle with SHA-256.
+//! Computes the ranks of a draw's tickets, by the swap-or-not shuffle with SHA-256.
 
 use holdfast_api::{Draw, hex};
 use sha2::{Digest as _, Sha256};
 
 const ROUNDS: u8 = 90;
 
-/// Maps ranks to tickets and back. Tickets that were not in the draw are their own rank.
+/// Maps ranks to tickets and back. A ticket that joined too late for the draw has its own number as its rank.
 #[derive(Clone, Debug)]
 pub struct Shuffle {
     seed: [u8; 32],
@@ -13,12 +13,12 @@ pub struct Shuffle {
 }
 
 impl Shuffle {
-    /// The order that a seed gives to the first `drawn` tickets.
+    /// Creates the shuffle of the first `drawn` tickets from `seed`.
     pub fn new(seed: [u8; 32], drawn: u32) -> Self {
         Self { seed, drawn }
     }
 
-    /// The shuffle that a board claims; `None` before the draw.
+    /// Creates the shuffle from a board's published seed, without verifying the seed; `None` before the draw.
     pub fn of(draw: &Draw) -> Option<Self> {
         Some(Self { seed: hex::decode(draw.seed.as_ref()?)?, drawn: draw.drawn? })
     }
@@ -33,7 +33,7 @@ impl Shuffle {
         (0..ROUNDS).rev().fold(ticket, |at, round| self.step(at, round))
     }
 
-    /// One round, which is its own inverse.
+    /// Applies one round of the shuffle to the position `at`. Applying the same round again undoes it.
     fn step(&self, at: u32, round: u8) -> u32 {
         if at >= self.drawn {
             return at;

@@ -1,4 +1,4 @@
-//! Checks a board against its roll, page by page. Pure.
+//! Checks a board against its roll, page by page. Does no IO.
 
 use holdfast_api::limits::RECEIPT_BYTES;
 use holdfast_api::{Board, Draw, Roll, hex};
@@ -26,7 +26,7 @@ pub enum Flaw {
     /// This ticket overtook others.
     #[error("ticket {0} was served before its turn")]
     Overtook(u32),
-    /// The saved board proves nothing.
+    /// The saved board proves nothing, because it was not saved between `draw_at` and the draw.
     #[error("the saved board is not from between draw_at and the draw")]
     NotFrozen,
     /// The draw differs from the saved one.
@@ -41,20 +41,20 @@ pub struct Verified {
     pub draw: Draw,
     /// The tickets that got an order, by rank.
     pub winners: Vec<Winner>,
-    /// Ranks before the front without an order: they left, were over a limit, or wait for several units together.
+    /// The number of places whose turn has come but that have no order: they left, were over a limit, or wait for several units together.
     pub passed_over: usize,
 }
 
 /// A ticket that got an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Winner {
-    /// Its turn, as computed here.
+    /// The ticket's rank, as recomputed from the seed.
     pub rank: u32,
     /// The ticket.
     pub ticket: u32,
 }
 
-/// A check in progress. Give it every page of the roll, in order.
+/// A check of a draw, in progress. Pass every page of the roll to `read`, in order, and then call `finish`.
 #[derive(Clone, Debug)]
 pub struct Verifier {
     draw: Draw,
@@ -66,7 +66,7 @@ pub struct Verifier {
 }
 
 impl Verifier {
-    /// Checks secret and seed.
+    /// Starts the check: verifies that the board's secret matches its commitment, and recomputes the seed.
     pub fn new(board: &Board) -> Result<Self, Flaw> {
         let draw = board.draw.clone().ok_or(Flaw::NotDrawn)?;
         let shuffle = Shuffle::of(&draw).ok_or(Flaw::NotDrawn)?;
@@ -82,19 +82,19 @@ impl Verifier {
         Ok(Self { draw, front: board.front, shuffle, chain: [0; 32], chained: 0, winners: Vec::new() })
     }
 
-    /// The order that the board's seed gives.
+    /// The mapping between tickets and ranks that follows from the board's seed.
     pub fn shuffle(&self) -> &Shuffle {
         &self.shuffle
     }
 
-    /// Checks that nothing has changed since `saved`, a board from after `draw_at` and before the number was known.
+    /// Checks that nothing has changed since `saved`, a board from after `draw_at` and before the beacon's number was known.
     pub fn compare(&self, saved: &Board) -> Result<(), Flaw> {
         let saved = saved.draw.as_ref().filter(|saved| saved.roll.is_some() && saved.seed.is_none()).ok_or(Flaw::NotFrozen)?;
         let frozen = Draw { number: None, seed: None, secret: saved.secret.clone(), ..self.draw.clone() };
         if *saved == frozen { Ok(()) } else { Err(Flaw::Changed) }
     }
 
-    /// Takes the next page.
+    /// Adds the next page of the roll to the hash chain, and checks that none of its tickets was served before its turn.
     pub fn read(&mut self, page: &Roll) -> Result<(), Flaw> {
         for (ticket, receipt) in (page.from..self.draw.drawn.unwrap_or(0)).zip(&page.receipts) {
             let receipt = hex::decode::<RECEIPT_BYTES>(receipt).filter(|_| ticket == self.chained).ok_or(Flaw::Roll)?;
@@ -111,7 +111,7 @@ impl Verifier {
         Ok(())
     }
 
-    /// Checks the chain of all receipts.
+    /// Checks the hash chain of all receipts, and returns the result.
     pub fn finish(mut self) -> Result<Verified, Flaw> {
         if self.draw.drawn != Some(self.chained) || self.draw.roll != Some(hex::encode(&self.chain)) {
             return Err(Flaw::Roll);

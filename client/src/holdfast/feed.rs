@@ -54,13 +54,13 @@ impl Feed {
         Self { stream, cluster_id: None }
     }
 
-    /// Continues after the event with a stored id. With `None` the feed begins where its query says.
+    /// Continues after the event `last`, whose id you have stored. With `None` the feed begins where its query says.
     #[must_use]
     pub fn after(self, last: Option<EventId>) -> Self {
         Self { stream: self.stream.after(last), ..self }
     }
 
-    /// Accepts only the cluster with a stored id. With `None` that is the first cluster that answers.
+    /// Accepts events only from the cluster `cluster_id`. With `None` it accepts only the first cluster that answers.
     #[must_use]
     pub fn of_cluster(self, cluster_id: Option<String>) -> Self {
         Self { cluster_id, ..self }

@@ -28,7 +28,8 @@ pub struct WaitOptions {
 }
 
 impl Lines<'_> {
-    /// Joins the line of a SKU, or with choices that of a sale. It can be repeated: a buyer who has a place gets that place.
+    /// Joins the waiting line of a SKU or a sale. For a sale, `place` must list the buyer's choices. Repeating the call is safe: a buyer
+    /// who already has a place gets that place.
     pub async fn join(self, sku: &str, place: &NewPlace) -> Result<LinePlace, ClientError> {
         self.0.take_place(sku, place).await
     }
@@ -48,7 +49,7 @@ impl Lines<'_> {
         self.0.put_line(sku, settings).await
     }
 
-    /// Draws a line with the public number that its beacon names.
+    /// Runs the draw of a line. `beacon` is the public number that the line's beacon has published.
     pub async fn draw(self, sku: &str, beacon: &str) -> Result<LineBoard, ClientError> {
         self.0.enter_number(sku, beacon).await
     }
@@ -65,11 +66,12 @@ impl<'a> Places<'a> {
         self.0.read_place(id, Duration::ZERO).await
     }
 
-    /// Returns the place once it stops waiting or is final, or after the timeout. For a few buyers: a crowd reads the board instead.
+    /// Returns the place once it stops waiting or is final, or after the timeout. Use it for a few buyers only: a crowd should read the
+    /// board instead.
     pub async fn wait(self, id: &str, options: WaitOptions) -> Result<LinePlace, ClientError> {
         let began = Instant::now();
         let left = || options.timeout.map_or(Duration::MAX, |timeout| timeout.saturating_sub(began.elapsed()));
-        // A node would delay its answer for a place that is final already.
+        // Read once without waiting, because a long poll would wait even if the place is already final.
         let mut shown = self.get(id).await?;
         while shown.place.status == PlaceStatus::Waiting && (options.past_final || !shown.is_final) && !left().is_zero() {
             sleep(POLL_PAUSE.min(left())).await;
@@ -78,7 +80,7 @@ impl<'a> Places<'a> {
         Ok(shown)
     }
 
-    /// Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead.
+    /// Leaves the line. If the place has already got an order, the call is refused with `place-state`: release that order instead.
     pub async fn leave(self, id: &str) -> Result<LinePlace, ClientError> {
         self.0.leave_place(id).await
     }
@@ -93,7 +95,7 @@ impl<'a> Places<'a> {
         self.0.place_of(sku, buyer).await
     }
 
-    /// Removes a buyer's place for good, which the public record shows.
+    /// Removes a buyer's place for good. The line's public record shows the removal.
     pub async fn remove(self, sku: &str, buyer: &str) -> Result<LinePlace, ClientError> {
         self.0.remove_place(sku, buyer).await
     }
@@ -103,7 +105,7 @@ impl<'a> Places<'a> {
         self.0.places(sku, query).await
     }
 
-    /// The places of all pages.
+    /// Iterates over all places that match `query`, and reads the pages as needed.
     pub fn list(self, sku: &'a str, query: PlacesQuery) -> List<'a, LinePlace> {
         List::new(query.from.map(|from| from.to_string()), move |cursor| {
             let mut query = query.clone();

@@ -1,4 +1,5 @@
-//! The client with the groups and names of the SDKs. It has one method for each call, and returns the types that have every field.
+//! The client for shops, whose methods are grouped and named as in the SDKs. It has one method for each call, and returns the newest
+//! response types.
 //!
 //! It only forwards to [`Client`], whose many methods keep the types of earlier releases. A new option is a field of a body or a query here.
 
@@ -29,12 +30,13 @@ impl Holdfast {
         Client::new(config).map(Self)
     }
 
-    /// This client with another key or token, such as a buyer's. It shares its connections with this one.
+    /// Returns a client with another API key or token, such as a buyer's. Both clients share their connections.
     pub fn with_credential(&self, credential: &Credential) -> Result<Self, ClientError> {
         self.0.with_credential(credential).map(Self)
     }
 
-    /// Solves the puzzle of a rate limit if it has at most so many bits. Not for a server, which would do that work for bots.
+    /// Makes the client solve a rate limit's puzzle if its difficulty is at most `bits`. Do not use this in a shop's backend, which would
+    /// then solve the puzzles on behalf of bots.
     #[must_use]
     pub fn with_max_puzzle_bits(mut self, bits: u32) -> Self {
         self.0.max_puzzle_bits = bits;
@@ -77,13 +79,14 @@ impl Holdfast {
         Feed::new(self.0.events(query))
     }
 
-    /// What the buyer of this client's token has of a SKU or a sale: held and confirmed orders, and a place.
+    /// Reads the held and confirmed orders, and the place in line, that a buyer has for a SKU or a sale. The client's token names the
+    /// buyer.
     pub async fn holdings(&self, sku: &str) -> Result<Holdings, ClientError> {
         self.0.holdings(sku).await
     }
 
-    /// Removes a buyer's name and texts from all orders and places, for good. After [`ClientError::Unknown`] call again: it erases the rest.
-    /// A node searches every line first, so set [`attempt_timeout`](ClientConfig::attempt_timeout) to 20 s or more.
+    /// Removes a buyer's name and texts from all orders and places, for good. After [`ClientError::Unknown`] call again: it erases the
+    /// rest. A node searches every waiting line first, so set [`attempt_timeout`](ClientConfig::attempt_timeout) to 20 s or more.
     pub async fn erase_buyer(&self, erase: &EraseBuyer) -> Result<Erasure, ClientError> {
         self.0.erase_buyer(erase).await
     }
@@ -93,7 +96,7 @@ impl Holdfast {
         self.0.time().await
     }
 
-    /// The calls that the SDKs lack: members, keys, settings, audits and backups.
+    /// The underlying client, for the calls that the SDKs lack: members, keys, settings, audits and backups.
     pub fn client(&self) -> &Client {
         &self.0
     }

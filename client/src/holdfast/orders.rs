@@ -22,13 +22,14 @@ pub struct CancelOptions {
 impl<'a> Orders<'a> {
     /// Holds units, or buys them: all lines or none, and at most once for a draft. The answer has the seats.
     ///
-    /// It is refused only if no attempt of this draft, or of an earlier call with its key, can still take effect. After a dropped call too,
-    /// pass the same draft again.
+    /// The call reports a refusal only if no attempt with the draft's idempotency key can still take effect. If you drop the future, retry
+    /// with the same draft.
     pub async fn create(self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
         self.0.place_info(draft).await
     }
 
-    /// Places up to 8,192 independent orders. Returns for each the order, or the error that [`create`](Self::create) would.
+    /// Places up to 8,192 independent orders. Returns one result for each draft: its order, or the error that [`create`](Self::create)
+    /// would return.
     pub async fn create_many(self, drafts: &mut [OrderDraft]) -> Result<Vec<Result<OrderInfo, ClientError>>, ClientError> {
         if drafts.is_empty() { Ok(Vec::new()) } else { self.0.place_many_info(drafts).await }
     }
@@ -48,7 +49,8 @@ impl<'a> Orders<'a> {
         self.0.order_page(query).await
     }
 
-    /// The orders of all pages. Only [`page`](Self::page) names accepted gaps in history, and has the orders of unknown status.
+    /// Iterates over all orders that match `query`. It omits accepted gaps in history and orders of unknown status: [`page`](Self::page)
+    /// shows both.
     pub fn list(self, query: OrderQuery) -> List<'a, OrderInfo> {
         List::new(query.cursor.clone(), move |cursor| {
             let query = OrderQuery { cursor, ..query.clone() };
@@ -74,7 +76,7 @@ impl<'a> Orders<'a> {
 
     /// Cancels a confirmed order. After the refusal `order-replaced` the buyer has other goods: do not refund.
     pub async fn cancel(self, id: &str, options: CancelOptions) -> Result<OrderInfo, ClientError> {
-        // Older nodes refuse a body.
+        // Send no body for the default options, because older nodes refuse a cancel with a body.
         if options == CancelOptions::default() {
             self.0.cancel_info(id).await
         } else {
@@ -82,12 +84,12 @@ impl<'a> Orders<'a> {
         }
     }
 
-    /// Returns some units or named seats of a held order, at most once for a key. The order goes on with the rest.
+    /// Gives back some units or named seats of a held order, at most once for each idempotency key. The rest stays held.
     pub async fn release_units(self, id: &str, key: &IdempotencyKey, lines: Vec<ReturnLine<'_>>) -> Result<OrderInfo, ClientError> {
         self.0.release_lines(id, key, lines).await
     }
 
-    /// The same for a confirmed order.
+    /// Gives back some units or named seats of a confirmed order, at most once for each idempotency key. The rest stays confirmed.
     pub async fn cancel_units(
         self,
         id: &str,

@@ -10,21 +10,23 @@ use crate::{Client, ClientError, IdempotencyKey};
 
 /// The calls of SKUs and sales. All but [`availability`](Self::availability) and [`map`](Self::map) need the admin listener.
 ///
-/// Their changes have no deadline, so a refusal after an unanswered attempt is [`ClientError::Unknown`]: read the SKU to find out.
+/// Changes of SKUs have no deadline, so an unanswered attempt may take effect at any time. If its retry is refused, the call returns
+/// [`ClientError::Unknown`]: read the SKU to see what happened.
 #[derive(Clone, Copy, Debug)]
 pub struct Skus<'a>(pub(super) &'a Client);
 
-/// The calls of seating plans. A plan never changes, so keep what you have read.
+/// The calls of seating plans. A plan never changes, so you can cache it.
 #[derive(Clone, Copy, Debug)]
 pub struct Plans<'a>(pub(super) &'a Client);
 
 impl<'a> Skus<'a> {
-    /// How many units can be bought now; of a sale also those of each SKU under it; of a train for a journey.
+    /// Reads how many units can be bought now. For a sale, the response also covers each SKU under it. For a train, `query` names the
+    /// journey.
     pub async fn availability(self, sku: &str, query: &JourneyQuery) -> Result<AvailabilityInfo, ClientError> {
         self.0.journey_availability(sku, query).await
     }
 
-    /// Which seats are free, by their numbers in the [plan](Plans::get); of a train for a journey.
+    /// Reads which seats are free, by their numbers in the [plan](Plans::get). For a train, `query` names the journey.
     pub async fn map(self, sku: &str, query: &MapQuery) -> Result<SeatMap, ClientError> {
         self.0.seat_map(sku, query).await
     }
@@ -58,7 +60,7 @@ impl<'a> Skus<'a> {
         self.0.sku_page(query).await
     }
 
-    /// The SKUs of all pages.
+    /// Iterates over all SKUs that match `query`, and reads the pages as needed.
     pub fn list(self, query: SkuQuery) -> List<'a, SkuInfo> {
         List::new(query.cursor.clone(), move |cursor| {
             let mut query = query.clone();
@@ -72,17 +74,17 @@ impl<'a> Skus<'a> {
         self.0.change_sku(sku, version, patch).await
     }
 
-    /// Adds, removes or sets stock, or blocks or unblocks seats, at most once for a key.
+    /// Adds, removes or sets stock, or blocks or unblocks seats, at most once for each idempotency key.
     pub async fn adjust(self, sku: &str, key: &IdempotencyKey, adjustment: &NewAdjustment) -> Result<SkuInfo, ClientError> {
         self.0.adjust(sku, key, adjustment).await
     }
 
-    /// Stops the sale at once, also of everything under it.
+    /// Closes a SKU at once: it takes no new orders, and neither does any SKU under it.
     pub async fn close(self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.0.stop_sku(sku).await
     }
 
-    /// Resumes the sale at once.
+    /// Opens a closed SKU again, at once.
     pub async fn open(self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.0.resume_sku(sku).await
     }
@@ -92,14 +94,15 @@ impl<'a> Skus<'a> {
         self.0.retire_sku(sku, retire).await
     }
 
-    /// Removes a SKU of which no order has units.
+    /// Removes a SKU, provided that no order has any of its units.
     pub async fn remove(self, sku: &str) -> Result<(), ClientError> {
         self.0.remove_sku(sku).await
     }
 }
 
 impl Plans<'_> {
-    /// Stores a plan, whose id a new SKU takes instead of a stock. The same plan gets the same id, so a repetition is safe.
+    /// Stores a seating plan. Give its id to a new SKU instead of a stock. The same plan always gets the same id, so repeating the call is
+    /// safe.
     ///
     /// ```no_run
     /// # async fn sell(holdfast: holdfast_client::Holdfast, rows: holdfast_client::api::NewPlan) -> Result<(), holdfast_client::ClientError> {

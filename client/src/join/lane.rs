@@ -1,4 +1,5 @@
-//! Queues the calls of one kind. They are sent as soon as a slot is free, or when they fill a request. No timer gathers calls.
+//! Queues orders, or confirms, to join them. A request in flight occupies one of a few *slots*. Queued calls are sent as soon as a slot is
+//! free, or when they fill a request. They never wait just to collect more calls.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,7 +15,7 @@ use crate::limits::{JOIN_PAUSE, JOIN_SLOT_TIME, JOIN_SLOTS, MAX_JOINED_BYTES, MA
 #[derive(Debug, Default)]
 pub(super) struct Lane {
     state: Mutex<State>,
-    /// Wakes the dispatcher.
+    /// Wakes the `Dispatcher` task when a slot becomes free.
     changed: Notify,
 }
 
@@ -29,7 +30,7 @@ struct State {
 
 #[derive(Debug, Default)]
 struct SlotState {
-    /// How often it was taken.
+    /// How many times the slot was taken. It keeps an expired `Slot` from freeing the slot for a later holder.
     takes: u64,
     taken_until: Option<Instant>,
 }
@@ -40,9 +41,9 @@ pub(super) struct Group {
     /// Each call's JSON, and the channel for its outcome.
     pub(super) calls: Vec<(Vec<u8>, oneshot::Sender<Outcome>)>,
     pub(super) bytes: usize,
-    /// Until when its oldest call may wait for a turn.
+    /// Until when the oldest call may wait for one of the `max_in_flight` permits.
     pub(super) turn_deadline: Instant,
-    /// The request's attempt, which is recorded just before it is sent.
+    /// Whether the joined request was sent, and its deadline. Set just before sending, and shared with the waiting calls.
     pub(super) sent: Arc<Mutex<Fate>>,
 }
 
@@ -52,7 +53,8 @@ pub(super) enum Entry {
     Waits(oneshot::Receiver<Outcome>, Arc<Mutex<Fate>>),
 }
 
-/// Makes further calls wait, until it is dropped or for [`JOIN_SLOT_TIME`]. So a node that hangs does not hold up all calls.
+/// A permit for one request in flight. While all slots are taken, new calls wait and are joined. A slot becomes free when it is dropped, or
+/// after [`JOIN_SLOT_TIME`], so that a hanging node does not block all calls.
 #[derive(Debug)]
 pub(crate) struct Slot {
     joiner: Arc<Joiner>,
@@ -104,7 +106,8 @@ impl Joiner {
         entry
     }
 
-    /// Sends all calls of this kind alone for a while, also those that wait. The node may be upgraded by the next try.
+    /// Stops joining calls of this kind for `JOIN_PAUSE`. Waiting calls are sent alone too. Joining then resumes, because a node that did
+    /// not support it may have been upgraded.
     pub(super) fn pause(&self, kind: Kind) {
         let mut state = locked(&self.lane(kind).state);
         (state.paused_until, state.waiting) = (Some(Instant::now() + JOIN_PAUSE), None);
@@ -116,7 +119,7 @@ impl State {
         self.paused_until.is_some_and(|until| Instant::now() < until)
     }
 
-    /// A free slot, or the time at which one is free at the latest.
+    /// Takes a free slot. If all are taken, the error is the time at which the first one expires.
     fn take_slot(&mut self, joiner: &Arc<Joiner>, kind: Kind) -> Result<Slot, Instant> {
         let now = Instant::now();
         let (index, slot) = self.slots.iter_mut().enumerate().min_by_key(|(_, slot)| slot.taken_until).ok_or(now)?;
@@ -145,7 +148,7 @@ impl Dispatcher {
         }
     }
 
-    /// The waiting calls, if any, with a slot. Otherwise the time at which to try again.
+    /// Takes the waiting calls together with a slot; `Ok(None)` if no call waits. If no slot is free, the error says when to try again.
     fn try_take(&mut self) -> Result<Option<(Group, Slot)>, Instant> {
         let mut state = locked(&self.joiner.lane(self.kind).state);
         let slot = if state.waiting.is_some() { Some(state.take_slot(&self.joiner, self.kind)?) } else { None };

@@ -1,7 +1,7 @@
 //! Joins concurrent orders, and concurrent confirms, into one request.
 //!
-//! Joining replaces only the sending of a call's first attempt. The call gets what a single request would have got, and judges it in its
-//! ordinary loop. Retries go alone, because a recheck must repeat its own deadline.
+//! Only a call's first attempt is joined. The call gets the response that a single request would have got, and handles it in its ordinary
+//! retry loop. Retries are sent alone, because a retry that rechecks a refusal must reuse its own `Apply-Before` deadline.
 
 mod lane;
 mod request;
@@ -36,7 +36,7 @@ pub(crate) enum Kind {
 /// The waiting calls of one credential.
 #[derive(Debug, Default)]
 pub(crate) struct Joiner {
-    /// One for each [`Kind`]: a confirm has a payment behind it, and must not wait for orders.
+    /// One queue for each [`Kind`], so that confirms, whose buyers have already paid, never wait behind orders.
     lanes: [Lane; 2],
     /// Zero outside of tests: see [`Client::gather`].
     gather: AtomicUsize,
@@ -45,17 +45,17 @@ pub(crate) struct Joiner {
 /// The result of a call that waited to be joined.
 #[derive(Debug)]
 enum Outcome {
-    /// It must go alone. A joined attempt, if there was one, may have taken effect.
+    /// The call must be sent in its own request. A joined attempt, if there was one, may have taken effect.
     Alone(Option<Slot>),
-    /// It must go alone, and the joined attempt had no effect.
+    /// The call must be sent in its own request. The joined attempt had no effect.
     Rejected,
-    /// The JSON of its order, and the order if it is parsed already.
+    /// The call succeeded. `json` is the order, and `plain` the same order if it is parsed already.
     Order { json: Bytes, plain: Option<Box<OrderInfo>>, replayed: bool },
     /// A problem, or no answer.
     Failed(Box<Attempt>, SharedRetries),
 }
 
-/// A waiting call. After this is dropped, either the call's fate includes the joined attempt, or the call will never be sent.
+/// A call that waits to be joined. Dropping this either records the sent attempt in `fate`, or ensures that the call is never sent.
 struct Waiting<'a> {
     outcome: oneshot::Receiver<Outcome>,
     sent: Arc<Mutex<Fate>>,
@@ -63,7 +63,8 @@ struct Waiting<'a> {
 }
 
 impl Joiner {
-    /// None for a buyer's token, which no batch accepts. Between the dots, an API key has a number and a token has its claims.
+    /// Creates the joiner for a credential; `None` for a buyer's token, which batches do not accept. The text after the first dot tells the
+    /// two apart: an API key has a number there, and a token has its claims.
     pub(crate) fn of(authorization: Option<&HeaderValue>) -> Option<Arc<Self>> {
         let middle = authorization.and_then(|value| value.as_bytes().split(|byte| *byte == b'.').nth(1));
         middle.is_none_or(|middle| middle.iter().all(u8::is_ascii_digit)).then(Arc::default)
@@ -82,7 +83,7 @@ impl Client {
         self
     }
 
-    /// For tests: the next request waits for so many calls, and every first attempt is a joined request.
+    /// For tests: holds the next request back until it has `calls` calls, and sends every first attempt as a joined request.
     #[doc(hidden)]
     pub fn gather(&self, calls: usize) {
         if let Some(joiner) = &self.joiner {
@@ -90,8 +91,9 @@ impl Client {
         }
     }
 
-    /// Makes a call whose response is an order. `item` writes it for a joined request. `single` builds its own request, which most joined
-    /// calls never need. `is_own` may say that an order clearly belongs to the call, which saves the general check.
+    /// Makes a call whose response is an order. `item` encodes the call for a joined request. `single` builds a request for this call
+    /// alone, which most joined calls never need. If `is_own` recognizes the returned order as this call's, the slower `check_subject` is
+    /// skipped.
     pub(crate) async fn order_call(
         &self,
         identity: Identity,
@@ -123,7 +125,7 @@ impl Client {
                 First::Made(before, attempt)
             }
         };
-        // Boxed, so that waiting calls do not reserve the memory for it.
+        // Box the future of the retry loop, so that calls that never need it do not reserve its memory.
         let alone = async { self.reply_from(first, &Call { identity: Some(identity), ..single()? }, pace, tracked.fate).await };
         let reply = Box::pin(alone).await?;
         Ok(PlacedInfo { order: read_body(&reply)?, replayed: reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true") })
@@ -138,7 +140,7 @@ impl Client {
             Entry::Alone(slot) => return Outcome::Alone(slot),
             Entry::Waits(outcome, sent) => Waiting { outcome, sent, fate },
         };
-        // The request is a task on the runtime of another call, which may have stopped.
+        // Limit the wait: the joined request runs on another call's runtime, which may have stopped.
         let latest = pace.turn_deadline() + self.shared.config.attempt_timeout + 2 * JOIN_SLOT_TIME;
         timeout_at(latest, &mut waiting.outcome).await.ok().and_then(Result::ok).unwrap_or(Outcome::Alone(None))
     }
@@ -146,7 +148,8 @@ impl Client {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        // Closed first: the request picks its open calls and notes its deadline under this lock.
+        // Close the channel before reading `sent`. Under that lock, the sender records the attempt and leaves out calls with closed
+        // channels. So this call is either left out, or sees the attempt.
         self.outcome.close();
         let sent = *locked(&self.sent);
         if !sent.is_settled() {

@@ -23,8 +23,8 @@ struct ProblemHead {
     stamp_ms: Option<u64>,
 }
 
-/// A call as an item of a batch: its key or its order's id, and the fields of its single body.
-/// `None` if the call must be sent alone.
+/// Encodes a call as an item of a batch: `name` and the fields of `body`. `name` is an order's idempotency key, or a confirm's order id.
+/// Returns `None` if the call must be sent alone.
 pub(crate) fn item(kind: Kind, name: &str, body: &impl Serialize) -> Option<(Kind, Vec<u8>)> {
     let mut item = Vec::with_capacity(USUAL_ITEM_BYTES);
     item.extend_from_slice(if kind == Kind::Order { b"{\"idempotency_key\":" } else { b"{\"id\":" });
@@ -36,12 +36,14 @@ pub(crate) fn item(kind: Kind, name: &str, body: &impl Serialize) -> Option<(Kin
     } else {
         item[brace] = b',';
     }
-    // A far too long text would fail the whole request. A single request with an empty id has another path.
+    // Two kinds of confirm go alone. An oversized one would fail the whole request. One with an empty id would get another response than
+    // alone, where the id is part of the path.
     (kind == Kind::Order || (!name.is_empty() && item.len() <= MAX_JOINED_CONFIRM_BYTES)).then_some((kind, item))
 }
 
 impl Client {
-    /// Makes one attempt for the calls that still wait when it is sent. A call whose sender is dropped goes alone.
+    /// Sends the calls of `group` that still wait as one request, and gives each its outcome. A call that gets no outcome is then sent
+    /// alone.
     pub(super) async fn send_joined(self, kind: Kind, mut group: Group, slot: Option<Slot>) {
         let (path, start) = match kind {
             Kind::Order => (paths::ORDERS_BATCH, r#"{"joined":true,"orders":["#),
@@ -86,7 +88,7 @@ impl Client {
             _ => {
                 tracing::debug!(?kind, status = reply.status.as_u16(), "a joined request was not served, so its calls go alone");
                 self.joiner.iter().for_each(|joiner| joiner.pause(kind));
-                // A proxy may have given a copy to a node that serves such requests.
+                // A rejection proves nothing if a proxy may have sent a copy to another node, which may support joined requests.
                 let had_no_effect = reply.status.is_client_error() && was_delivered_once(reply);
                 for_all(&|| if had_no_effect { Outcome::Rejected } else { Outcome::Alone(None) })
             }
@@ -103,7 +105,7 @@ impl Client {
             return Outcome::Alone(None);
         };
         let mut reply = Reply { status, headers: whole.headers.clone(), body };
-        // The stamp of another result says nothing about this one.
+        // Use this result's own stamp. The header of the whole response may have the stamp of another result.
         reply.headers.remove(headers::HOLDFAST_STAMP);
         if let Some(stamp) = stamp {
             reply.headers.insert(headers::HOLDFAST_STAMP, HeaderValue::from(stamp));

@@ -41,16 +41,16 @@ impl<'a> From<RawResult<'a>> for OneResult<'a> {
     }
 }
 
-/// `None` if `body` is not a list of results.
+/// Splits a response body into one result for each call; `None` if `body` is not a list of results.
 pub(super) fn split(body: &[u8]) -> Option<Vec<OneResult<'_>>> {
     let by_hand = str::from_utf8(body).ok().and_then(|rest| Reader { rest, times: [None; 2] }.results());
     by_hand.or_else(|| Some(serde_json::from_slice::<Results<'_>>(body).ok()?.results))
 }
 
-/// Each method consumes the start of `rest`, and returns `None` if that is not plain.
+/// The fast parser for results. Each method consumes the start of `rest`, and returns `None` if the text lacks the exact expected form.
 struct Reader<'a> {
     rest: &'a str,
-    /// The last `created_at` and `expires_at`, with their JSON. The orders of one log entry share them.
+    /// A cache of the last parsed `created_at` and `expires_at`, with their JSON. Orders of one log entry have the same times.
     times: [Option<(&'a str, Time)>; 2],
 }
 
@@ -103,7 +103,8 @@ impl<'a> Reader<'a> {
             order.reference = Some(self.text()?.to_owned());
         }
         if self.after(r#","metadata":"#).is_some() {
-            // If the first closing brace does not end the metadata, this part is invalid JSON.
+            // Assume that the first closing brace ends the metadata. If it does not, parsing fails here, and serde reads the result
+            // instead.
             order.metadata = Some(parse_metadata(self.take(self.rest.find('}')? + 1)?).ok()?);
         }
         if self.after(r#","payment":"#).is_some() {

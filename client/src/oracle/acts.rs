@@ -7,13 +7,13 @@ use super::answer::Answer;
 use super::body::Line;
 use super::names::Name;
 
-/// One attempt at one node. Times are those of a [`Call`](super::Call).
+/// One attempt of a `Deed` at one node. Its times are in microseconds, from the same clock as the times of a [`Call`](super::Call).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Act {
-    /// Before any of it was sent.
+    /// The time just before the request was sent.
     pub began_us: u64,
-    /// After the whole answer was read, or when the client gave up.
+    /// The time when the whole response had been read, or the client gave up.
     pub ended_us: u64,
     /// The request.
     pub deed: Deed,
@@ -25,7 +25,7 @@ pub struct Act {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Deed {
-    /// A cancel of some units, with `any_age`. If one partial return of an order is recorded, all of that order must be.
+    /// A cancel of some units, with `any_age`. Record either all partial returns of an order, or none.
     CancelPart {
         /// The order.
         order: Name,
@@ -34,7 +34,7 @@ pub enum Deed {
         /// The units, with every SKU once.
         lines: Vec<Line>,
     },
-    /// A change of one setting of the cluster. A request that changes several is one act for each.
+    /// A change of one setting of the cluster. If a request changes several settings, record one `Act` for each.
     Set {
         /// Its name in the API, such as `cancel_window_ms`.
         setting: &'static str,
@@ -48,7 +48,7 @@ pub enum Deed {
         /// The value in the answer.
         value: u64,
     },
-    /// A retirement. Nobody may order a later SKU of the same name.
+    /// The retirement of a SKU. The run must not order from a later SKU that reuses the name.
     Retire {
         /// The SKU.
         sku: Name,

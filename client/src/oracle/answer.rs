@@ -1,4 +1,4 @@
-//! Parses answers for the history.
+//! Parses HTTP responses into the form that a `History` records.
 
 use holdfast_api::{Availability, Order, OrderInfo, Problem, ProblemType, Sku};
 
@@ -19,11 +19,12 @@ pub struct Answer<'a> {
 /// A parsed answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Read {
-    /// The part for the history.
+    /// The response in the form that a `History` records.
     pub heard: Heard,
-    /// The id of the order in it.
+    /// The order's id, if the response is an order.
     pub order: Option<String>,
-    /// What breaks the contract or shows an internal error. An answer that cannot be parsed counts as none and is reported here.
+    /// Describes a breach of the API contract or an internal error, if any. An unparsable response is described here, and counts as no
+    /// response.
     pub oddity: Option<String>,
 }
 

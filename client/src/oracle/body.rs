@@ -22,6 +22,6 @@ pub struct Body {
     pub confirm: bool,
 }
 
-/// The number of a body.
+/// The position of a `Body` in its `History`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BodyId(pub(super) u32);

@@ -11,9 +11,9 @@ use super::names::Name;
 /// One attempt at one node. Times are in microseconds, from one monotonic clock for the whole history.
 #[derive(Clone, Copy, Debug)]
 pub struct Call {
-    /// Before any of it was sent.
+    /// The time just before the request was sent.
     pub began_us: u64,
-    /// After the whole answer was read, or when the client gave up.
+    /// The time when the whole response had been read, or the client gave up.
     pub ended_us: u64,
     /// The id of the node.
     pub node: u64,
@@ -80,7 +80,7 @@ pub enum Step {
 /// and only an erasure the buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Content {
-    /// `None`: erased.
+    /// The hash of the buyer's name; `None` if the buyer was erased.
     buyer: Option<NonZeroU64>,
     rest: u64,
 }
@@ -99,7 +99,7 @@ impl Content {
         Self { buyer, rest: hasher.finish() }
     }
 
-    /// Whether both are the same, unless an erasure removed the buyer from one of them.
+    /// Whether the two contents are equal. The buyer is ignored if it was erased in either.
     pub fn matches(self, other: Self) -> bool {
         self.rest == other.rest && (self.buyer == other.buyer || self.is_erased() || other.is_erased())
     }
@@ -120,7 +120,7 @@ pub enum Heard {
         index: u64,
         /// The order's status.
         status: OrderStatus,
-        /// Whether an earlier attempt with the same key had placed it.
+        /// Whether an earlier attempt with the same idempotency key had placed the order.
         replayed: bool,
         /// The order's content; `None` if the caller does not know it.
         content: Option<Content>,
@@ -141,11 +141,11 @@ pub enum Heard {
     },
     /// A problem.
     Refused {
-        /// Its type, or the one that stands in for a newer type: see [`Heard::problem`].
+        /// The problem's type. Types that `ProblemType` lacks are stored as a substitute, which [`Heard::problem`] translates back.
         problem: ProblemType,
         /// The SKU it is about.
         sku: Option<Name>,
-        /// The log index at which it is true.
+        /// The log index of the state on which the refusal is based.
         index: Option<u64>,
         /// For `insufficient-stock`: units left.
         available: Option<u64>,
@@ -156,7 +156,8 @@ pub enum Heard {
     Nothing,
 }
 
-/// Newer problems, and the released type that stands in for each. It has `available` 0 then, which it never has by itself.
+/// Each problem that `ProblemType` lacks, with the type that is stored in its place. `available: Some(0)` marks a substitute, because real
+/// problems of these four types never have that value.
 const STAND_INS: [(ProblemKind, ProblemType); 4] = [
     (ProblemKind::PresaleFull, ProblemType::NotOpen),
     (ProblemKind::NotGoods, ProblemType::UnknownSku),
@@ -165,7 +166,8 @@ const STAND_INS: [(ProblemKind, ProblemType); 4] = [
 ];
 
 impl Heard {
-    /// A refusal. `None` for a newer problem that no recorded call can get.
+    /// Creates a `Heard::Refused`. Returns `None` if `kind` is not a `ProblemType` and has no substitute: no recorded call can get such a
+    /// problem.
     pub fn refusal(kind: ProblemKind, sku: Option<Name>, index: Option<u64>, available: Option<u64>, is_final: bool) -> Option<Self> {
         let (problem, available) = match kind {
             ProblemKind::Released(problem) => (problem, available),
@@ -193,7 +195,7 @@ impl Heard {
 
     /// Whether the call may have had an effect that the answer does not show.
     ///
-    /// `key-in-progress` refers to another attempt, which has its own entry in the history.
+    /// `key-in-progress` does not count: it refers to another attempt, which is recorded separately.
     pub fn is_unknown(self) -> bool {
         match self {
             Self::Refused { problem, .. } => problem != ProblemType::KeyInProgress && !problem.certainly_no_effect(),

@@ -1,5 +1,6 @@
-//! Checks cancels of old orders. A key returns its units once (I8), an acknowledged return is in the ledger (I5), and none is invented (I7).
-//! Without `any_age` the window in force decides (I6, I12). That no order returns more than it has is checked by the replay.
+//! Checks cancels of old orders. Each idempotency key returns its units once (I8), an acknowledged return is in the ledger (I5), and every
+//! return was requested (I7). A cancel without `any_age` must obey the cancel window (I6, I12). The module `replay` checks that no order
+//! returns more units than it has.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -15,7 +16,8 @@ use super::replay::Phase;
 
 const WINDOW: &str = "cancel_window_ms";
 
-/// The keys that may have returned the same units of one order, and those of them that were acknowledged, with their least index.
+/// The idempotency keys of partial cancels with the same order and lines. `possible` has those that may have taken effect. `acknowledged`
+/// has those that succeeded, each with the lowest log index in its responses.
 #[derive(Default)]
 struct Keys {
     possible: HashSet<Name>,
@@ -68,7 +70,8 @@ fn phase(case: &Case<'_>, number: u32, status: OrderStatus) -> Option<Phase> {
     case.replay.phases(number).iter().find(|phase| phase.status == status).copied()
 }
 
-/// Counts an order's returns against its keys. A key that returns all that is left ends the order, as a whole cancel does.
+/// Checks that an order has no more partial returns than idempotency keys that asked for them, and lacks no acknowledged one. A partial
+/// cancel of all remaining units appears as a cancel of the whole order.
 fn check_parts(case: &Case<'_>, number: u32, asked: &BTreeMap<Vec<Line>, Keys>, may_be_whole: bool, judgement: &mut Judgement) {
     let mut applied: BTreeMap<Vec<Line>, Vec<u64>> = BTreeMap::new();
     for reduction in case.ledger.reductions_of(number) {
@@ -95,14 +98,14 @@ fn check_parts(case: &Case<'_>, number: u32, asked: &BTreeMap<Vec<Line>, Keys>, 
     }
 }
 
-/// The order that this partial cancel may have ended.
+/// Returns the order's id if `act` is a partial cancel that may have returned all of its remaining units.
 pub(super) fn ended_by(case: &Case<'_>, act: &Act) -> Option<Name> {
     let Deed::CancelPart { order, lines, .. } = &act.deed else { return None };
     let left = case.ledger.left(case.order(case.ledger.number(*order)?));
     (act.may_have_had_effect() && sorted(left) == sorted(lines)).then_some(*order)
 }
 
-/// A cancel without `any_age` came within the longest window that may have been in force.
+/// Checks that an order that was cancelled without `any_age` was within the longest cancel window that may have been in force.
 fn check_age(case: &Case<'_>, number: u32, judgement: &mut Judgement) {
     let Some((sold, end)) = phase(case, number, OrderStatus::Confirmed).zip(phase(case, number, OrderStatus::Cancelled)) else { return };
     let until_us = case.known.applied_by(end.index).unwrap_or(u64::MAX);
@@ -115,8 +118,8 @@ fn check_age(case: &Case<'_>, number: u32, judgement: &mut Judgement) {
     }
 }
 
-/// Whether a confirmed order may be too old at `index` for a cancel without `any_age`. The shortest window so far counts: an order that it
-/// made the state forget stays forgotten.
+/// Whether a confirmed order may be too old at `index` for a cancel without `any_age`. This uses the shortest cancel window so far, because
+/// a longer window does not bring forgotten orders back.
 pub(super) fn may_be_too_old(case: &Case<'_>, number: u32, index: u64, until_us: u64) -> bool {
     let window = case.history.settings_at(WINDOW, 0, until_us).into_iter().min();
     let is_sold = case.replay.phases_at(number, index).iter().any(|phase| phase.status == OrderStatus::Confirmed);

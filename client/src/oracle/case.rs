@@ -31,7 +31,7 @@ impl Case<'_> {
         self.terms.iter().find(|terms| terms.sku == sku)
     }
 
-    /// The highest stamp that `index` can have: that of the ledger's next entry from there.
+    /// An upper bound for the cluster time at `index`: the stamp of the first ledger entry at or after `index`.
     pub(super) fn latest_ms(&self, index: u64) -> u64 {
         let entries = self.ledger.entries();
         entries.get(entries.partition_point(|entry| entry.place.0 < index)).map_or(u64::MAX, |entry| entry.at_ms)

@@ -1,9 +1,9 @@
-//! Judges a line over a sale by its buyers' responses and by the change feed. Nobody places its orders, so [`judge`](super::judge) must not
-//! get their events.
+//! Judges the waiting line of a sale by its buyers' responses and by the change feed. The line creates its orders itself, so
+//! [`judge`](super::judge) must not get their events: it would find no call for them.
 //!
-//! A place gets one order, of its first choice with room, and a buyer has one such order at a time (I7, I11). No SKU on the path is
-//! oversold (I2). Nobody overtakes a place that fits (I16), and no unit idles that a place could take (I18). A place is `final` exactly if
-//! it would not fit when all holds came back (I17).
+//! A place gets one order, for its first choice that has enough units, and a buyer has one such order at a time (I7, I11). No SKU on the
+//! path is oversold (I2). Nobody overtakes a place that could be served (I16), and no unit stays free that a place could take (I18). A
+//! place is `final` if, and only if, it could not be served even if all holds came back (I17).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -13,11 +13,12 @@ use holdfast_api::{Change, Event, Order, OrderStatus};
 use super::judgement::{Invariant, Violation};
 use crate::draw::Shuffle;
 
-/// A line over a sale that is open throughout, and its buyers' requests and responses. They return whole orders only, and reach no limit.
+/// The waiting line of a sale, with its buyers' requests and responses. The sale must stay open throughout the run. Its buyers must make no
+/// partial returns, and reach no limit.
 #[derive(Clone, Debug, Default)]
 pub struct ChoiceLine {
     skus: BTreeMap<String, Units>,
-    /// By buyer.
+    /// What each buyer asked for, by the buyer's name.
     wishes: BTreeMap<String, Wish>,
     readings: Vec<Reading>,
     is_paced: bool,
@@ -35,7 +36,7 @@ struct Units {
 struct Wish {
     quantity: u32,
     choices: Vec<String>,
-    /// Ticket and log index of an acknowledged place that its buyer keeps.
+    /// The ticket and log index of the buyer's place; `None` if the join was not acknowledged, or the buyer will try to leave.
     place: Option<(u32, u64)>,
 }
 
@@ -49,12 +50,12 @@ struct Reading {
 }
 
 impl ChoiceLine {
-    /// Adds the sale of the line, or a SKU that lies directly in `sale`.
+    /// Adds a SKU with its stock. `sale` is the sale directly above it, or `None` for the sale that has the line.
     pub fn sku(&mut self, sku: &str, stock: u64, sale: Option<&str>) {
         self.skus.insert(sku.to_owned(), Units { sale: sale.map(str::to_owned), stock, held: 0, confirmed: 0 });
     }
 
-    /// States that the line has a pace. Then units may idle until the end of the feed.
+    /// States that the line limits its rate of offers. Units may then stay free while places wait, except at the end of the feed.
     pub fn pace(&mut self) {
         self.is_paced = true;
     }
@@ -76,7 +77,7 @@ impl ChoiceLine {
         self.readings.push(Reading { buyer: buyer.to_owned(), ticket, index, is_final });
     }
 
-    /// Whether an event is about one of its SKUs.
+    /// Whether an event is about one of this line's SKUs.
     pub fn concerns(&self, event: &Event) -> bool {
         match &event.change {
             Change::OrderHeld { order }
@@ -94,8 +95,8 @@ impl ChoiceLine {
         }
     }
 
-    /// Returns the served tickets in the order of their turns, or the first violation. A draw has a `shuffle`. The feed must end after the
-    /// last answer, when the line has nothing left to do. Events of other SKUs are skipped.
+    /// Returns the served tickets in the order of their turns, or the first violation. Pass a `shuffle` if the line has a draw. The feed
+    /// must end after the last answer, when the line has nothing left to do. Events of other SKUs are skipped.
     pub fn judge(&self, shuffle: Option<&Shuffle>, feed: &[Event]) -> Result<Vec<u32>, Violation> {
         let (is_serving, skus, live, offered) = (shuffle.is_none(), self.skus.clone(), BTreeMap::new(), BTreeSet::new());
         let mut replay = Replay { line: self, shuffle, is_serving, skus, live, offered, served: Vec::new(), offer: None };
@@ -132,7 +133,7 @@ struct Replay<'a> {
     /// The ids of all orders of the line.
     offered: BTreeSet<&'a str>,
     served: Vec<u32>,
-    /// An order of the line. It takes its units with the next event, which names its place.
+    /// An order that the line has just created. Its units are counted at the following `PlaceServed` event, which names its ticket.
     offer: Option<&'a Order>,
 }
 
@@ -216,18 +217,18 @@ impl<'a> Replay<'a> {
         demand(is_true, Invariant::I17, || format!("`final` is wrong in {reading:?} of {wish:?}: {:?}", self.skus))
     }
 
-    /// The tickets that had certainly joined by an entry, and still wait.
+    /// The tickets that had certainly joined by log index `index`, and still wait.
     fn waiting(&self, index: u64) -> impl Iterator<Item = (u32, &'a Wish)> {
         let places = self.line.wishes.values().filter_map(move |wish| Some((wish.place.filter(|place| place.1 <= index)?.0, wish)));
         places.filter(|(ticket, _)| !self.served.contains(ticket))
     }
 
-    /// Those of them for which there is room.
+    /// The tickets that wait at `index`, and for which one of their choices has enough available units.
     fn fitting(&self, index: u64) -> impl Iterator<Item = (u32, &'a Wish)> {
         self.waiting(index).filter(|(_, wish)| self.best(wish, Units::available).is_some())
     }
 
-    /// The first choice whose whole path has the `room`.
+    /// Finds the first choice of `wish` for which every SKU on its path has enough units, as counted by `room`.
     fn best<'w>(&self, wish: &'w Wish, room: fn(&Units) -> u64) -> Option<&'w String> {
         wish.choices.iter().find(|choice| self.path(choice).all(|(_, units)| room(units) >= wish.quantity.into()))
     }

@@ -1,4 +1,4 @@
-//! Checks that cluster time advances with the clients' clock (I13): at most at double speed, plus one step.
+//! Checks that cluster time advances with the clients' clock (I13): at most at double speed, plus one jump of `CLOCK_STEP_US`.
 
 use super::call::{Asked, Call, Heard};
 use super::case::Case;

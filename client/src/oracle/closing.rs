@@ -29,7 +29,7 @@ pub struct Counters {
     pub node: u64,
     /// `holdfast_orders_total{outcome="accepted"}`.
     pub accepted: u64,
-    /// Whether its process started before the history: then it counted all orders of the history.
+    /// Whether the node's process has run since before the first recorded call, so that `accepted` covers the whole run.
     pub is_whole: bool,
     /// Gauges of every SKU.
     pub skus: Vec<SkuCounters>,
@@ -50,7 +50,7 @@ pub struct SkuCounters {
     pub confirmed: u64,
 }
 
-/// Checks the reports.
+/// Checks the nodes' final audits and metrics against the ledger.
 pub(super) fn check(case: &Case<'_>, closing: &Closing, judgement: &mut Judgement) {
     for (sku, audit) in &closing.audits {
         check_audit(case, *sku, audit, closing, judgement);

@@ -25,7 +25,7 @@ pub fn text_in<'a>(bytes: &[u8], texts: impl IntoIterator<Item = &'a str>) -> Op
 
 /// The erasures of a history, and the orders that the ledger shows as erased.
 pub(super) struct Erasures<'a> {
-    /// By buyer: the attempts that may have had an effect.
+    /// For each buyer, the attempts to erase that buyer that may have taken effect.
     asked: HashMap<Name, Vec<&'a Act>>,
     orders: HashSet<u32>,
 }
@@ -42,8 +42,8 @@ impl<'a> Erasures<'a> {
         Self { asked, orders: erased.map(|(number, _)| number).collect() }
     }
 
-    /// The ledger with the buyers of its erased orders. An unacknowledged order is assigned to a key of an erased buyer with an unknown
-    /// outcome. If there is none it keeps its empty name, and counts as invented.
+    /// Returns the ledger with the buyers' names restored in erased orders. An unacknowledged order is matched with an erased buyer's
+    /// attempt whose outcome is unknown. Without such an attempt, the order keeps its empty name, and is later reported as never requested.
     pub(super) fn named<'l>(&self, history: &History, ledger: &'l Ledger, known: &KnownIndexes) -> Cow<'l, Ledger> {
         if self.orders.is_empty() {
             return Cow::Borrowed(ledger);
@@ -66,7 +66,7 @@ impl<'a> Erasures<'a> {
         open.retain(|key, _| !answered.contains(key));
         let mut unheard: Vec<(u32, &LedgerOrder)> =
             (0u32..).zip(ledger.orders()).filter(|(number, _)| !heard_of.contains(number)).collect();
-        // Orders with a name take their keys first.
+        // Match the orders that still have a buyer first, so that an erased order cannot take their idempotency keys.
         unheard.sort_by_key(|(number, _)| self.orders.contains(number));
         for (number, order) in unheard {
             let is_erased = self.orders.contains(&number);
@@ -84,7 +84,7 @@ impl<'a> Erasures<'a> {
         self.asked.get(&order.buyer).into_iter().flatten().copied()
     }
 
-    /// Checks every order of the ledger, which has its names back, and every answer with an order.
+    /// Checks that exactly the right orders are erased, in the ledger and in every response. `case.ledger` must be the result of `named`.
     pub(super) fn check(&self, case: &Case<'_>, judgement: &mut Judgement) {
         // An erasure covers the orders that existed when it began.
         let covers = |act: &Act, order: &LedgerOrder| act.done_by().is_some() && order.index <= case.known.index_before(act.began_us);
@@ -124,7 +124,8 @@ fn may_have_made(call: &Call, body: &Body, order: &LedgerOrder, known: &KnownInd
     is_in_time && is_as_asked && known.index_before(call.began_us) < order.index
 }
 
-/// Whether a node at `index` has applied an acknowledged erasure. Its own index is that of its search, so a later order must show that.
+/// Whether a node at `index` has certainly applied an acknowledged erasure. The erasure's response has only the index at which it searched
+/// for orders. So the proof is an order that was requested after the erasure, and accepted by `index`.
 fn is_applied_at(history: &History, erasure: &Act, index: u64) -> bool {
     let placed = |call: &Call| match (call.asked, call.heard) {
         (Asked::Order { .. }, Heard::Order { index, replayed: false, .. }) => Some(index),

@@ -19,12 +19,12 @@ pub struct History {
     /// The positions of the calls with `any_age`, ascending.
     any_age: Vec<usize>,
     acts: Vec<Act>,
-    /// The first value of each setting that is judged.
+    /// The initial value of each cluster setting that the oracle checks.
     pub(super) founded: BTreeMap<&'static str, u64>,
 }
 
 impl History {
-    /// Adds what the attempts of one key request. Sums the lines of one SKU, as the server does.
+    /// Stores the body of an order request, and returns an id for its attempts to share. Merges lines of the same SKU, as a node does.
     ///
     /// # Panics
     /// With more than 2^32 bodies.
@@ -58,7 +58,7 @@ impl History {
         self.any_age.binary_search(&position).is_ok()
     }
 
-    /// Adds a finished act.
+    /// Adds a finished attempt of a partial cancel, a call about a setting, a retirement or an erasure.
     pub fn note(&mut self, act: Act) {
         self.acts.push(act);
     }

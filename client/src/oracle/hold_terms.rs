@@ -11,7 +11,7 @@ use super::terms::Terms;
 
 /// How long orders are held.
 pub(super) struct HoldTerms {
-    /// By SKU; 0: sold at once.
+    /// The hold time of each SKU. 0 means that its orders are sold at once.
     ttl_ms: HashMap<Name, u64>,
     /// Orders with a requested extension, and whether it was acknowledged. The feed does not show extensions.
     pub(super) extended: HashMap<Name, bool>,
@@ -30,14 +30,15 @@ impl HoldTerms {
         Self { ttl_ms: terms.iter().map(|terms| (terms.sku, terms.hold_ttl_ms)).collect(), extended }
     }
 
-    /// How long `lines` are held, in milliseconds: the shortest hold of the SKUs that hold at all. 0: sold at once. `None` if the terms of
-    /// a SKU are unknown.
+    /// How long `lines` are held, in milliseconds: the shortest non-zero hold time of their SKUs, or 0 if all are sold at once. `None` if
+    /// the terms of a SKU are unknown.
     pub(super) fn ttl_ms(&self, lines: &[Line]) -> Option<u64> {
         let ttls = lines.iter().map(|line| self.ttl_ms.get(&line.sku).copied()).collect::<Option<Vec<_>>>()?;
         Some(ttls.into_iter().filter(|ttl| *ttl > 0).min().unwrap_or(0))
     }
 
-    /// An order's deadline without an extension, in milliseconds of cluster time: by the terms if they are known, otherwise by the ledger.
+    /// An order's deadline without an extension, in milliseconds of cluster time. It is computed from the SKUs' hold times if they are
+    /// known, and otherwise taken from the ledger. `None` if there is no hold.
     pub(super) fn deadline_ms(&self, order: &LedgerOrder) -> Option<u64> {
         match self.ttl_ms(&order.lines) {
             Some(ttl) => (ttl > 0).then(|| order.at_ms.saturating_add(ttl)),

@@ -1,5 +1,5 @@
-//! Checks how long holds last, by the SKUs' terms and the ledger's stamps (I13): the deadline is that of the terms, no hold ends before it,
-//! nothing else happens to the order after it, and the hold ends soon.
+//! Checks how long holds last, by the ledger's stamps (I13). A hold's deadline must follow from its SKUs' hold time. The hold must not
+//! expire before the deadline. If it is still open then, it must expire soon, before any other change.
 
 use holdfast_api::OrderStatus;
 
@@ -17,11 +17,12 @@ pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     }
 }
 
-/// When each deadline is swept at the latest, assuming that the log has no entries besides those in the ledger.
+/// The latest ledger entry by which the cluster must have *swept* each deadline, that is, expired its hold. Assumes the slowest case, in
+/// which the log has no entries besides those in the ledger.
 struct Sweeps {
-    /// Ascending. Includes those of holds that have already ended: only a sweep removes them.
+    /// The deadlines of all holds, ascending. Holds that ended early count too, because the cluster keeps a deadline until it is swept.
     deadlines: Vec<u64>,
-    /// The ledger entry that sweeps each deadline.
+    /// For each of `deadlines`, the position of the ledger entry that processes it at the latest.
     entries: Vec<usize>,
 }
 
@@ -45,15 +46,15 @@ impl Sweeps {
         Self { deadlines, entries }
     }
 
-    /// The first ledger entry after which no hold with this deadline can be left, if there is one. Deadlines within a granule are swept in
-    /// any order.
+    /// The first ledger entry after which no hold with this deadline can be left, if there is one. Deadlines within one period of
+    /// `HOLD_GRANULE_MS` are processed in any order.
     fn after(&self, deadline: u64) -> Option<usize> {
         let swept = self.deadlines.partition_point(|other| granule(*other) <= granule(deadline));
         swept.checked_sub(1).map_or(Some(0), |last| self.entries.get(last).copied())
     }
 }
 
-/// Deadlines in one granule are swept together, once the granule is past.
+/// The number of the period of `HOLD_GRANULE_MS` that contains `at_ms`. Holds that are due in one period expire together, after its end.
 fn granule(at_ms: u64) -> u64 {
     at_ms / HOLD_GRANULE_MS
 }
@@ -85,8 +86,8 @@ fn check_order(case: &Case<'_>, number: u32, sweeps: &Sweeps, judgement: &mut Ju
             judgement.violation(Invariant::I13, || format!("its deadline was {latest}: {end:?} of {}", case.describe(number)));
         }
     }
-    // Every log entry sweeps. An entry long after the deadline finds the hold ended or ends it, unless more holds are due than one entry
-    // may sweep. Without entries nothing ends.
+    // Holds expire only when a log entry is applied. So the hold must have ended by the first entry long after its deadline, unless more
+    // holds are due than one entry may expire.
     let entries = case.ledger.entries();
     let long_after = entries.partition_point(|entry| entry.at_ms <= latest + EXPIRY_LAG_MS);
     let sweep = sweeps.after(latest).and_then(|swept| entries.get(long_after.max(swept)));

@@ -15,8 +15,8 @@ use super::settle::Settled;
 use super::terms::Terms;
 use super::{adjustments, cancels, clock, holds, keys, real_time, refusals, settings, steps};
 
-/// Checks `history` against `ledger`, and both against `closing`, the nodes' reports after the run. `terms` must have those of every SKU in
-/// them.
+/// Checks `history` against `ledger`, and both against `closing`, the nodes' reports after the run. `terms` must cover every SKU that
+/// occurs in these three.
 pub fn judge(history: &History, ledger: &Ledger, terms: &[Terms], closing: Option<&Closing>) -> Judgement {
     judge_with_sales(history, ledger, terms, &Sales::default(), closing)
 }

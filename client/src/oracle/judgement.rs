@@ -17,11 +17,12 @@ pub enum Invariant {
     I2,
     /// An acknowledged order is in the ledger with the same content.
     I5,
-    /// It stays there: no call reports it missing or with a status that its history does not have.
+    /// An acknowledged order is never lost: no call reports it as missing, or with a status that it never had.
     I6,
-    /// Every order in the ledger was requested by a buyer who was admitted then, and applied before the deadline of an attempt.
+    /// Every order in the ledger was requested by a buyer who was allowed to order at that time, and applied before the deadline of an
+    /// attempt.
     I7,
-    /// One key has at most one order. Its owner gets that order and no refusal.
+    /// An idempotency key has at most one order. A retry with that key gets the order, not a refusal.
     I8,
     /// Ids and log indexes are unique, and grow with the log.
     I10,
@@ -29,7 +30,7 @@ pub enum Invariant {
     I11,
     /// An order changes status only as its life cycle allows. Its units return once.
     I12,
-    /// Log time never goes back. No hold ends early or lasts forever.
+    /// Cluster time never goes back. No hold ends early or lasts forever.
     I13,
     /// A call that ended before another began is before it in the log. Reads show the state at their index.
     I16,
@@ -61,15 +62,15 @@ pub struct Counts {
     pub refused: BTreeMap<ProblemType, usize>,
     /// Calls with an unknown outcome.
     pub unknown: usize,
-    /// Keys whose order is in the ledger although no client got it.
+    /// Idempotency keys whose order is in the ledger, although no client received it in a response.
     pub settled_present: usize,
-    /// Keys with an unknown outcome whose order is not in the ledger.
+    /// Idempotency keys with an unknown outcome whose order is not in the ledger.
     pub settled_absent: usize,
     /// Orders in the ledger.
     pub orders: usize,
 }
 
-/// The result.
+/// The oracle's result for one run.
 #[derive(Clone, Debug, Default)]
 pub struct Judgement {
     /// The first violations, with details.

@@ -11,7 +11,7 @@ use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::settle::{Attempt, Settled};
 
-/// Checks every key with an order, and for the other keys, refusals because of reuse.
+/// Checks the responses to every idempotency key that has an order. For a key without an order, checks only `idempotency-key-reused`.
 pub(super) fn check(case: &Case<'_>, settled: &Settled, judgement: &mut Judgement) {
     let ordered = LazyCell::new(|| case.ledger.orders().iter().map(|order| (order.buyer, &*order.lines)).collect::<HashSet<_>>());
     for key in &settled.keys {
@@ -39,8 +39,8 @@ fn is_accepted(call: &Call) -> bool {
     matches!(call.heard, Heard::Order { .. })
 }
 
-/// No order is applied after the deadline of every attempt that may have placed it. Attempts that certainly had no effect do not count, nor
-/// do those that began after the order was known.
+/// Checks that the order was applied before the latest deadline of the attempts that may have placed it. Attempts that certainly had no
+/// effect do not count, nor do those that began after the order was known.
 fn check_deadline(case: &Case<'_>, number: u32, attempts: &[Attempt], judgement: &mut Judgement) {
     let may_have_made = |attempt: &&Attempt| {
         let call = attempt.call(case.history);
@@ -54,13 +54,13 @@ fn check_deadline(case: &Case<'_>, number: u32, attempts: &[Attempt], judgement:
     }
 }
 
-/// An accepted order is the key's order: same content, same index, and a status that it had.
+/// Checks that a successful response matches order `number` of the ledger: same content, same index, and a status that the order had.
 fn check_accepted(case: &Case<'_>, number: u32, attempt: Attempt, call: &Call, judgement: &mut Judgement) {
     let Heard::Order { id, index, status, replayed, content } = call.heard else { return };
     let (order, body) = (case.order(number), case.history.body_of(attempt.body));
     let details = || format!("{}, but the ledger has {}", case.history.tell(call), case.describe(number));
     if order.id != id {
-        // The key got two orders, which is reported elsewhere.
+        // The idempotency key got two orders, which is reported elsewhere.
         return;
     }
     if !is_about(body, case, number) || case.ledger.never_had(number, index, content) {
@@ -88,7 +88,8 @@ fn is_about(body: &Body, case: &Case<'_>, number: u32) -> bool {
     (body.buyer, &body.lines) == (order.buyer, &order.lines)
 }
 
-/// `idempotency-key-reused` is justified only if another body with this key may have been accepted without an answer, and is in the ledger.
+/// Checks each `idempotency-key-reused`. It is justified only if an attempt with the same key and another body was accepted, or has an
+/// unknown outcome and a matching order in the ledger.
 fn check_reused(case: &Case<'_>, attempts: &[Attempt], is_ordered: impl Fn(&Body) -> bool, judgement: &mut Judgement) {
     for attempt in attempts {
         let call = attempt.call(case.history);
@@ -107,8 +108,8 @@ fn check_reused(case: &Case<'_>, attempts: &[Attempt], is_ordered: impl Fn(&Body
     }
 }
 
-/// A repeated order is not refused at or after the order's index. A different order with the same key is refused for its key before
-/// anything about stock.
+/// Checks the refusal of an attempt whose idempotency key has an order. Once the order exists, a retry with the same body must not be
+/// refused. An attempt with another body must then be refused for reusing the key, not for lack of stock.
 fn check_refused(case: &Case<'_>, number: u32, attempt: Attempt, call: &Call, first_answer_us: u64, judgement: &mut Judgement) {
     let Heard::Refused { problem, index, .. } = call.heard else { return };
     let is_late = index.map_or(call.began_us > first_answer_us, |index| index >= case.order(number).index);
@@ -123,7 +124,7 @@ fn check_refused(case: &Case<'_>, number: u32, attempt: Attempt, call: &Call, fi
     }
 }
 
-/// Whether a refusal depends on the stock, which the server checks after the key.
+/// Whether a refusal depends on the stock, which a node checks after the idempotency key.
 fn is_about_stock(problem: ProblemType) -> bool {
     use ProblemType::{BuyerLimit, Closed, InsufficientStock, NotOpen, SoldOut};
     matches!(problem, SoldOut | InsufficientStock | BuyerLimit | NotOpen | Closed)

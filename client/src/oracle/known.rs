@@ -5,9 +5,9 @@ use super::history::History;
 /// Which log index any client had seen at which time.
 #[derive(Debug, Default)]
 pub(super) struct KnownIndexes {
-    /// The end of each answer, and the highest index in all answers up to it; by time.
+    /// Pairs of a response's arrival time and the highest log index in any response until then, sorted by time.
     highest: Vec<(u64, u64)>,
-    /// Each index, and the first time at which an answer had it or a later one; by index.
+    /// Pairs of a log index and the first time at which a response had at least that index, sorted by index.
     earliest: Vec<(u64, u64)>,
 }
 

@@ -31,7 +31,7 @@ pub struct LedgerOrder {
     pub node: u64,
     /// Its idempotency key, if the ledger has it.
     pub key: Option<Name>,
-    /// For comparison with the clients' answers; `None` if the ledger was not read from a feed.
+    /// A hash of the order's content, for comparison with the clients' answers; `None` if the ledger was not read from a feed.
     pub content: Option<Content>,
 }
 
@@ -40,7 +40,7 @@ pub struct LedgerOrder {
 pub enum Change {
     /// The order with this number in [`Ledger::orders`] gets this status.
     Order(u32, OrderStatus),
-    /// A part of an order was returned: the one with this number in [`Ledger::reductions`].
+    /// A partial return, given by its position in [`Ledger::reductions`].
     Reduced(u32),
     /// Stock was adjusted.
     Adjusted {
@@ -60,7 +60,7 @@ pub enum Change {
 /// One entry of the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Its place in the log.
+    /// Its position in the Raft log.
     pub place: Place,
     /// Its stamp, in milliseconds of cluster time.
     pub at_ms: u64,
@@ -75,7 +75,7 @@ pub struct Ledger {
     entries: Vec<Entry>,
     by_id: HashMap<Name, u32>,
     pub(super) reductions: Vec<Reduction>,
-    /// The numbers of each order's partial returns.
+    /// For each order number, the positions of its partial returns in `reductions`.
     pub(super) reduced: HashMap<u32, Vec<u32>>,
     /// Faults found while reading: an order whose content changed or does not add up, an event that cannot be parsed.
     pub(super) flaws: Vec<String>,
@@ -147,7 +147,7 @@ impl Ledger {
         Change::Order(self.accept(order), status)
     }
 
-    /// An erased order has lost all its texts.
+    /// Records a flaw if an erased order still has its reference or metadata.
     pub(super) fn check_erased(&mut self, reported: &Order, index: u64) {
         if reported.buyer.is_empty() && (reported.reference.is_some() || reported.metadata.is_some()) {
             self.flaws.push(format!("{} is erased, and keeps a text at index {index}", reported.id));
@@ -158,7 +158,8 @@ impl Ledger {
         self.orders[number as usize].buyer = buyer;
     }
 
-    /// Adds an order that the next [`enter`](Self::enter) accepts, and returns its number. For callers who know more than the feed shows.
+    /// Adds an order and returns its number. Then add the entry that accepts it with [`enter`](Self::enter). This is for callers that build
+    /// the ledger from another source than the change feed.
     ///
     /// # Panics
     /// With more than 2^32 orders.
@@ -172,7 +173,7 @@ impl Ledger {
         number
     }
 
-    /// Adds the next entry. For callers who know more than the feed shows.
+    /// Adds the next entry directly, for callers that build the ledger from another source than the change feed.
     pub fn enter(&mut self, entry: Entry) {
         self.entries.push(entry);
     }
@@ -218,7 +219,7 @@ impl Ledger {
         format!("{index}-{position} at {at_ms}: {text}")
     }
 
-    /// The first difference between this ledger and another node's. Both must have been read with the same names.
+    /// The first difference between this ledger and another node's. Both must have been read with the same `Names`.
     pub fn difference(&self, other: &Self) -> Option<String> {
         let at = self.entries.iter().zip(&other.entries).position(|(one, two)| one != two);
         if let Some(at) = at {
@@ -244,7 +245,7 @@ impl Ledger {
     }
 }
 
-/// Lines of an answer, with numbers for names.
+/// Converts the API's order lines to the oracle's, in which each SKU is a `Name`.
 pub(super) fn lines_of(lines: &[api::Line], names: &mut Names) -> Box<[Line]> {
     lines.iter().map(|line| Line { sku: names.number(&line.sku), units: line.quantity }).collect()
 }

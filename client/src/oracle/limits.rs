@@ -10,15 +10,17 @@ pub const FRESH_FOR_US: u64 = 1_000_000;
 /// Cluster time runs at half speed while it is ahead of the wall clocks, and at double speed while it is behind.
 pub const CLOCK_FACTOR: u64 = 2;
 
-/// Largest step of cluster time at the start of a term, where it corrects a difference to the wall clocks of a majority. Includes a margin
+/// Largest jump of cluster time at the start of a term, where it corrects a difference to the wall clocks of a majority. Includes a margin
 /// for the duration of a call. In microseconds.
 pub const CLOCK_STEP_US: u64 = 6_000_000;
 
-/// Longest time from a hold's deadline until it is swept, while entries are applied. In milliseconds of cluster time.
+/// Longest time from a hold's deadline until the cluster expires it, provided that entries are being applied. In milliseconds of cluster
+/// time.
 pub const EXPIRY_LAG_MS: u64 = 5_000;
 
-/// Most deadlines that one entry sweeps, including those of holds that have already ended. The default of `orders.sweep_per_entry`.
+/// Most hold deadlines that one log entry processes, including those of holds that have already ended. The default of
+/// `orders.sweep_per_entry`.
 pub const SWEPT_PER_ENTRY: usize = 2_048;
 
-/// Holds whose deadlines are within one such period are swept in any order, after its end. In milliseconds.
+/// The cluster groups hold deadlines into periods of this many milliseconds. A period's holds expire after its end, in any order.
 pub const HOLD_GRANULE_MS: u64 = 50;

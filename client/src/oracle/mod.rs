@@ -12,9 +12,9 @@
 //!
 //! *Architecture invariant:* pure. No IO, no clock, no randomness; times are the caller's microseconds.
 //!
-//! The caller makes sure that no key is repeated after the cluster may have forgotten it (an hour by default), that the history has *every*
-//! call on these SKUs, failed ones included, and that the ledger is complete, read after the last call, and the same on a majority.
-//! [`Ledger::difference`] compares two ledgers.
+//! The caller makes sure that no idempotency key is repeated after the cluster may have forgotten it (an hour by default), that the history
+//! has *every* call on these SKUs, failed ones included, and that the ledger is complete, read after the last call, and the same on a
+//! majority. [`Ledger::difference`] compares two ledgers.
 //!
 //! | module | holds |
 //! |---|---|

@@ -1,9 +1,9 @@
-//! Names as small numbers: each buyer, key and order id is stored once.
+//! Interns strings: each buyer, idempotency key and order id is stored once, and referred to by a small number.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// The number of a name.
+/// An interned string: its number in `Names`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Name(u32);
 

@@ -14,7 +14,7 @@ pub(super) fn is_true(case: &Case<'_>, sku: Name, index: u64, (available, held):
     if may_close_under(case, sku) {
         return available <= room(case, sku, index, Moment::available);
     }
-    // In a sale `held` is what could come back to this SKU.
+    // For a SKU in a sale, `held` is how many more units would be available if all holds came back.
     (available, available.saturating_add(held)) == (room(case, sku, index, Moment::available), room(case, sku, index, Moment::unconfirmed))
 }
 
@@ -23,7 +23,8 @@ fn may_close_under(case: &Case<'_>, sale: Name) -> bool {
     case.sales.under(sale).iter().any(may_close)
 }
 
-/// The least `units` on the path of `sku`, and of a sale at most those of all that lies in it.
+/// How many units `sku` can offer at `index`: the minimum of `units` over the SKU and the sales above it. A sale is also limited to the sum
+/// of what the SKUs under it can offer.
 pub(super) fn room(case: &Case<'_>, sku: Name, index: u64, units: fn(&Moment) -> u64) -> u64 {
     let own = |sku| case.replay.moments_at(sku, index).last().filter(|_| !case.retired.has(sku, index)).map_or(0, units);
     case.sales.path(sku).map(own).fold(within(case, sku, &own), u64::min)

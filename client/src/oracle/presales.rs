@@ -13,7 +13,7 @@ pub struct PresaleTerms {
     pub opens_at_ms: u64,
     /// Its end, if that is before the opening of its SKU.
     pub closes_at_ms: Option<u64>,
-    /// Most held and confirmed units of its SKU, those of other presales included.
+    /// The presale's ceiling: it sells only while the SKU's held and confirmed units, from all presales, stay within this number.
     pub up_to: Option<u64>,
     /// Most units for one buyer.
     pub per_buyer_limit: Option<u32>,
@@ -26,7 +26,7 @@ pub(super) struct Opening {
     pub(super) presales: Vec<PresaleTerms>,
 }
 
-/// The units of a SKU after an order took its own.
+/// A SKU's held and confirmed units just after an order, in total and for the order's buyer.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Taken {
     pub(super) at_ms: u64,
@@ -66,7 +66,7 @@ impl Opening {
         }
     }
 
-    /// Judges a late confirm, whose buyer is entitled to `presale`. That may have ended.
+    /// Judges a late confirm whose buyer is entitled to `presale`. The confirm is allowed even if that presale has ended.
     pub(super) fn judge_late_confirm(&self, presale: Option<&PresaleTerms>, taken: Taken) -> Option<Breach> {
         let fits = taken.at_ms >= self.at_ms || presale.is_some_and(|own| own.opens_at_ms <= taken.at_ms && own.breach(taken).is_none());
         (!fits).then_some((Invariant::I2, "was confirmed late, and fits no presale of its buyer"))

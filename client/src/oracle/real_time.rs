@@ -30,7 +30,7 @@ pub(super) fn check(case: &Case<'_>, settled: &Settled, causes: &Causes, judgeme
     }
 }
 
-/// A linearizable answer is not older than any answer that ended before its call began.
+/// Checks that a linearizable answer is not older than any answer that ended before its call began.
 fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
     let (Asked::Step { .. } | Asked::Look { .. }, Heard::Order { index, .. } | Heard::Available { index, .. }) = (call.asked, call.heard)
     else {
@@ -50,7 +50,7 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
     }
 }
 
-/// A step comes later in the log than everything that a client had seen before the step was first requested.
+/// Checks that each step of an order comes later in the log than everything that a client had seen before the step was first requested.
 fn check_steps(case: &Case<'_>, number: u32, causes: &Causes, judgement: &mut Judgement) {
     for phase in case.replay.phases(number).iter().skip(1) {
         let first_us = step_to(phase.status).and_then(|step| causes.first_us(case.order(number).id, step));
@@ -63,7 +63,8 @@ fn check_steps(case: &Case<'_>, number: u32, causes: &Causes, judgement: &mut Ju
     }
 }
 
-/// A wrong clock neither ends a hold early nor keeps it forever. An extended hold lasts twice as long.
+/// Checks by the clients' clock that a hold neither expired early nor lasted far too long, as a wrong cluster clock could cause. An
+/// extended hold may last twice as long.
 fn check_hold(case: &Case<'_>, number: u32, first_us: u64, judgement: &mut Judgement) {
     let order = case.order(number);
     let Some(until) = case.hold_terms.deadline_ms(order) else { return };

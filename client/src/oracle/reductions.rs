@@ -18,18 +18,19 @@ pub struct Reduction {
     pub returned: Box<[Line]>,
     /// The lines that are left.
     pub left: Box<[Line]>,
-    /// The order from here on, for comparison with the clients' answers.
+    /// A hash of the order's content after this return, for comparison with the clients' answers.
     pub content: Content,
 }
 
 impl Ledger {
-    /// The lines of an order after all of its partial returns. Returning the whole rest ends the order, which keeps these lines.
+    /// The lines of an order after all of its partial returns. A return of all remaining units ends the order, and does not change its
+    /// lines.
     pub fn left<'a>(&'a self, order: &'a LedgerOrder) -> &'a [Line] {
         let latest = self.number(order.id).and_then(|number| self.reductions_of(number).last());
         latest.map_or(&order.lines, |reduction| &reduction.left)
     }
 
-    /// Adds a partial return, and returns its number. None if its order is not in the ledger, which is a flaw.
+    /// Adds a partial return, and returns its number. If its order is not in the ledger, records a flaw and returns `None`.
     pub(super) fn push_reduction(&mut self, event: &Event, reported: &Order, returned: &[api::Line], names: &mut Names) -> Option<u32> {
         let index = event.index;
         let Some(order) = self.number(names.number(&reported.id)) else {
@@ -70,7 +71,7 @@ impl Ledger {
     }
 }
 
-/// Whether `left` is `had` without the units in `returned`, and both are a part of it.
+/// Whether `left` equals `had` minus `returned`, and neither `left` nor `returned` is empty.
 pub(super) fn adds_up(had: &[Line], returned: &[Line], left: &[Line]) -> bool {
     let mut rest = had.to_vec();
     let is_in_rest = |line: &Line| {

@@ -1,5 +1,5 @@
-//! Checks that refusals were justified: the SKU had too few units at the index in the answer, and that state was recent; the SKU did not
-//! exist or was not on sale (I17); the buyer had reached the limit (I11). A refusal may name a sale above the ordered goods.
+//! Checks that refusals were justified. Depending on the problem, the SKU must have had too few units at the response's recent log index,
+//! or been unknown or not on sale (I17), or the buyer must have reached the limit (I11). A refusal may name a sale above the ordered goods.
 
 use holdfast_api::{ProblemKind, ProblemType};
 
@@ -60,7 +60,7 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
         (ProblemType::NotOpen | ProblemType::Closed, sku, _) => {
             sku.is_some_and(|sku| case.terms_of(sku).is_none_or(|terms| !terms.is_always_open))
         }
-        // SKUs leave only by a retirement, and those in the terms existed before the first call.
+        // Every SKU in `case.terms` existed before the first call, so only a retirement can make it unknown.
         (ProblemType::UnknownSku, Some(sku), _) => !case.replay.moments.contains_key(&sku) || case.retired.may_have(sku, call.ended_us),
         _ => return,
     };
@@ -79,7 +79,7 @@ fn is_of_a_map(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u6
         .is_some_and(|(sku, index)| case.sales.has_plan(sku) && asked_units(case, call, sku).is_some() && is_fresh(case, call, index))
 }
 
-/// The units the buyer had at that index plus the requested ones exceed the limit.
+/// Checks a `buyer-limit` refusal: the buyer's units at `index`, plus the requested units, must exceed the limit.
 fn check_limit(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u64>, judgement: &mut Judgement) {
     let Asked::Order { body, .. } = call.asked else { return };
     let is_true = sku.zip(index).is_some_and(|(sku, index)| {
@@ -94,8 +94,8 @@ fn check_limit(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u6
     }
 }
 
-/// Whether `sku` lies on an ordered path where no other SKU was short and had fewer than `reported` units. Otherwise the buyer would ask
-/// for the reported units in vain.
+/// Whether `sku` is the scarcest SKU on the path of an ordered line: no SKU there had both fewer units than requested and fewer than
+/// `reported`. Otherwise a new order for the reported units would be refused too.
 fn has_fewest(case: &Case<'_>, call: &Call, sku: Name, index: u64, reported: u64) -> bool {
     let has_fewer = |other: Name| {
         let least = asked_units(case, call, other).map_or(0, |asked| asked.min(reported));
@@ -104,14 +104,15 @@ fn has_fewest(case: &Case<'_>, call: &Call, sku: Name, index: u64, reported: u64
     written(case, call).iter().any(|line| case.sales.path(line.sku).any(|on| on == sku) && !case.sales.path(line.sku).any(has_fewer))
 }
 
-/// Whether the order would have passed the ceiling of its buyer's presale.
+/// Whether the order would have exceeded `up_to`, the unit limit of its buyer's presale.
 fn is_presale_full(case: &Case<'_>, call: &Call, sku: Name, index: u64) -> bool {
     let up_to = presale_at(case, call, sku, index).and_then(|presale| presale.up_to);
     let Some((up_to, asked)) = up_to.zip(asked_units(case, call, sku)) else { return false };
     case.replay.moments_at(sku, index).iter().any(|moment| moment.held + moment.confirmed + asked > up_to)
 }
 
-/// Whether `sku` may not have opened for this buyer at `index`. A presale that lasts until the opening opens it for good.
+/// Whether `index` may be before `sku` opened for this buyer. If the buyer's presale lasts until the general opening, the presale's start
+/// counts as the opening.
 fn is_early(case: &Case<'_>, call: &Call, sku: Name, index: u64) -> bool {
     let Some(opening) = case.sales.opening(sku) else { return false };
     let lasting = presale_at(case, call, sku, index).filter(|presale| opening.end_of(presale) == opening.at_ms);
@@ -125,7 +126,7 @@ fn presale_at<'a>(case: &Case<'a>, call: &Call, sku: Name, index: u64) -> Option
     (earliest_ms(case, index) < case.sales.opening(sku)?.end_of(presale)).then_some(presale)
 }
 
-/// The least stamp that `index` can have: that of the ledger's last entry up to there.
+/// A lower bound for the cluster time at `index`: the stamp of the last ledger entry at or before `index`.
 fn earliest_ms(case: &Case<'_>, index: u64) -> u64 {
     let entries = case.ledger.entries();
     entries[..entries.partition_point(|entry| entry.place.0 <= index)].last().map_or(0, |entry| entry.at_ms)

@@ -48,13 +48,13 @@ pub(super) struct Phase {
 /// The result of the replay.
 #[derive(Debug, Default)]
 pub(super) struct Replay {
-    /// The numbers of every SKU, in log order. The first is from its creation.
+    /// Each SKU's stock, held and confirmed units after every change, in log order. The first item is the state at its creation.
     pub(super) moments: HashMap<Name, Vec<Moment>>,
     /// For SKUs with a limit or an opening: each buyer's units after every change, with its log index.
     bought: HashMap<(Name, Name), Vec<(u64, u64)>>,
-    /// All statuses, by order, then in log order.
+    /// Every status that each order had, sorted by order number and then by log index.
     phases: Vec<Phase>,
-    /// Where the statuses of each order start in `phases`, plus the end.
+    /// Where the statuses of each order start in `phases`, followed by the length of `phases`.
     firsts: Vec<u32>,
 }
 
@@ -65,7 +65,7 @@ impl Replay {
         self.phases.get(at(number as usize)..at(number as usize + 1)).unwrap_or_default()
     }
 
-    /// The moments of `sku` that an answer at `index` may show: all within the entry, and the last one before it.
+    /// The states of `sku` that a response at `index` may show: the state just before that log entry, and each state within it.
     pub(super) fn moments_at(&self, sku: Name, index: u64) -> &[Moment] {
         let Some(all) = self.moments.get(&sku) else { return &[] };
         let end = all.partition_point(|moment| moment.index <= index);
@@ -73,7 +73,7 @@ impl Replay {
         &all[first.saturating_sub(1)..end]
     }
 
-    /// The most units of `sku` that `buyer` had at `index`, within the entry or before it.
+    /// The most units of `sku` that `buyer` had just before or within the log entry `index`.
     pub(super) fn bought_at(&self, buyer: Name, sku: Name, index: u64) -> u64 {
         let all = self.bought.get(&(buyer, sku)).map_or(&[][..], Vec::as_slice);
         let first = all.partition_point(|(from, _)| *from < index);
@@ -98,7 +98,7 @@ struct Replayer<'a> {
     judgement: &'a mut Judgement,
     replay: Replay,
     now: Vec<Option<OrderStatus>>,
-    /// What is left of the orders of which a part was returned.
+    /// The remaining lines of each order that had a partial return, by order number.
     left: HashMap<u32, &'a [Line]>,
     limits: HashMap<Name, u32>,
 }
@@ -196,7 +196,7 @@ impl<'a> Replayer<'a> {
         }
     }
 
-    /// Returns a part of an order, whose status stays.
+    /// Replays a partial return. The order keeps its status.
     fn reduce(&mut self, entry: &Entry, reduction: &'a Reduction) {
         let ledger = self.ledger;
         let order = &ledger.orders()[reduction.order as usize];
@@ -209,7 +209,7 @@ impl<'a> Replayer<'a> {
         self.left.insert(reduction.order, &reduction.left);
     }
 
-    /// Moves units of an order from one status to another; from or to stock if that is none.
+    /// Moves the units of `lines` from the status `from` to the status `to`. `None` stands for available stock.
     fn move_units(&mut self, entry: &Entry, order: &LedgerOrder, lines: &[Line], from: Option<OrderStatus>, to: Option<OrderStatus>) {
         for line in &*self.sales.with_implied(lines) {
             let units = u64::from(line.units);
@@ -268,7 +268,7 @@ impl<'a> Replayer<'a> {
         }
     }
 
-    /// Sorts by order, then by log index.
+    /// Sorts `phases` by order number and then by log index, and fills `firsts`.
     fn sort_phases(&mut self) {
         self.replay.phases.sort_by_key(|phase| (phase.order, phase.index));
         self.replay.firsts = Vec::with_capacity(self.now.len() + 1);

@@ -13,9 +13,9 @@ use super::replay::is_live;
 /// The retirements of a history, by SKU.
 #[derive(Debug, Default)]
 pub(super) struct Retirements {
-    /// When the first attempt began that may have had an effect.
+    /// The start of the first attempt that may have retired each SKU.
     asked_us: HashMap<Name, u64>,
-    /// The least index in an acknowledgement.
+    /// The lowest log index at which each SKU's retirement was acknowledged.
     done_by: HashMap<Name, u64>,
 }
 
@@ -43,7 +43,7 @@ impl Retirements {
     }
 }
 
-/// Checks what the ledger has of each SKU at and after its retirement.
+/// Checks that each retired SKU had no holds at its retirement, and no new orders or adjustments afterwards.
 pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     let mut retired: Vec<(&Name, &u64)> = case.retired.done_by.iter().collect();
     retired.sort_unstable();

@@ -1,5 +1,5 @@
-//! Which SKUs lie in which sale, and who may order before an opening. The oracle adds a sale up from these terms and the written lines of
-//! orders, without the server's code.
+//! Which SKUs lie in which sale, and who may order before an opening. The oracle computes a sale's numbers from these settings and the
+//! lines of orders, without the server's code.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -17,9 +17,9 @@ pub struct Sales {
     /// The SKUs directly under each sale.
     under: HashMap<Name, Vec<Name>>,
     openings: HashMap<Name, Opening>,
-    /// The presale that each buyer's orders name.
+    /// For each buyer, the presale that the buyer orders in.
     entitled: HashMap<Name, Name>,
-    /// The SKUs with a plan, and whether they have stops.
+    /// The SKUs with a seating plan. The value is true for a train, which has stops.
     plans: HashMap<Name, bool>,
 }
 
@@ -49,8 +49,8 @@ impl Sales {
         self.plans.insert(sku, false);
     }
 
-    /// States that `sku` has a plan and stops. Its stock has no limit, so only a [`SeatBook`](super::SeatBook) knows whether a journey was
-    /// sold out. Its availability must not be in the history.
+    /// States that `sku` is a train: it has a seating plan and a route. Its stock has no limit, so only a [`SeatBook`](super::SeatBook)
+    /// knows whether a journey was sold out. Its availability must not be in the history.
     pub fn put_train(&mut self, sku: Name) {
         self.plans.insert(sku, true);
     }
@@ -78,7 +78,7 @@ impl Sales {
         self.above.contains_key(&sku) || self.under.contains_key(&sku)
     }
 
-    /// The written lines, and one line for each sale above them with the sum of their units.
+    /// Returns `lines` plus their implied lines: one for each sale above them, with the sum of the units under that sale.
     pub(super) fn with_implied<'a>(&self, lines: &'a [Line]) -> Cow<'a, [Line]> {
         let mut all = Cow::Borrowed(lines);
         for line in lines {

@@ -6,8 +6,9 @@ use super::history::History;
 use super::judgement::{Invariant, Judgement};
 
 impl History {
-    /// The values that a setting may have at a log index that was applied by `until_us`. None unless [`found_with`](Self::found_with) named
-    /// the setting. A change with an unknown outcome may take effect at any later time, so nothing replaces it.
+    /// Returns the values that `setting` may have at `index`, which was applied by the time `until_us`. The list is empty unless
+    /// [`found_with`](Self::found_with) named the setting. A change with an unknown outcome may take effect at any later time, so its value
+    /// always stays possible.
     pub fn settings_at(&self, setting: &str, index: u64, until_us: u64) -> Vec<u64> {
         let Some(first) = self.founded.get(setting) else { return Vec::new() };
         let value_of = |act: &Act| match act.deed {

@@ -1,7 +1,8 @@
-//! Matches calls with orders: no acknowledged order is lost (I5, I6), none is invented (I7), one order for a key (I8).
+//! Matches calls with orders: no acknowledged order is lost (I5, I6), none is invented (I7), one order for an idempotency key (I8).
 //!
-//! The feed does not contain keys. An acknowledged order belongs to the key that got its id. Every other order must belong to a key with an
-//! unknown outcome and the same buyer and lines, held or sold at once as requested. Where several keys match, they are only counted.
+//! The feed does not contain idempotency keys. An acknowledged order belongs to the key that got its id. Every other order must belong to a
+//! key with an unknown outcome and the same buyer and lines, held or sold at once as requested. Where several keys match, they are only
+//! counted.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -31,7 +32,7 @@ impl Attempt {
     }
 }
 
-/// A key with its attempts and its order.
+/// An idempotency key with its attempts and its order.
 #[derive(Clone, Debug)]
 pub(super) struct Key {
     attempts: Range<usize>,
@@ -39,17 +40,17 @@ pub(super) struct Key {
     pub(super) order: Option<u32>,
 }
 
-/// Which key owns which order.
+/// Which idempotency key owns which order.
 #[derive(Debug, Default)]
 pub(super) struct Settled {
-    /// By key, then by start time.
+    /// All attempts to place an order, sorted by idempotency key and then by start time.
     attempts: Vec<Attempt>,
     pub(super) keys: Vec<Key>,
     /// For each order, when the first attempt started that may have placed it; `None`: no client asked for it.
     pub(super) first_us: Vec<Option<u64>>,
 }
 
-/// A key whose order may be in the ledger although no client got it.
+/// An idempotency key whose order may be in the ledger, although no client received it in a response.
 struct Open<'a> {
     request: Request<'a>,
     first_us: u64,
@@ -63,7 +64,7 @@ struct Open<'a> {
 struct Request<'a> {
     buyer: Name,
     lines: &'a [Line],
-    /// Sold without a hold, by request or by the terms.
+    /// Whether the order is sold without a hold, because the request says so or its SKUs' hold time is 0.
     at_once: bool,
 }
 
@@ -95,7 +96,7 @@ impl Settled {
         settled
     }
 
-    /// The attempts of a key, by start time.
+    /// The attempts of an idempotency key, by start time.
     pub(super) fn attempts(&self, key: &Key) -> &[Attempt] {
         &self.attempts[key.attempts.clone()]
     }
@@ -120,7 +121,7 @@ impl Settled {
         }
     }
 
-    /// Assigns order `number` to `key`.
+    /// Assigns order `number` to the idempotency key at position `key`. Reports a violation if either is already assigned otherwise.
     fn claim(&mut self, case: &Case<'_>, key: usize, number: u32, call: Option<&Call>, judgement: &mut Judgement) {
         if self.keys[key].order == Some(number) {
             return;
@@ -146,7 +147,7 @@ impl Settled {
         }
     }
 
-    /// Assigns orders whose key the ledger knows.
+    /// Assigns each order whose idempotency key is recorded in the ledger to that key.
     fn claim_answered_keys(&mut self, case: &Case<'_>, judgement: &mut Judgement) {
         for (number, order) in (0u32..).zip(case.ledger.orders()) {
             let Some(name) = order.key else { continue };
@@ -158,7 +159,7 @@ impl Settled {
         }
     }
 
-    /// Assigns every remaining order to a key with an unknown outcome.
+    /// Assigns every remaining order to an idempotency key with an unknown outcome.
     fn claim_open(&mut self, case: &Case<'_>, judgement: &mut Judgement) {
         let open = self.open(case);
         let unowned = (0u32..).zip(&self.first_us).filter(|(_, owner)| owner.is_none()).map(|(number, _)| number);
@@ -181,7 +182,8 @@ impl Settled {
         judgement.counts.settled_absent = open.len().saturating_sub(judgement.counts.settled_present);
     }
 
-    /// Handles several keys of which only some placed these orders: no order may be applied after the deadline of all of them.
+    /// Handles identical orders that cannot be assigned to particular idempotency keys. Checks only that each was applied before the latest
+    /// deadline of all `candidates`.
     fn claim_any(&mut self, case: &Case<'_>, candidates: &[Open<'_>], orders: &[(Request<'_>, u32)], judgement: &mut Judgement) {
         let first = candidates.iter().map(|open| open.first_us).min();
         let dead_at = candidates.iter().map(|open| open.dead_at).max().unwrap_or(u64::MAX);
@@ -196,7 +198,8 @@ impl Settled {
         }
     }
 
-    /// Keys without an order that have an attempt with an unknown outcome, once for each distinct request.
+    /// Lists the idempotency keys that have no order yet, but an attempt with an unknown outcome. A key appears once for each distinct
+    /// request.
     fn open<'a>(&self, case: &Case<'a>) -> Vec<Open<'a>> {
         let history: &'a History = case.history;
         let mut open: Vec<Open<'a>> = Vec::new();
@@ -216,7 +219,7 @@ impl Settled {
     }
 }
 
-/// Attempts by key, then by start time.
+/// Collects all attempts to place an order, sorted by idempotency key and then by start time.
 fn attempts(history: &History) -> Vec<Attempt> {
     let of_call = |(number, call): (usize, &Call)| match call.asked {
         Asked::Order { key, body, apply_before } => Some(Attempt { key, body, apply_before, call: number }),

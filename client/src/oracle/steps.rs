@@ -122,7 +122,7 @@ fn had(case: &Case<'_>, number: u32, index: u64, status: OrderStatus) -> bool {
     case.replay.phases_at(number, index).iter().any(|phase| is_told(phase.status))
 }
 
-/// Whether a hold may have ended by `index`. A hold ends at its deadline; the ledger shows it a little later, when it is swept.
+/// Whether a hold may have ended by `index`. A hold ends at its deadline; the ledger shows it a little later, when a log entry expires it.
 fn may_be_over(case: &Case<'_>, number: u32, index: u64) -> bool {
     case.hold_terms.deadline_ms(case.order(number)).is_some_and(|until| until <= case.latest_ms(index))
 }

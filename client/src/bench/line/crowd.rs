@@ -1,6 +1,6 @@
-//! Numbered buyers who each ask until they have a definite answer, at whichever node serves.
+//! Simulates a crowd of numbered buyers. Each buyer retries until it has a definite response, and changes node if a connection fails.
 //!
-//! The other modes count attempts. A comparison of two sales must follow buyers, also through the death of a node.
+//! Most benchmarks count single attempts. Comparing two sales needs the final result of every buyer, even if a node dies meanwhile.
 
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -19,26 +19,26 @@ use crate::bench::session::Session;
 use crate::bench::target::Target;
 use crate::bench::{BenchError, Progress};
 
-/// What the buyers of a crowd want.
+/// The request that each buyer of a crowd sends, and how to read its response.
 pub(super) trait Errand: Send + Sync + 'static {
     /// What is kept of an answer.
     type Got: Send;
     /// Writes the request of a buyer.
     fn write(&self, out: &mut Vec<u8>, host: &str, buyer: u32);
-    /// `None`: the buyer asks again.
+    /// Extracts the buyer's result from a response. `None` means that it has no result, so the buyer retries if that may help.
     fn read(&self, answer: &Answer<'_>) -> Option<Self::Got>;
 }
 
-/// Who comes when.
+/// How many buyers arrive, within what time, and over how many connections.
 #[derive(Clone, Copy)]
 pub(super) struct Crowd {
     pub(super) buyers: u32,
-    /// The buyers come evenly within this time, by number.
+    /// The buyers arrive in the order of their numbers, evenly spread over this time.
     pub(super) within: Duration,
     pub(super) connections: usize,
 }
 
-/// The requests of one sale, by second.
+/// Counts the requests in each second of one sale.
 pub(super) struct Traffic {
     pub(super) began: Instant,
     seconds: Mutex<Vec<u64>>,
@@ -56,7 +56,7 @@ impl Traffic {
         seconds[second] += 1;
     }
 
-    /// All requests, and those of the busiest second.
+    /// Returns the total number of requests, and the number in the busiest second.
     pub(super) fn total_and_peak(&self) -> (u64, u64) {
         let seconds = self.seconds.lock().unwrap_or_else(PoisonError::into_inner);
         (seconds.iter().sum(), seconds.iter().copied().max().unwrap_or(0))
@@ -74,7 +74,7 @@ struct Shared<E> {
 }
 
 impl Crowd {
-    /// Returns each buyer's number and answer, in no order.
+    /// Runs `errand` for every buyer. Returns each buyer's number and result, unsorted.
     pub(super) async fn run<E: Errand>(
         self,
         session: &Session<'_>,
@@ -148,7 +148,8 @@ impl<E: Errand> Connection<E> {
         }
     }
 
-    /// One attempt. An answer that the errand does not take is returned with its problem type. The link is kept only after a whole answer.
+    /// Sends the buyer's request once. If `Errand::read` rejects the response, the inner error has its body and problem type. The
+    /// connection is reused only after a complete response.
     async fn ask(&mut self, buyer: u32) -> io::Result<Result<E::Got, (String, Option<ProblemType>)>> {
         let Shared { errand, targets, traffic, .. } = &*self.shared;
         let target = &targets[self.node.checked_rem(targets.len()).ok_or(io::ErrorKind::AddrNotAvailable)?];

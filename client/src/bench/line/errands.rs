@@ -1,4 +1,4 @@
-//! What buyers do: press the button, join the line, fetch their offer.
+//! The requests that buyers send: order directly, join the waiting line, or fetch their offer.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use super::crowd::Errand;
 use crate::bench::answer::Answer;
 use crate::bench::request::{self, Names};
 
-/// Orders one unit, and learns whether there was one.
+/// Orders one unit directly. The result is `true` if the order was accepted, and `false` if the SKU was sold out.
 pub(super) struct Press {
     pub(super) names: Names,
     pub(super) sku: Arc<str>,
@@ -56,7 +56,7 @@ impl Errand for Join {
     }
 }
 
-/// Reads these places until they have their orders.
+/// Polls each of these place ids until the place has an order.
 pub(super) struct Fetch(pub(super) Vec<Box<str>>);
 
 impl Errand for Fetch {

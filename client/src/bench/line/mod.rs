@@ -1,4 +1,5 @@
-//! The same sale twice: by button, where everybody orders at the opening, and by a drawn line, which they join before it.
+//! Compares two ways to sell the same stock. In the sale *by button*, all buyers order directly at the opening. In the sale *by line*, they
+//! join a waiting line before the opening, and a draw picks the winners.
 //!
 //! Buyers are numbered from the quickest to the slowest, and come in that order in both sales. In the line only the winners ask a node
 //! after the opening. The others read the board from a cache, which is not part of the measurement.
@@ -27,22 +28,22 @@ pub struct Plan {
     pub joining: Duration,
     /// Connections that the buyers share.
     pub connections: usize,
-    /// Whether to run the sale by button too.
+    /// Whether to also run the sale without a waiting line, in which all buyers order at once.
     pub with_button: bool,
 }
 
-/// Both sales.
+/// The results of the same sale with and without a waiting line.
 #[derive(Clone, Debug, Serialize)]
 pub struct Comparison {
     /// Buyers of each sale.
     pub buyers: u32,
     /// Units of each sale.
     pub units: u32,
-    /// The sale by button.
+    /// The sale without a waiting line, in which all buyers order at once; `None` if it was not run.
     pub button: Option<Sale>,
-    /// The sale by line.
+    /// The sale through a waiting line with a draw.
     pub line: Sale,
-    /// What helps to read the figures.
+    /// Notes that help to interpret the figures.
     pub notes: Vec<String>,
 }
 
@@ -51,17 +52,17 @@ pub struct Comparison {
 pub struct Sale {
     /// Its SKU.
     pub sku: String,
-    /// Requests of buyers, with repetitions.
+    /// The number of requests that buyers sent, including retries.
     pub requests: u64,
-    /// Requests in the busiest second. By button that is what the cluster could take: all buyers were due at once.
+    /// Requests in the busiest second. Without a waiting line all buyers order at once, so this is the most that the cluster could take.
     pub peak_per_second: u64,
-    /// Seconds from the opening until every buyer has a true answer.
+    /// Seconds from the opening until every buyer can know whether they got a unit.
     pub answered_after_s: f64,
     /// Percentage of the winners who are among the quickest tenth of the buyers.
     pub quickest_tenth_percent: f64,
     /// Processor time of all nodes for each buyer, in microseconds.
     pub cpu_us_per_buyer: Option<f64>,
-    /// What is wrong with the stock after the sale.
+    /// Describes a mismatch between stock, orders and winners after the sale; `None` if they agree.
     pub violation: Option<String>,
 }
 

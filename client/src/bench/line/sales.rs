@@ -1,4 +1,4 @@
-//! The course of each sale.
+//! Runs and measures the two sales: one with direct orders, and one through a waiting line with a draw.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -67,7 +67,7 @@ async fn announce(session: &Session<'_>, sku: &str, plan: Plan) -> Result<Instan
     Ok(asked + until_draw + LINE_PAUSE)
 }
 
-/// Reads the board until `shows` finds something on it.
+/// Polls the line's board until `shows` returns a value for it.
 async fn watch<T>(session: &Session<'_>, sku: &str, shows: impl Fn(Board) -> Option<T>) -> Result<T, BenchError> {
     let until = Instant::now() + BUYER_PATIENCE;
     while Instant::now() < until {

@@ -27,9 +27,9 @@ pub struct Report {
     pub threads: usize,
     /// Cores that the generator may use.
     pub cores: usize,
-    /// The rate that more connections do not raise, measured or given; `None` if nothing was measured.
+    /// The cluster's maximum throughput, as measured or as given by the caller; `None` if the run did not determine it.
     pub plateau: Option<Plateau>,
-    /// The measured points, in order.
+    /// The results of each measurement, in the order in which they ran.
     pub points: Vec<Point>,
     /// Notes that help to read the figures.
     pub notes: Vec<String>,
@@ -43,12 +43,12 @@ pub struct Report {
     pub violations: Vec<String>,
 }
 
-/// The rate that more connections do not raise.
+/// The cluster's maximum throughput: the rate that more connections no longer raise.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Plateau {
     /// Orders a second.
     pub per_second: f64,
-    /// Connections needed for it; `None` if the rate was given.
+    /// Connections needed to reach this rate; `None` if the caller gave the rate.
     pub connections: Option<usize>,
 }
 
@@ -72,7 +72,7 @@ pub struct Cluster {
 pub struct Checked {
     /// Calls that it checked.
     pub calls: usize,
-    /// Orders in the ledger.
+    /// Orders of the run that the change feed shows.
     pub orders: usize,
     /// Calls with an unknown outcome whose order exists.
     pub settled_present: usize,

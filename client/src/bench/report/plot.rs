@@ -57,7 +57,7 @@ impl Axis {
         self.from + share * (self.to - self.from)
     }
 
-    /// The labelled values: at most ten.
+    /// The values that get a label on this axis: at most ten.
     fn ticks(&self) -> Vec<f64> {
         match self.scale {
             Scale::Even => {
@@ -73,7 +73,7 @@ impl Axis {
     }
 }
 
-/// The next 1, 2 or 5 times a power of ten.
+/// Rounds `least` up to 1, 2 or 5 times a power of ten.
 fn round_step(least: f64) -> f64 {
     let power = 10f64.powf(least.max(1e-12).log10().floor());
     [1.0, 2.0, 5.0, 10.0].into_iter().map(|digit| digit * power).find(|step| *step >= least).unwrap_or(10.0 * power)
@@ -142,7 +142,7 @@ fn line(svg: &mut String, number: usize, name: &str, places: impl Iterator<Item 
     writeln!(svg, "<text x=\"{}\" y=\"{height}\">{name}</text>", right + 30.0)
 }
 
-/// A number in few characters.
+/// Formats a number compactly, such as `50k` or `1.5M`.
 fn short(number: f64) -> String {
     let plain = |number: f64| {
         let text = format!("{number:.2}");

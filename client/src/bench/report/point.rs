@@ -1,4 +1,4 @@
-//! One measured point of a report.
+//! The results of one measurement, which a report calls a point.
 use std::time::Duration;
 
 use serde::Serialize;
@@ -11,7 +11,7 @@ use crate::bench::serial::Serial;
 use crate::bench::tally::{Counts, Slot};
 use crate::bench::thread::Pace;
 
-/// One measured point.
+/// The results of one measurement, such as one request rate or one number of connections.
 #[derive(Clone, Debug, Serialize)]
 pub struct Point {
     /// What was measured.
@@ -20,29 +20,30 @@ pub struct Point {
     pub connections: usize,
     /// Length of the measurement after the warm-up, in seconds.
     pub seconds: f64,
-    /// Open loop: requests a second that should have been sent.
+    /// Requests a second that were scheduled; `None` unless requests were sent at a fixed rate.
     pub offered_per_second: Option<f64>,
-    /// Answers a second. For batches: their orders.
+    /// Responses a second. Each order of a batch counts as one response.
     pub answered_per_second: f64,
-    /// Acknowledged orders a second. For purchases: confirmed ones.
+    /// Acknowledged orders a second. The `purchase` benchmark counts only confirmed orders.
     pub acknowledged_per_second: f64,
-    /// Open loop: whether less than 99 % of the offered requests were answered, or acknowledged if all were orders.
+    /// Whether less than 99 % of the scheduled requests were answered. If all requests were orders, only acknowledged ones count. `None`
+    /// for a flash sale, and without a fixed rate.
     pub saturated: Option<bool>,
     /// All requests by outcome, including the warm-up.
     pub counts: Counts,
     /// Latencies, counted from when the requests should have been sent.
     pub latency: Latency,
-    /// Closed loop: whether connections, rate and latency match.
+    /// The check that rate × latency matches the number of connections; `None` if requests were sent at a fixed rate.
     pub little: Option<Little>,
-    /// What the generator used.
+    /// The load generator's processor use.
     pub generator: Generator,
-    /// What the nodes used; `None` if unknown.
+    /// The nodes' processor time and memory; `None` if unknown.
     pub nodes: Option<Nodes>,
-    /// What the serial parts of the nodes used; `None` if unknown.
+    /// Processor time of the nodes' single-threaded parts; `None` if unknown.
     pub serial: Option<Serial>,
-    /// For a flash sale.
+    /// The results of a flash sale; `None` in other benchmarks.
     pub flash: Option<Flash>,
-    /// For batches: orders in a request.
+    /// Orders in each request of the `batch` benchmark; `None` in other benchmarks.
     pub batch_size: Option<u64>,
     /// Answers in slots of 50 ms, starting with the first request, for at most 204.8 s.
     pub timeline: Vec<Slot>,
@@ -51,8 +52,8 @@ pub struct Point {
 /// Latencies by outcome; `None` if there was no such outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Latency {
-    /// Accepted orders; for batches, whole requests. In an open loop this includes requests that were never sent, with the time they had
-    /// waited.
+    /// Latency of accepted orders, or of whole requests if they are batches. At a fixed rate, requests that were never sent count too, with
+    /// the time that they had waited.
     pub acknowledged: Option<Quantiles>,
     /// Refused orders.
     pub refused: Option<Quantiles>,
@@ -60,8 +61,7 @@ pub struct Latency {
     pub steps: Option<Quantiles>,
     /// Reads.
     pub reads: Option<Quantiles>,
-    /// Requests of any kind with an unknown outcome: until the answer that said so, or until they were given up. The other latencies do not
-    /// include them.
+    /// Latency of requests with an unknown outcome, up to their error response or timeout. The other latencies do not include them.
     pub unknown: Option<Quantiles>,
 }
 
@@ -89,16 +89,18 @@ pub struct Quantiles {
 pub struct Little {
     /// Rate times mean latency.
     pub expected_connections: f64,
-    /// Whether that matches the number of connections within 5 %. If not, the connections cost time on something other than requests.
+    /// Whether `expected_connections` is within 5 % of the real number. If not, the connections spent time on something other than
+    /// requests.
     pub holds: bool,
 }
 
-/// What all nodes together used.
+/// The processor time and memory of all nodes together.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Nodes {
-    /// Processor time for an answered request, in microseconds. For batches: for an order. For purchases: for a confirmed one.
+    /// Processor time for each answered request, in microseconds. The `batch` benchmark divides by orders instead, and the `purchase`
+    /// benchmark by confirmed orders.
     pub cpu_us_per_request: Option<f64>,
-    /// Highest memory seen, in bytes; `None` if only metrics are available.
+    /// Highest memory seen, in bytes; `None` unless the nodes run on the generator's machine.
     pub peak_memory_bytes: Option<u64>,
 }
 
@@ -115,7 +117,7 @@ pub struct Flash {
     pub reached_per_second: f64,
     /// Time from the first request to the last acknowledgement, if all was sold.
     pub sold_out_after_s: Option<f64>,
-    /// Acknowledged orders a second until the last one.
+    /// Acknowledged orders a second, from the start of the sale to the last acknowledgement.
     pub goodput_per_second: f64,
     /// Time from the last answer until orders were as fast as before; `None` if that took too long.
     pub recovered_after_s: Option<f64>,
@@ -139,7 +141,7 @@ impl Quantiles {
 }
 
 impl Little {
-    /// For a closed loop with `per_second` answers after `mean_ms` each.
+    /// Checks Little's law for `connections` that received `per_second` responses a second, with a mean latency of `mean_ms`.
     pub(in crate::bench) fn of(connections: usize, per_second: f64, mean_ms: f64) -> Self {
         Self::expecting(connections, per_second * mean_ms / 1e3)
     }
@@ -203,7 +205,7 @@ impl Point {
         Self { acknowledged_per_second, ..point }
     }
 
-    /// Corrects the figures that compare requests with answers, for requests that each had `size` calls.
+    /// Corrects the offered rate, the saturation and Little's law for requests of `size` calls each, whose results were counted by call.
     pub(in crate::bench) fn with_calls_per_request(self, size: u64) -> Self {
         let offered_per_second = self.offered_per_second.map(|requests| requests * size as f64);
         let saturated = offered_per_second.map(|offered| self.answered_per_second < offered * ACHIEVED_LEAST);
@@ -211,7 +213,7 @@ impl Point {
         Self { offered_per_second, saturated, little, ..self }
     }
 
-    /// Shares the processor time among `orders` instead of requests.
+    /// Like `of`, but divides the processor times by `orders` instead of by the number of requests.
     fn for_each_of(orders: u64, load: &Load, measured: &Measured) -> Self {
         Self {
             generator: Generator::of(&measured.threads, orders, &measured.tally.lag),

@@ -76,7 +76,7 @@ const OUTCOMES: [Column; 10] = [
     ("UNSENT", |point| point.counts.unsent.to_string()),
 ];
 
-/// The tables of a report: the figures, all requests by outcome, the serial parts.
+/// Builds the tables of a report, each with its title. Which tables and columns there are depends on the benchmark.
 pub(super) fn of(report: &Report) -> Vec<(&'static str, Table)> {
     let figures: &[Column] = match report.mode {
         "ladder" => &[WHAT, ACKNOWLEDGED, P50, P99, P99_9, LITTLE, CLIENT_CPU, NODES_CPU, LIMIT],

@@ -20,14 +20,14 @@ pub(super) struct Claim {
 
 #[derive(Clone, Debug)]
 pub(super) enum Said {
-    /// With the key of the order.
+    /// The idempotency key of a refused order, and its problem.
     Refusal(String, Box<Problem>),
     Map(Box<SeatMap>),
     Count(Box<AvailabilityInfo>),
 }
 
 impl Replay<'_> {
-    /// The replay must have reached the claim's index.
+    /// Reports a violation if `claim` contradicts the replayed seat map. The replay must have reached the claim's index.
     pub(super) fn check_claim(&mut self, claim: &Claim) {
         if self.is_true(claim) {
             return;
@@ -74,7 +74,8 @@ impl Replay<'_> {
         }
     }
 
-    /// After the whole feed: each order in an answer had these lines at its index or later, because a node reads them after the status.
+    /// Checks that each order in a response shows lines that it had at the response's index or later. Later is allowed because a node reads
+    /// the lines after the status. Call this after replaying the whole feed.
     pub(super) fn check_shown(&mut self) {
         let (book, mut ids) = (self.book, HashMap::new());
         for (key, order) in &book.shown {
@@ -104,7 +105,7 @@ fn is_shown(map: &Map, legs: &Legs, shown: &SeatMap) -> bool {
         && shown.blocked.as_ref().is_none_or(|bits| bits.iter().eq(blocked()))
 }
 
-/// The one seat at a pointer such as `/lines/0/seats/1`.
+/// Finds the seat of `wish` that a JSON pointer such as `/lines/0/seats/1` refers to, as a slice of one name.
 fn named_by<'w>(pointer: &str, wish: &'w Wish) -> Option<&'w [String]> {
     let (line, seat) = pointer.strip_prefix("/lines/")?.split_once("/seats/")?;
     wish.lines.get(line.parse::<usize>().ok()?)?.seats.get(seat.parse::<usize>().ok()?).map(std::slice::from_ref)

@@ -13,18 +13,18 @@ pub(super) type Legs = Range<usize>;
 pub(super) enum Use {
     Free,
     Blocked,
-    /// With the number of the order.
+    /// Held by the order with this number.
     Held(usize),
     Sold(usize),
 }
 
-/// Seats have their numbers in the plan.
+/// The seat map of one SKU. Seats are numbered in the order of the seating plan.
 #[derive(Clone, Debug)]
 pub(super) struct Map {
     numbers: HashMap<String, usize>,
     rows: Vec<Range<usize>>,
     stops: Vec<String>,
-    /// By seat, then by leg.
+    /// The state of each seat on each leg, indexed as `uses[seat][leg]`.
     uses: Vec<Vec<Use>>,
 }
 
@@ -65,12 +65,12 @@ impl Map {
         Some(stop(from, 0)?..stop(to, self.route().end)?).filter(|legs| !legs.is_empty())
     }
 
-    /// Whether a seat has this use on all these legs.
+    /// Whether `seat` is in the state `wanted` on all of `legs`.
     pub(super) fn is(&self, seat: usize, legs: &Legs, wanted: Use) -> bool {
         self.uses[seat][legs.clone()].iter().all(|used| *used == wanted)
     }
 
-    /// Gives a seat another use on these legs. Returns whether it had the use `from` on all of them.
+    /// Sets `seat` to the state `to` on `legs`. Returns whether it was in the state `from` on all of them.
     pub(super) fn change(&mut self, seat: usize, legs: &Legs, from: Use, to: Use) -> bool {
         let had = self.is(seat, legs, from);
         self.uses[seat][legs.clone()].fill(to);
@@ -92,7 +92,7 @@ impl Map {
         self.rows.iter().flat_map(|row| self.uses[row.clone()].split(is_taken)).map(<[_]>::len).max().unwrap_or(0)
     }
 
-    /// Whether these different seats lie side by side in one row.
+    /// Whether `seats`, which must have no duplicates, lie side by side in one row.
     pub(super) fn are_together(&self, seats: &[usize]) -> bool {
         let Some((first, last)) = seats.iter().min().zip(seats.iter().max()) else { return true };
         last - first + 1 == seats.len() && self.rows.iter().any(|row| row.contains(first) && row.contains(last))

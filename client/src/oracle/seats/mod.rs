@@ -1,9 +1,9 @@
 //! Judges seats by the buyers' requests and responses, and by the change feed. [`judge_with_sales`](super::judge_with_sales) counts the same
 //! orders as units.
 //!
-//! On each leg a seat has one live order at most, and none if it is blocked (I2). An order has one seat for each unit, and returns its own
-//! (I12). It gets what was asked for, and a party sits together (I7). Every answer shows the seats of its order (I5, I8). Maps are true at
-//! their index (I16), and so are refusals (I17). It does not judge *which* free seats are the best ones.
+//! On each leg a seat has one live order at most, and none if it is blocked (I2). An order has one seat for each unit, and returns only its
+//! own seats (I12). It gets what was asked for, and a party sits together (I7). Every answer shows the seats of its order (I5, I8). Maps
+//! are true at their index (I16), and so are refusals (I17). It does not judge *which* free seats are the best ones.
 //!
 //! | module | holds |
 //! |---|---|
@@ -27,23 +27,23 @@ use self::replay::Replay;
 use super::answer::Answer;
 use super::judgement::Judgement;
 
-/// The SKUs with a plan, and their buyers' requests and responses. No other SKU may take the name of one of them.
+/// The SKUs with a seating plan, and their buyers' requests and responses. The run must not reuse the name of such a SKU.
 #[derive(Clone, Debug, Default)]
 pub struct SeatBook {
     /// Empty maps, by the SKU that has the plan.
     maps: BTreeMap<String, Map>,
-    /// The SKU with the plan, for itself and for all goods under it.
+    /// Maps each SKU with seats to the SKU that has its seating plan: itself, or a sale above it.
     map_of: BTreeMap<String, String>,
-    /// By key.
+    /// The requested orders, by idempotency key.
     wishes: BTreeMap<String, Wish>,
     /// The lines of each partial return, by the id of its order.
     returns: BTreeMap<String, Vec<Vec<Asked>>>,
-    /// Orders in answers, with the key if the call was an order.
+    /// The orders that responses showed, each with its idempotency key if the call placed the order.
     shown: Vec<(Option<String>, OrderInfo)>,
     claims: Vec<Claim>,
 }
 
-/// What all attempts of one key ask for.
+/// What all attempts of one idempotency key ask for.
 #[derive(Clone, Debug)]
 struct Wish {
     buyer: String,
@@ -73,8 +73,8 @@ impl SeatBook {
         self.map_of.insert(sku.to_owned(), sale.to_owned());
     }
 
-    /// Notes what every attempt of `key` asks for, with every SKU once. If one order of a buyer is noted, all must be. Orders that a line
-    /// places need no note.
+    /// Records the order that is requested with the idempotency key `key`. `lines` must name each SKU once. Record either all orders of a
+    /// buyer, or none. Orders that a waiting line creates need not be recorded.
     pub fn ask(&mut self, key: &str, buyer: &str, lines: &[NewLine<'_>]) {
         let asked = |line: &NewLine<'_>| Asked {
             sku: line.sku.to_string(),
@@ -87,7 +87,7 @@ impl SeatBook {
         self.wishes.insert(key.to_owned(), Wish { buyer: buyer.to_owned(), lines: lines.iter().map(asked).collect() });
     }
 
-    /// Notes a partial return, once for all attempts of its key. If one of an order is noted, all must be.
+    /// Records a requested partial return, once for all its attempts. Record either all partial returns of an order, or none.
     pub fn ask_return(&mut self, order: &str, lines: &[ReturnLine<'_>]) {
         let asked = |line: &ReturnLine<'_>| {
             let seats = line.seats.iter().map(ToString::to_string).collect();
@@ -96,7 +96,7 @@ impl SeatBook {
         self.returns.entry(order.to_owned()).or_default().push(lines.iter().map(asked).collect());
     }
 
-    /// Notes the answer to an attempt of `key`. Problems that say nothing about seats are skipped.
+    /// Notes the answer to an attempt with the idempotency key `key`. Problems that say nothing about seats are skipped.
     pub fn answered(&mut self, key: &str, answer: Answer<'_>) {
         if matches!(answer.status, 200 | 201) {
             self.shown.extend(serde_json::from_slice(answer.body).ok().map(|order| (Some(key.to_owned()), order)));
@@ -126,12 +126,13 @@ impl SeatBook {
         self.claims.push(Claim { index: map.index, map: map.sku.clone(), said: Said::Map(Box::new(map)) });
     }
 
-    /// Notes the availability of a SKU with a plan that is on sale, has no line, and that no other stock limits.
+    /// Records a read of availability. The SKU must have a seating plan, be on sale, have no waiting line, and be limited by no other SKU's
+    /// stock.
     pub fn counted(&mut self, availability: AvailabilityInfo) {
         self.claims.push(Claim { index: availability.index, map: availability.sku.clone(), said: Said::Count(Box::new(availability)) });
     }
 
-    /// Whether an event is about one of its SKUs. [`judge`](Self::judge) needs no others.
+    /// Whether an event is about one of the SKUs with seats. [`judge`](Self::judge) needs no others.
     pub fn concerns(&self, event: &ChangeEvent) -> bool {
         match &event.change {
             FeedChange::StockAdjusted { sku, .. } => self.maps.contains_key(sku),
@@ -140,8 +141,8 @@ impl SeatBook {
         }
     }
 
-    /// Replays the feed, which must begin before the first order and end after the last answer. Of the counts it fills in `orders`, and
-    /// `calls` with the number of answers that were judged.
+    /// Replays the feed, which must begin before the first order and end after the last answer. The result has only two counts: `orders`,
+    /// and `calls`, the number of responses that were judged.
     pub fn judge(&self, feed: &[ChangeEvent]) -> Judgement {
         let mut replay = Replay::new(self);
         let mut claims: Vec<&Claim> = self.claims.iter().collect();
@@ -152,7 +153,7 @@ impl SeatBook {
             while let Some(claim) = claims.next_if(|claim| claim.index < index) {
                 replay.check_claim(claim);
             }
-            // A refusal may be true at any moment within its entry.
+            // A refusal is justified if it was true before or after any event of its log entry.
             let mut open: Vec<&Claim> = std::iter::from_fn(|| claims.next_if(|claim| claim.index == index)).collect();
             for event in entry {
                 open.retain(|claim| !(matches!(claim.said, Said::Refusal(..)) && replay.is_true(claim)));

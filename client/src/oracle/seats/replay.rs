@@ -12,12 +12,12 @@ use crate::oracle::judgement::{Invariant, Judgement};
 pub(super) struct Replay<'a> {
     pub(super) book: &'a SeatBook,
     pub(super) maps: BTreeMap<String, Map>,
-    /// By id.
+    /// The orders seen so far, by id.
     pub(super) orders: BTreeMap<&'a str, Life<'a>>,
     pub(super) judgement: Judgement,
-    /// The lines of each buyer's keys.
+    /// For each buyer, the lines of every order that the buyer requested.
     wishes: BTreeMap<&'a str, Vec<&'a [Asked]>>,
-    /// The partial returns that are not in the feed so far.
+    /// The requested partial returns that the feed has not shown yet, by order id.
     returns: BTreeMap<String, Vec<Vec<Asked>>>,
 }
 
@@ -29,7 +29,7 @@ pub(super) struct Life<'a> {
     pub(super) lines: Vec<(u64, &'a [LineInfo])>,
 }
 
-/// The seats of a line.
+/// The seats of an order line.
 struct Seated<'a> {
     map: &'a str,
     legs: Legs,
@@ -70,7 +70,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// An order is accepted, or gets its status.
+    /// Replays an event that accepts an order or changes its status.
     fn step(&mut self, index: u64, order: &'a OrderInfo) {
         if !self.orders.contains_key(&*order.id) {
             self.check_acceptance(order);
@@ -127,7 +127,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// `None` unless the line has a map, one seat of it for each unit in the order of the plan, and the stops of a journey exactly on a train.
+    /// Looks up the seats and legs of an order line. Returns `None` if its SKU has no map, or if the line is invalid. A valid line has one
+    /// seat for each unit, in the order of the plan, and names its stops if, and only if, the SKU is a train.
     fn seated(&self, line: &LineInfo) -> Option<Seated<'a>> {
         let (name, map) = self.book.maps.get_key_value(self.book.map_of.get(&line.sku)?)?;
         let seats = map.numbers(&line.seats).filter(|seats| seats.len() == line.quantity as usize)?;
@@ -162,7 +163,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Whether accepted lines have the journeys and the chosen seats of a wish, and each other party sits together unless it allowed `apart`.
+    /// Whether the accepted `lines` have the journeys and named seats that `wish` asks for. A party that named no seats must sit together,
+    /// unless it allowed `apart`.
     pub(super) fn fulfils(&self, lines: &[LineInfo], wish: &[Asked]) -> bool {
         let mut parties: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         let is_given = |(line, asked): (&LineInfo, &Asked)| {
@@ -198,7 +200,8 @@ fn tickets(lines: &[LineInfo]) -> Vec<[Option<&str>; 4]> {
     tickets
 }
 
-/// Whether `returned` has the seats that were named, or else the last ones of its line.
+/// Whether `returned` matches the request `asked`. It must have the named seats or, if none were named, the last seats of its line in
+/// `had`.
 fn is_return_of(asked: &Asked, returned: &LineInfo, had: &[LineInfo]) -> bool {
     let are_the_last = || had.iter().any(|line| line.sku == returned.sku && line.seats.ends_with(&returned.seats));
     (&asked.sku, asked.quantity) == (&returned.sku, returned.quantity)
