@@ -66,6 +66,7 @@ pub use holdfast_inventory::DiskId;
 pub use log::record::{Completion, LogBounds, LogRecord, Renewal};
 pub use log::store::LogStore;
 pub use log::writer::LOG_TIME;
+pub use orders::engine::is_failed_sync;
 pub use orders::format::log_position::{LogPosition, Missing};
 pub use orders::handle::annotations::Annotations;
 pub use orders::handle::changes::Changes;

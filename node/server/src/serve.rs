@@ -256,6 +256,9 @@ async fn wait_fatal(fatal: &mut tokio::sync::watch::Receiver<Option<Fatal>>) -> 
 fn log_panics() {
     let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
+        if holdfast_storage::is_failed_sync(info) {
+            return;
+        }
         if !log::is_started() {
             default_hook(info);
         }

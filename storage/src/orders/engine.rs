@@ -11,15 +11,16 @@
 //! * Each batch is flushed. sled can deadlock when seven unfinished writes queue ahead of a truncation, and one batch queues about three.
 //!   That makes the deadlock rare, not impossible. All databases share sled's pool, so only a new process recovers from it.
 //! * After an opening, one of the first writes takes a time that grows with the square of the file's size. The watchdog allows for it.
+//! * sled panics if its last sync fails, when it closes or gives up an opening. [`catching`] turns that into the disk's error.
 //! * A write error in that pool may never reach the thread that waits in `flush`. So the watchdog asks [`EngineFault`] for it.
 //!
 //! A commit to sled costs twice as much as a commit to a plain file, but no response to a client waits for a commit here.
 
+use std::any::Any;
 use std::fs::{DirBuilder, File, Permissions};
 use std::io;
-use std::mem::ManuallyDrop;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,6 +33,9 @@ use crate::disk::watchdog::{Progress, within};
 use crate::limits::{ENGINE_CACHE_BYTES, ENGINE_FLUSH_EVERY_MS, ENGINE_LOCK_WAIT_MS, ENGINE_OPEN_MS, ENGINE_SCAN_MS, STALL_LIMIT_MS};
 use crate::planted::{self, Planted};
 use crate::platform::lower_priority;
+
+const OPENER: &str = "order-opener";
+const CLOSER: &str = "order-closer";
 
 /// Bytes from the engine; cheap to clone.
 pub(crate) type Slice = sled::IVec;
@@ -73,22 +77,35 @@ impl EngineFiles {
 }
 
 /// Closes the database when dropped. Closing waits for sled's own threads and may hang, so it runs on another thread, with a timeout.
-struct Closing(Option<(Arc<sled::Db>, Arc<File>)>);
+struct Closing(Option<Arc<sled::Db>>);
 
 impl Drop for Closing {
     fn drop(&mut self) {
-        let Some((db, file)) = self.0.take() else { return };
-        if let Err(error) = within("order-closer", Duration::from_millis(STALL_LIMIT_MS), move || close(db, &file)).flatten() {
+        let db = self.0.take();
+        if let Err(error) = within(CLOSER, Duration::from_millis(STALL_LIMIT_MS), || catching("closing", || drop(db))).flatten() {
             tracing::error!(%error, "a database of the order log did not close");
         }
     }
 }
 
-/// sled syncs its file when it closes, and panics if that fails. So the file is synced here first, and after a failure the database stays
-/// open. It then keeps its lock, so that [`EngineFiles::sync_when_closed`] fails too.
-fn close<D>(db: D, file: &File) -> io::Result<()> {
-    let db = ManuallyDrop::new(db);
-    file.sync_all().map(|()| drop(ManuallyDrop::into_inner(db)))
+/// Runs a `step` in which sled may panic. If sled unwrapped a failed system call, returns that call's error. Any other panic is damage.
+fn catching<T>(step: &str, work: impl FnOnce() -> T) -> io::Result<T> {
+    catch_unwind(AssertUnwindSafe(work))
+        .map_err(|panic| os_error_in(&*panic).unwrap_or_else(|| damaged(&format!("sled's {step} panicked"))))
+}
+
+fn os_error_in(panic: &(dyn Any + Send)) -> Option<io::Error> {
+    let fields = panic.downcast_ref::<String>()?.strip_prefix("called `Result::unwrap()` on an `Err` value: Os { code: ")?;
+    fields.split_once(',')?.0.parse().ok().map(io::Error::from_raw_os_error)
+}
+
+/// Whether this panic is sled's way to report that its last sync failed. The order log catches it and reports the disk's error, so a
+/// panic hook must not report a bug.
+#[must_use]
+pub fn is_failed_sync(panic: &PanicHookInfo<'_>) -> bool {
+    matches!(std::thread::current().name(), Some(OPENER | CLOSER))
+        && panic.location().is_some_and(|place| place.file().ends_with("pagecache/logger.rs"))
+        && os_error_in(panic.payload()).is_some()
 }
 
 /// Reports progress, and errors of sled's own threads. Does not keep the database open.
@@ -145,11 +162,10 @@ impl Engine {
         }
         remove_torn_snapshots(dir)?;
         let (db, fault) = open_db(dir, flush_every_ms)?;
-        // An error below must not close the database without `close`.
-        let db = ManuallyDrop::new(Arc::new(db));
+        let db = Arc::new(db);
+        // In this order, so that `closing` also holds the last reference after an error below.
+        let (closing, db) = (Closing(Some(Arc::clone(&db))), db);
         let files = EngineFiles { dir: dir.to_owned(), file: Arc::new(File::options().read(true).write(true).open(dir.join("db"))?) };
-        let closing = Closing(Some((Arc::clone(&db), Arc::clone(&files.file))));
-        let db = ManuallyDrop::into_inner(db);
         for name in ["conf", "db"] {
             let path = dir.join(name);
             std::fs::set_permissions(&path, Permissions::from_mode(0o600))?;
@@ -237,7 +253,7 @@ fn open_db(dir: &Path, flush_every_ms: Option<u64>) -> io::Result<(sled::Db, Eng
     let gigabytes = bytes >> 30;
     let fault =
         EngineFault { config: config.clone(), batches: Arc::default(), grace: Duration::from_millis(ENGINE_SCAN_MS * gigabytes.pow(2)) };
-    let db = within("order-opener", Duration::from_millis(ENGINE_OPEN_MS * (1 + gigabytes)), move || {
+    let db = within(OPENER, Duration::from_millis(ENGINE_OPEN_MS * (1 + gigabytes)), move || {
         // sled starts its flusher and its thread pool here, and they inherit this thread's priority. Lower it only for a file below 1 GiB:
         // at a low priority, recovering a large file on a busy machine would take ten times as long.
         if gigabytes == 0 {
@@ -251,12 +267,11 @@ fn open_db(dir: &Path, flush_every_ms: Option<u64>) -> io::Result<(sled::Db, Eng
 fn open_and_wait(config: &sled::Config) -> io::Result<sled::Db> {
     let deadline = Instant::now() + Duration::from_millis(ENGINE_LOCK_WAIT_MS);
     loop {
-        match catch_unwind(AssertUnwindSafe(|| config.open())) {
-            Ok(Ok(db)) => return Ok(db),
+        match catching("recovery", || config.open())? {
+            Ok(db) => return Ok(db),
             // sled's own threads release a database a little after this process has closed it.
-            Ok(Err(error)) if is_lock(&error) && Instant::now() < deadline => std::thread::sleep(Duration::from_millis(5)),
-            Ok(Err(error)) => return Err(into_io(error)),
-            Err(_) => return Err(damaged("sled's recovery panicked")),
+            Err(error) if is_lock(&error) && Instant::now() < deadline => std::thread::sleep(Duration::from_millis(5)),
+            Err(error) => return Err(into_io(error)),
         }
     }
 }
@@ -278,12 +293,12 @@ mod tests {
     use crate::DataSync;
 
     #[test]
-    fn a_database_is_closed_only_if_its_file_syncs() {
-        let (db, pipe) = (Arc::new(()), std::os::fd::OwnedFd::from(io::pipe().unwrap().0));
-        close(Arc::clone(&db), &tempfile::tempfile().unwrap()).unwrap();
-        assert_eq!(Arc::strong_count(&db), 1);
-        close(Arc::clone(&db), &pipe.into()).unwrap_err();
-        assert_eq!(Arc::strong_count(&db), 2, "sled would have panicked");
+    fn a_panic_over_a_failed_sync_is_the_error_of_the_disk_and_any_other_is_damage() {
+        let pipe = File::from(std::os::fd::OwnedFd::from(io::pipe().unwrap().0));
+        let error = catching("closing", || pipe.sync_all().unwrap()).unwrap_err();
+        assert_eq!(error.raw_os_error(), pipe.sync_all().unwrap_err().raw_os_error());
+        assert!(!crate::is_damage(&error));
+        assert!(crate::is_damage(&catching("recovery", || "x".parse::<u8>().unwrap()).unwrap_err()));
     }
 
     #[test]

@@ -228,3 +228,9 @@ fn next_part(body: &mut &[u8]) -> Option<Vec<u8>> {
     *body = rest;
     Some(part.to_vec())
 }
+
+/// The simulated database returns all its errors.
+#[must_use]
+pub fn is_failed_sync(_: &std::panic::PanicHookInfo<'_>) -> bool {
+    false
+}
