@@ -22,7 +22,8 @@ use crate::limits::STARTING_RETRY_MS;
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, reroute};
 
-/// Wraps the fast path or the router, which exists only once the node has started.
+/// Lets a listener accept requests while its node starts. It is empty at first. Once the node has started, `open` puts in the `T` that
+/// serves requests: the router or the fast path.
 #[derive(Debug)]
 pub struct Entrance<T>(Arc<OnceLock<T>>);
 
@@ -74,7 +75,7 @@ impl<F: FastPath> FastPath for Entrance<F> {
     async fn answer(&self, request: F::Request) -> F::Answer {
         match self.0.get() {
             Some(fast) => fast.answer(request).await,
-            // Cannot happen: `parse` returns no request before `open` has been called.
+            // Cannot happen: `request` comes from `parse`, which returns no request until `open` has set the fast path.
             None => pending().await,
         }
     }

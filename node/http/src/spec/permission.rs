@@ -15,7 +15,7 @@ pub(crate) enum Permission {
     ReadOrders,
     /// Shops may call. Buyers may call for their own orders.
     Order,
-    /// Shops may call. Buyers may call for their own orders, and merchants for orders that are confirmed at once.
+    /// Shops may call. Buyers may call for their own orders. Merchants may only place orders that are confirmed at once, not holds.
     Place,
     /// Shops and merchants may call. Buyers may call for their own orders.
     Release,
@@ -29,7 +29,7 @@ pub(crate) enum Permission {
     Backup,
     /// Only operators may call.
     Operate,
-    /// Only buyers may call, even in the modes `open` and `observe`, because the token says which buyer the call is about.
+    /// Only buyers may call. They need a token even in the modes `open` and `observe`, because the call reads the buyer's id from it.
     Buyer,
 }
 

@@ -1,4 +1,4 @@
-//! Who may do what, in each mode.
+//! Which callers may make which calls, in each of the access modes `open`, `observe` and `keys`.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -34,7 +34,7 @@ async fn in_mode_keys_each_call_is_for_the_roles_of_the_table() {
     for call in calls() {
         let (_, allowed) = TABLE.iter().find(|(id, _)| *id == call.id).expect("the table has every call");
         let mut guarded = Guarded::new(Mode::Keys);
-        // Stop the node, or the response of the change feed would never end.
+        // One of the calls streams the change feed until the node stops. Signal the stop now, so that its response ends.
         guarded.shop.node.stopping.cancel();
         let (token, merchant) = (guarded.token("ann"), guarded.merchant());
         let backups = guarded.add_key("nightly", holdfast_node_access::Role::Backup);
@@ -293,7 +293,8 @@ async fn operators_change_the_policy_and_their_acts_are_listed() {
     assert!(!log.to_string().contains(till.rsplit('.').next().unwrap()));
 }
 
-/// Otherwise anybody could create an API key in mode `open` or `observe`, and use it after the switch to mode `keys`.
+/// Creating an API key needs an operator's key even in the modes `open` and `observe`. Otherwise anybody could create a key in those modes,
+/// and use it after the switch to mode `keys`.
 #[tokio::test]
 async fn a_key_is_given_to_operators_only_whatever_the_mode() {
     for mode in [Mode::Open, Mode::Observe, Mode::Keys] {

@@ -1,4 +1,4 @@
-//! Cancels of orders that the state has forgotten: every unit returns once.
+//! Cancels of orders that the state has forgotten. No unit may go back to the stock twice.
 
 use std::sync::atomic::Ordering;
 
@@ -114,7 +114,8 @@ async fn a_list_reads_an_order_again_that_was_cancelled_during_its_read() {
     let (shop, id) = old_order().await;
     shop.node.publishes.store(false, Ordering::Relaxed);
     assert_eq!(cancel(&shop, &id, "", WHOLE).await.status, 200);
-    // The list request waits twice for the order log. Only the second wait reveals the cancel, as if it had come during the read.
+    // The cancel is not in the order log yet. The list handler waits twice for the order log to catch up. Write the cancel only at the
+    // second wait, as if it had arrived while the handler was reading.
     shop.node.publishes_at_wait.store(2, Ordering::Relaxed);
     assert_eq!(rows(&shop.get("/v1/orders?status=confirmed").await.body["orders"], "buyer"), value!([["bob"]]));
 }

@@ -1,4 +1,4 @@
-//! Bad input gets the right status, type and pointer, and never reaches the node behind the handlers.
+//! Bad input gets the right HTTP status, problem type and JSON pointer, and the handlers never pass it on to the node.
 
 mod memory;
 
@@ -83,7 +83,7 @@ async fn headers_are_checked_in_a_fixed_order() {
         }
         request.body(Body::from(body.to_owned())).unwrap()
     };
-    // Each row fixes the first fault of the previous row and keeps the later ones.
+    // The first request has many faults. Each next request fixes the fault just reported, which shows the order of the checks.
     for (request, status, problem) in [
         (request(false, &long, None, Some("x")), 415, "not-json"),
         (request(true, &long, None, Some("x")), 413, "too-large"),

@@ -18,7 +18,7 @@ pub(super) fn sale(sku: &str, quantity: u32, more: &Value) -> String {
     body.to_string()
 }
 
-/// Returns the acts in the audit log that have the same log index as the order `placed`, each as a text without order ids.
+/// Returns what the audit log recorded at the log index of the order `placed`: for each act, who did what. Order ids are left out.
 pub(super) async fn acts(door: &Guarded, placed: &Reply) -> Vec<String> {
     let log = door.admin(&door.viewer, get("/v1/access/log")).await.body;
     let own = log["acts"].as_array().unwrap().iter().rev().filter(|act| act["index"] == placed.body["index"]);

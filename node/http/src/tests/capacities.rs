@@ -1,5 +1,5 @@
-//! Capacities: what health and metrics show, and which capacity a refusal names. `tests/tests/capacities.rs` runs the commands that the
-//! refusals recommend.
+//! The cluster's capacities, such as the most waiting lines it can have: how health and metrics show their use, and which capacity a
+//! refusal names as full. `tests/tests/capacities.rs` runs the commands that those refusals recommend.
 
 use std::sync::atomic::Ordering;
 

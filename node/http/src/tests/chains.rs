@@ -1,4 +1,5 @@
-//! Chains of replacements: an outdated `if_units`, payments made for another order of the chain, and the limits on length and hold time.
+//! Chains of replacements: a replacement that expects an outdated quantity (`if_units`), a payment that belongs to another order of the
+//! chain, and the limits on a chain's length and total hold time.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_inventory::{Level, SettingsPatch};

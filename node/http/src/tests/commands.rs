@@ -1,4 +1,4 @@
-//! Runs the command line's commands for orders against a fake node that listens on this machine.
+//! Runs the order commands of the `holdfast` program against a fake node on a local port.
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
 use holdfast_client::api::{OrderInfo, OrderStatus};
@@ -83,8 +83,8 @@ async fn an_order_has_terms_and_is_found_by_them_and_goes_back_in_parts() {
     assert_eq!(node.shop.get("/v1/skus/boots").await.status, 404);
 }
 
-/// Release 0.2.0 could store each metadata value of this test. Callers got the deeply nested values past its depth limit as a string in the
-/// field `$serde_json::private::RawValue`.
+/// Orders from release 0.2.0 can have any of the metadata below, so it must stay readable. That release limited the nesting depth, but a
+/// caller could bypass the limit by sending JSON as a string in the field `$serde_json::private::RawValue`.
 #[tokio::test]
 async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let node = Node::start().await;

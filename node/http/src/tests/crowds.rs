@@ -1,4 +1,4 @@
-//! What many concurrent readers cost: how often their response is built, and how long they wait on Tokio's paused clock.
+//! Many concurrent reads of one SKU. The tests count how often the node builds the response, and measure how long readers wait.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,8 +31,7 @@ const LINE: &str = "/v1/skus/drop/line";
 
 type Node = Arc<Gate<Arc<Fake>>>;
 
-/// Creates two sales of many SKUs: `day`, a train with two seats, and `drop`, which has a waiting line. Also returns the api listener's
-/// gate.
+/// Creates two sales of many SKUs: `day` is a train with two seats, and `drop` has a waiting line. Returns the shop and its gate.
 async fn large_sales() -> (Shop, Node) {
     let mut shop = Shop::selling(9);
     let plan = value!({ "rows": [{ "name": "A", "seats": ["1", "2"] }] });
@@ -53,8 +52,8 @@ async fn large_sales() -> (Shop, Node) {
     (shop, gate)
 }
 
-/// Sends `CROWD` concurrent reads of `paths`, and returns the response bodies. No shared response for `sku` can be built until all reads
-/// have arrived and `meanwhile` has run.
+/// Sends `CROWD` concurrent reads of `paths`, and returns the response bodies. To make the reads overlap, it keeps the node from building a
+/// response for `sku` until all reads have arrived and `meanwhile` has run.
 async fn crowd(shop: &Shop, gate: &Node, sku: &str, paths: &[&str], meanwhile: impl Future) -> Vec<Bytes> {
     let sku = shop.node.inventory().sku_id(sku).unwrap();
     let taken = gate.app().builds.lane().turn(sku).await;

@@ -34,7 +34,8 @@ fn each_parameter_of_a_path_is_described_as_what_it_names() {
     assert_eq!(document["paths"]["/v1/plans/{id}"]["get"]["parameters"][0]["schema"]["pattern"], "^[0-9a-fA-F]{32}$");
 }
 
-/// A generated Java client sends `[]` for an optional list that was never set, unless the list may be `null`.
+/// A generated Java client sends `[]` for an optional list that was never set, unless the schema lets the list be `null`. So a list that
+/// must not be empty has to allow `null`, or the node would refuse that client's requests.
 #[test]
 fn an_optional_list_that_must_not_be_empty_may_be_null_except_that_of_a_return() {
     let document: Value = serde_json::from_str(&openapi_document()).unwrap();
@@ -83,7 +84,7 @@ async fn every_described_call_is_served_by_its_listener() {
     for call in calls() {
         let shop = Shop::selling(1);
         let path = call.path.replace("{sku}", "tee").replace("{id}", "x").replace("{node}", "1");
-        // Stop the node, or the response of the change feed would never end.
+        // One of the calls streams the change feed until the node stops. Signal the stop now, so that its response ends.
         shop.node.stopping.cancel();
         let admin = shop.admin(json(call.method, &path, &[], "")).await;
         assert!(is_served(&admin), "{} on admin: {admin:?}", call.id);

@@ -39,7 +39,7 @@ async fn only_merchants_and_operators_pass_a_rule() {
             let passing = entered(rule, &value!({ "pass": [rule] }));
             for key in &others {
                 assert_eq!(door.api(key, order("k", &passing)).await.problem(), "forbidden", "{mode:?} {rule}");
-                // In the modes `open` and `observe`, every caller of the admin listener may do what an operator does.
+                // Only mode `keys` refuses these callers on the admin listener. `open` and `observe` give them an operator's rights there.
                 if mode == Mode::Keys {
                     assert_eq!(door.admin(key, order("k", &passing)).await.problem(), "forbidden", "{mode:?} {rule}");
                 }

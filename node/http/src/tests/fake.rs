@@ -31,15 +31,16 @@ pub(crate) struct Fake {
     seq: AtomicU64,
     session: SessionId,
     _dir: tempfile::TempDir,
-    /// The events of all applied entries, including events that were withheld from the order log.
+    /// The events of all applied entries, including those that did not reach the order log because `publishes` was off.
     history: Mutex<Vec<(LogIndex, Stamp, Vec<Event>)>>,
-    /// Whether applied entries reach the order log and the watchers of the applied index.
+    /// If set, each applied entry is written to the order log and announced on `applied`. Tests clear it to simulate a lagging node.
     pub(crate) publishes: AtomicBool,
-    /// A countdown of calls to `await_applied`, which succeed while it is above zero. The call that takes it to zero runs `publish`.
+    /// If a test sets this to n, the nth next call of `await_applied` runs `publish`, which brings the order log up to date. The calls
+    /// before it report success without doing so.
     pub(crate) publishes_at_wait: AtomicUsize,
     /// If set, the next request is applied twice, as if another node had received it too and had been faster.
     pub(crate) has_rival: AtomicBool,
-    /// Whether answers come without the events of their entry, as after a snapshot.
+    /// If set, the answer to a request lacks the events of its log entry, as if the node had skipped the entry by installing a snapshot.
     pub(crate) skips_entries: AtomicBool,
     /// How many more operator commands succeed. Later commands fail with `NoLeader`.
     pub(crate) commands_left: AtomicUsize,
@@ -51,16 +52,16 @@ pub(crate) struct Fake {
     pub(crate) unavailable: Mutex<Option<Unavailable>>,
     /// Number of requests and commands that reached the node.
     pub(crate) reached: AtomicUsize,
-    /// Whether the node has a recent read index. `read_index_comes` says whether a request for a new read index succeeds.
+    /// Whether the node counts as up to date. A request for a read index sets this flag, but only if `read_index_comes` is set.
     pub(crate) is_fresh: AtomicBool,
     pub(crate) read_index_comes: AtomicBool,
     /// If set, raising the cluster's level fails, as if a member ran an older build.
     pub(crate) has_older_member: AtomicBool,
     /// Whether the node reports full disks. The fake node still accepts orders then.
     pub(crate) is_out_of_space: AtomicBool,
-    /// Whether a member never answers.
+    /// If set, a health request takes its whole timeout, as if one member never answered.
     pub(crate) has_hanging_member: AtomicBool,
-    /// The member records of three members. No membership reconciler carries their changes out.
+    /// The records of three members. Member commands change only these records, because the fake node has no Raft membership to update.
     records: Mutex<MemberRecords>,
     /// Makes changes of members fail.
     pub(crate) member_error: Mutex<Option<MemberError>>,
@@ -130,7 +131,7 @@ impl Fake {
         self.command(Command::CreateSku(CreateSku { name: SkuName::of_text(name).unwrap(), stock, settings }));
     }
 
-    /// Raises the level as a leader does.
+    /// Raises the cluster's level to `to`, with the same command that a real leader would propose.
     pub(crate) fn raise(&self, to: Level, by: Option<Who>) {
         let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
         let is_first = to >= Level::L2_MEMBERS && self.inventory.read().unwrap().level() < Level::L2_MEMBERS;
@@ -167,7 +168,7 @@ impl Fake {
         applied
     }
 
-    /// Appends the entries that were withheld while `publishes` was off to the order log, and turns `publishes` on again.
+    /// Turns `publishes` on again, and brings the order log up to date with the entries that were applied while it was off.
     pub(crate) fn publish(&self) {
         for (index, stamp, events) in &*self.history.lock().unwrap() {
             self.orders.append(*index, *stamp, events).unwrap();
@@ -192,7 +193,7 @@ impl Fake {
         *inventory = reader.finish().unwrap();
     }
 
-    /// Fetches missing pages from a peer.
+    /// Fills the gaps in the order log, as a backfill does. The peer is a temporary order log that is built from `history`.
     pub(crate) fn fill_in(&self) {
         let dir = tempfile::tempdir().unwrap();
         let data = DataDir::open(dir.path(), OpenMode::Create).unwrap();

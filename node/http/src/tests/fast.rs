@@ -1,4 +1,4 @@
-//! The fast path and the ordinary handlers give the same answers.
+//! The fast path, which serves frequent requests without the router, gives the same answers as the ordinary handlers.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -48,7 +48,7 @@ pub(super) fn post(key: &str, extra: &str, body: &str) -> String {
     )
 }
 
-/// Valid and invalid requests of several buyers, until the SKU is sold out.
+/// Returns valid and invalid order requests of several buyers. Sent in sequence, they sell the SKU out.
 fn requests() -> Vec<String> {
     let escaped = r#"{"buyer":"\"q\\","lines":[{"sku":"tee","quantity":1},{"sku":"tee","quantity":1}],"confirm":true}"#;
     let many = one("max").replace(":1}", ":3}");
@@ -244,7 +244,7 @@ async fn a_panic_is_answered_and_the_connection_continues() {
     assert_eq!(ask(&mut stream, &post("k", "", &one("ann"))).await.status, "HTTP/1.1 201 Created");
 }
 
-/// Every connection reserves memory for the future that `FastOrders::answer` returns, even while the connection is idle.
+/// The future that `FastOrders::answer` returns must be small, because every connection reserves memory for it, even while idle.
 #[tokio::test]
 async fn a_waiting_order_takes_little_memory() {
     let path = FastOrders::new(&Gate::new(Arc::new(Fake::selling(1)), Metrics::new(), HttpLimits::default(), None));

@@ -1,4 +1,4 @@
-//! Gaps in history: before and after they are accepted.
+//! How a node responds when history has a gap, before and after an operator accepts the gap as lost for good.
 
 use std::sync::atomic::Ordering;
 
@@ -43,7 +43,8 @@ async fn accept(shop: &Shop) -> Reply {
     shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await
 }
 
-/// Reads all pages of an order list. Returns the ids in `orders`, the ids in `unknown`, and whether any page named an accepted gap.
+/// Reads all pages of an order list. Returns the ids of the listed orders, the ids of the orders whose status is unknown because of a gap,
+/// and whether any page reported a gap that an operator has accepted.
 async fn listed(shop: &Shop, query: &str) -> (Vec<Value>, Vec<Value>, bool) {
     let (mut known, mut unknown, mut names_gap, mut cursor) = (Vec::new(), Vec::new(), false, String::new());
     loop {

@@ -58,7 +58,7 @@ impl Guarded {
         given.key.reveal().to_owned()
     }
 
-    /// Replaces the policy as another node would.
+    /// Writes `policy` directly to the state, as if an operator had changed it through another node.
     pub(super) fn set(&self, if_version: u64, policy: &PolicyDoc) {
         let set = SetPolicy { if_version, bytes: policy.write().unwrap(), action: AuditAction::new("access change", "", "") };
         self.shop.node.command(set.by(Who::new("elsewhere")));

@@ -1,5 +1,5 @@
-//! Each confirm or joined order in a batch gets the same answer as if it were sent alone. The tests send single requests to one fake node
-//! and a batch to an identical node, and compare the answers.
+//! A confirm or an order that a client joins into a batch gets the same answer as if it were sent alone. The tests send single requests to
+//! one fake node and a batch to an identical node, and compare the answers.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -18,7 +18,7 @@ use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::port::Work;
 
-/// The payment id that stands for a confirm without a `payment` field.
+/// Pass this as the payment id to send a confirm without a `payment` field.
 const NONE: &str = "";
 
 async fn confirm_all(shop: &Shop, confirms: &[(String, &str)]) -> Reply {

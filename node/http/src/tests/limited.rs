@@ -29,7 +29,7 @@ async fn shop_with(limits: &str) -> Shop {
     shop
 }
 
-/// Sums up a response body: an order gives its `status`, and a problem gives its `rule` or else its type.
+/// Reduces a response body to one word: the `status` of an order, or the `rule` of a problem, or its type if it names no rule.
 fn outcome(body: &Value) -> &str {
     body["rule"].as_str().or(body["type"].as_str()).or(body["status"].as_str()).unwrap().rsplit(':').next().unwrap()
 }

@@ -1,4 +1,4 @@
-//! The safeguards of lines: what is refused, what the public record shows, and what shops can do with places.
+//! The safeguards of waiting lines: which changes are refused, how each ticket's fate is published, and what shops can do with places.
 
 use axum::body::Body;
 use holdfast_api::{BeaconFormat, LineBoard, Party, PatchAccess, RollPage, TicketFate, TicketRecord, Time};

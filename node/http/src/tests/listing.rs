@@ -1,4 +1,4 @@
-//! Lists are complete, or the answer is `stale`.
+//! A list of orders never omits an order silently. A node that lacks some of the history answers with the problem `stale` instead.
 
 use std::sync::atomic::Ordering;
 

@@ -26,7 +26,7 @@ async fn the_first_merchant_raises_the_level_and_released_clients_read_its_key()
         ("older-member", Level::L3_ACCESS, 1)
     );
     node.has_older_member.store(false, Ordering::Relaxed);
-    // Advance the clock. A request at the instant of the failed attempt to raise the level would get that attempt's error.
+    // The node has just failed to raise the level, and reuses that error for requests of the same instant. So advance the clock.
     tokio::time::advance(Duration::from_millis(1)).await;
     assert_eq!(create("Merchant").await.body["pointer"], "/role");
     let given = create("merchant").await.body;

@@ -1,4 +1,4 @@
-//! Pausing a sale, putting it off, calling it off, and removing buyers from its line.
+//! Pausing a sale, postponing it, calling it off, and removing buyers from its waiting line.
 
 use holdfast_api::Time;
 use serde_json::{Value, json as value};

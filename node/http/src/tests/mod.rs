@@ -1,4 +1,4 @@
-//! Tests of all endpoints. They send HTTP requests to `Front`, which has a fake node behind it.
+//! Tests of all endpoints. They send HTTP requests to `Front`, a listener's entry point, whose handlers call a fake node.
 
 mod access;
 pub(crate) mod any_age;

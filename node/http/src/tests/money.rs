@@ -1,6 +1,6 @@
-//! Checks that each buyer pays exactly for what she gets, if a shop charges and refunds as the manual says. A model shop runs random chains
-//! of replacements. Buyers submit outdated forms and pay twice. Payment notices (confirms) come late, repeatedly, and for any order of the
-//! chain. Sometimes the state forgets the whole chain.
+//! Checks that each buyer pays exactly for what she gets, if a shop charges and refunds as the manual says. A simulated shop runs random
+//! chains of replacements. Buyers request changes from an outdated view of their order (a *form*), and pay twice. The confirms that report
+//! payments (*notices*) come late, repeatedly, and for any order of the chain. Sometimes the state forgets the whole chain.
 
 use holdfast_inventory::{Level, SettingsPatch};
 use proptest::collection::vec;
@@ -19,11 +19,13 @@ const CHAINS: usize = 150;
 
 #[derive(Clone, Debug)]
 enum Op {
-    /// Replaces the order as the buyer last saw it. The fields are an index into `PRICES`, the quantity, and whether she is charged twice.
+    /// The buyer replaces her order, based on her last view of it, which may be outdated. The fields are the new SKU (an index into
+    /// `PRICES`), the new quantity, and whether she is charged twice.
     Change(usize, u64, bool),
     OpenForm,
     RefundUnit,
-    /// Sends a confirm for the payment that the first index picks. If that payment is already kept, the second index picks the order.
+    /// Sends a confirm with one of the buyer's payments, picked by the first index. It goes to the order that was paid for. If that order
+    /// has already recorded the payment, it goes to any order of the chain instead, picked by the second index.
     Notice(Index, Index),
     Cancel,
     Forget,
@@ -33,7 +35,7 @@ enum Op {
 enum Standing {
     Unnoticed,
     Kept,
-    /// The payment is not refunded, but only the shop has a record of it, because the order was already forgotten or cancelled.
+    /// The shop keeps the money, but Holdfast has not recorded the payment: the confirm came after the order was forgotten or cancelled.
     KeptByShop,
     Refunded,
 }
@@ -156,7 +158,7 @@ impl Buyer<'_> {
         self.form = new.body;
     }
 
-    /// Cancels the newest order. Then refunds the payments that the orders of its chain list, and the payments that only the shop recorded.
+    /// Cancels the newest order. Then refunds each payment that is recorded in an order of the chain, or that only the shop has recorded.
     async fn cancel(&mut self) {
         let mut order = cancel(self.shop, self.chain.last().unwrap(), "", WHOLE).await.body;
         while order["status"] == "cancelled" {

@@ -1,4 +1,4 @@
-//! The reports of backups and webhook senders.
+//! Monitors: backups and webhook senders check in with the cluster, so that it notices when one of them stops.
 
 use axum::body::Body;
 use holdfast_inventory::{Level, MAX_MONITORS_OF_KIND};

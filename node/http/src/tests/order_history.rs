@@ -22,7 +22,8 @@ fn told(history: &Value) -> Vec<String> {
     history["events"].as_array().unwrap().iter().map(|event| format!("{} {}", event["type"].as_str().unwrap(), units(event))).collect()
 }
 
-/// Of an order's statuses within one write (round), the order log stores only the last. So the test varies the number of steps per round.
+/// If an order changes several times within one write (round) of the order log, only its last status is stored. Its history must still show
+/// every event, so the test varies the number of steps per round.
 #[tokio::test]
 async fn it_has_every_event_however_the_order_log_has_stored_them() {
     for steps_a_round in [1, 2, 3, 100] {

@@ -22,7 +22,7 @@ async fn pay(shop: &Shop, id: &str, payment: &str) -> Reply {
     shop.api(json("POST", &format!("/v1/orders/{id}/confirm"), &[], &value!({ "payment": payment }).to_string())).await
 }
 
-/// Returns the problem's name and its field `refund_required`, or `None` if that field is absent.
+/// Returns the problem's name and its field `refund_required`. The second value is `None` if the problem lacks that field.
 fn refund(reply: &Reply) -> (&str, Option<bool>) {
     (reply.problem(), reply.body["refund_required"].as_bool())
 }

@@ -1,4 +1,4 @@
-//! What a change of the policy writes at each level, and what happens if another change overtakes it.
+//! Changes of the access policy: how they depend on the cluster's level, and what happens if the policy changes during such a request.
 
 use axum::body::Body;
 use futures_util::stream;

@@ -1,4 +1,4 @@
-//! The list of refunds.
+//! `GET /v1/skus/{sku}/refunds`, which lists the cancels of paid units, with the payments to refund.
 
 use holdfast_api::Time;
 use holdfast_api::limits::MAX_CHAIN_ORDERS;

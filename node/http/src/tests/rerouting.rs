@@ -37,7 +37,7 @@ async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_reques
     let id = ask(&mut client(), &post("held", REROUTE, &one("ann"))).await.body["id"].as_str().unwrap().to_owned();
     let batch = format!(r#"{{"orders":[{}]}}"#, one("bob").replacen('{', r#"{"idempotency_key":"b","#, 1));
     for answer in [Answer::Draining, Answer::OutcomeUnknown, Answer::NoLeader, Answer::Stale, Answer::Overloaded] {
-        // After a `TE` header, a connection never returns to the fast path. So each request gets a new connection.
+        // The header `TE` makes a request bypass the fast path, and all later ones on its connection too. So each request connects anew.
         for fields in ["", REROUTE, &format!("{REROUTE}TE: trailers\r\n")] {
             let order = post("k", fields, &one("bob"));
             let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: shop\r\n{fields}\r\n");

@@ -97,7 +97,7 @@ async fn a_repeated_order_gets_its_order_after_its_sku_is_retired_or_replaced() 
     for _ in 0..2 {
         close(&shop, "tee").await;
         assert_eq!(retire(&shop, "tee", "").await.status, 200);
-        // This refused order also removes `tee` from the node's cache of SKU names.
+        // Bob's refused order removes `tee` from the node's cache of SKU names, so Ann's retry below cannot rely on that cache.
         assert_eq!(shop.buy("k", &one("bob")).await.problem(), "unknown-sku");
         assert_eq!(bought(&shop, "ann", "tee", 2).await, first);
         let repeated = shop.api(json("POST", "/v1/orders/batch", &[], &batch.to_string())).await;

@@ -12,7 +12,7 @@ use super::sales::{buy, create, fields, on_tour, patch, rows};
 use super::{Reply, Shop, json};
 use crate::port::Port;
 
-/// The problem's type, its rule or pointer, and its SKU.
+/// Sums up a problem in one line: its type, then those of the fields `rule`, `pointer` and `sku` that it has.
 pub(super) fn named(reply: &Reply) -> String {
     let parts = ["rule", "pointer", "sku"].into_iter().filter_map(|field| reply.body[field].as_str());
     [reply.problem()].into_iter().chain(parts).collect::<Vec<_>>().join(" ")

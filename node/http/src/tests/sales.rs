@@ -23,7 +23,7 @@ pub(super) fn basket(buyer: &str, lines: &[(&str, u32)]) -> Value {
     value!({ "buyer": buyer, "lines": lines.iter().map(|(sku, quantity)| value!({ "sku": sku, "quantity": quantity })).collect::<Vec<_>>() })
 }
 
-/// Returns an array with the fields of `object` that `names` lists, separated by spaces. An absent field gives `null`.
+/// Picks fields of `object`, and returns their values as an array. `names` is a space-separated list. An absent field gives `null`.
 pub(super) fn fields(object: &Value, names: &str) -> Value {
     names.split(' ').map(|name| object[name].clone()).collect()
 }
@@ -33,7 +33,8 @@ pub(super) fn rows(list: &Value, names: &str) -> Value {
     list.as_array().unwrap().iter().map(|object| fields(object, names)).collect()
 }
 
-/// The SKUs of the sale `tour`, which has 5 units, at most 3 per buyer. `adult` and `child` share the 3 units of `floor`, and `seat` has 4.
+/// The bodies that create the sale `tour` (5 units, at most 3 per buyer) and the SKUs under it: `seat` has 4 units, and `adult` and `child`
+/// share the 3 units of the inner sale `floor`.
 fn tour() -> [Value; 5] {
     [
         value!({ "sku": "tour", "kind": "sale", "stock": 5, "per_buyer_limit": 3 }),

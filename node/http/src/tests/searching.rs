@@ -1,4 +1,4 @@
-//! The search of orders, and the facts that exports add to them.
+//! Searching for orders, and the extra data that an export of orders has, such as returned tickets and presales.
 
 use holdfast_api::Time;
 use holdfast_api::paths::encode;

@@ -16,7 +16,7 @@ use super::one;
 
 const NOW: u64 = START / 1_000;
 
-/// Method, target, digest, idempotency key, signature input, signature and body.
+/// The parts of a signed request: method, URI, `Content-Digest`, `Idempotency-Key`, `Signature-Input`, `Signature` and body.
 type Parts = [String; 7];
 
 /// Builds a signed order. The signature covers every required part of the request, except the part named `without`.

@@ -1,4 +1,4 @@
-//! The table of SKUs and sales.
+//! `GET /v1/overview/skus`, the console's table of SKUs and sales.
 
 use holdfast_inventory::SettingsPatch;
 use serde_json::{Value, json as value};

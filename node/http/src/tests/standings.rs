@@ -1,4 +1,5 @@
-//! The minimum standing that a SKU demands of buyers: it ends with the SKU, and a merchant cannot lower it by moving goods out of a sale.
+//! The minimum standing that a SKU demands of buyers. A later SKU of the same name does not inherit the minimum, and a merchant cannot
+//! lower it by moving goods out of a sale.
 
 use std::sync::atomic::Ordering;
 

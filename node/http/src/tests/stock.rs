@@ -31,7 +31,7 @@ async fn a_sku_is_created_read_patched_and_its_version_counts() {
     assert_eq!(shop.get("/v1/skus/nobody%20").await.problem(), "malformed");
 }
 
-/// JSON's null as a value, for comparisons.
+/// Converts `()` to JSON's `null`, for use in assertions.
 trait IntoNull {
     fn into_null(self) -> serde_json::Value;
 }

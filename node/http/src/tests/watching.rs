@@ -12,7 +12,7 @@ use super::fake::{NODE, START};
 use super::{Shop, get, json, one};
 use crate::port::Unavailable;
 
-/// Reads `count` events.
+/// Reads `count` events from a stream of the change feed, and returns each with its id.
 async fn read(stream: &mut BodyDataStream, count: usize) -> Vec<(String, holdfast_api::Event)> {
     let mut text = String::new();
     let all = async {

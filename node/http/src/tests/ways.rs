@@ -1,4 +1,5 @@
-//! The listener's own loop and the HTTP library give the same response to a request, however its bytes are split in transit.
+//! A listener parses plain requests in its own loop, and leaves unusual ones to the HTTP library. Both ways must give the same response to
+//! a request, however its bytes are split in transit.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::{FastOrders, Front};
 
-/// A header that makes the listener hand the connection to the HTTP library. The handlers ignore it.
+/// A header that makes the listener hand the connection to the HTTP library, instead of serving it itself. The handlers ignore it.
 const BY_THE_LIBRARY: &str = "TE: trailers\r\n";
 
 fn node() -> Arc<Gate<Arc<Fake>>> {

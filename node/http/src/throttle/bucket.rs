@@ -7,13 +7,13 @@ use super::Salt;
 use super::debts::TICKS_PER_MS;
 use crate::digits::put_number;
 
-/// What a token bucket limits. Do not change the numbers: they are part of the bucket ids that nodes exchange.
+/// Whose orders a token bucket counts. Do not change the discriminants: they are hashed into the bucket ids that nodes exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Counted {
     Buyer = 0,
     Address = 1,
     Key = 2,
-    /// The uses of one puzzle's solution. This bucket is charged instead of the buyer's.
+    /// Counts the uses of one puzzle's solution. An order that carries the solution is charged to this bucket instead of its buyer's.
     Solution = 3,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct Allowance {
 type Parameters = [(u8, u32); 2];
 
 impl Counted {
-    /// The name of the rule in problems, headers and metrics.
+    /// The name of this rate limit, as problems, headers and metrics show it.
     pub(crate) fn rule(self) -> &'static str {
         match self {
             Self::Buyer | Self::Solution => "buyer",
@@ -51,18 +51,20 @@ impl Counted {
 }
 
 impl Bucket {
-    /// Identifies the bucket of `whose`. The id also hashes `rate`, so all callers get a full bucket when an operator changes the limit.
+    /// Creates the handle of the bucket for `whose`, such as a buyer or an IP address. `rate` is hashed into the bucket's id, so every
+    /// caller starts with a new, full bucket when an operator changes the limit.
     pub(crate) fn new(salt: Salt, counted: Counted, rate: OrderRate, whose: &[u8]) -> Self {
         let id = salt.hash(&[&[counted as u8], &rate.orders.to_le_bytes(), &rate.seconds.to_le_bytes(), whose]);
         Self { id, counted, rate }
     }
 
-    /// The refill time that one order uses up, in ticks of 100 ns.
+    /// The cost of one order: the time that the bucket needs to regain one token, in ticks of 100 ns.
     pub(super) fn cost(self) -> u64 {
         (u64::from(self.rate.seconds) * 1_000 * TICKS_PER_MS / u64::from(self.rate.orders.max(1))).max(1)
     }
 
-    /// What is left in the bucket if it needs `debt` ticks to refill. Charges from other nodes can overdraw it.
+    /// Computes what is left in the bucket from `debt`, the time until it is full again, in ticks of 100 ns. Orders at other nodes count
+    /// too, so `debt` can exceed the refill time of an empty bucket.
     pub(super) fn allowance(self, debt: u64) -> Allowance {
         let cost = self.cost();
         let size = cost * u64::from(self.rate.orders);
@@ -89,7 +91,7 @@ impl Allowance {
         }
     }
 
-    /// Sets the same headers as [`write_head`](Self::write_head).
+    /// Sets the headers `RateLimit` and `RateLimit-Policy`, with the same values that [`write_head`](Self::write_head) writes.
     pub(crate) fn set_headers(self, headers: &mut HeaderMap) {
         for (name, parameters) in self.fields() {
             let mut value = Vec::new();

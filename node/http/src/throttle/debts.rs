@@ -1,37 +1,38 @@
 //! Stores all token buckets in a table of fixed size. A bucket's *debt* is the time until it is full again.
 //!
-//! A token bucket needs only one number: the time at which it is full again (GCRA). Each cell stores that time and 20 bits of the bucket's
-//! hash. Other bits of the hash choose a row of eight cells. A full row evicts the smallest debt, so a crowd cannot reset a heavy user's
-//! limit. In a full table, one caller in 130,000 shares a cell with another.
+//! A token bucket needs only one number: the time at which it is full again (the generic cell rate algorithm). Each cell of the table
+//! stores that time and 20 bits of the bucket's hash. Other bits of the hash choose a row of eight cells. If the row is full, a new bucket
+//! evicts the bucket with the smallest debt. An evicted bucket loses its debt, so this choice keeps a crowd of new callers from resetting a
+//! heavy user's limit. In a full table, one caller in 130,000 shares a cell with another, because their hash bits collide.
 
 use super::limits::TABLE_BYTES;
 
-/// Debts are times, in ticks of 100 ns.
+/// The token buckets measure time in ticks of 100 ns. These are unrelated to the tick entries of the Raft log.
 pub(super) const TICKS_PER_MS: u64 = 10_000;
 
 const ROW: usize = 8;
 const CELLS: usize = TABLE_BYTES / size_of::<u64>();
-/// Masks the bits of a cell that store when its bucket is full again. 44 bits of ticks cover 20 days.
+/// The mask for the low 44 bits of a cell, which hold the time at which its bucket is full again. In ticks of 100 ns, they cover 20 days.
 const TIME: u64 = (1 << 44) - 1;
 
-/// The debts of all buckets, by their hashes.
+/// A hash table with the debt of each token bucket: the time until that bucket is full again.
 #[derive(Default)]
 pub(super) struct Debts {
-    /// Empty until the first charge.
+    /// Each cell holds one token bucket. The cells are allocated when the first order is charged to a bucket.
     cells: Vec<u64>,
     /// The latest cluster time passed to `advance`.
     now_ms: u64,
-    /// `now_ms` on the scale of the cells: in ticks since `advance` last rebased all times to zero.
+    /// The current time as the cells count it: in ticks of 100 ns, from an origin that `advance` moves forward about every ten days.
     now: u64,
 }
 
 impl Debts {
-    /// Advances the clock. It never runs backwards here, although a follower's estimate of cluster time may.
+    /// Advances the table's clock to `now_ms`. An earlier time is ignored, because a follower's estimate of cluster time can step back.
     pub(super) fn advance(&mut self, now_ms: u64) {
         self.now = self.now.saturating_add(now_ms.saturating_sub(self.now_ms).saturating_mul(TICKS_PER_MS));
         self.now_ms = self.now_ms.max(now_ms);
         if self.now > TIME / 2 {
-            // Rebase all times to zero about every ten days, before they overflow their bits.
+            // About every ten days, restart the clock at zero and shift the stored times to match, so that they keep fitting in 44 bits.
             let passed = std::mem::take(&mut self.now);
             self.cells.iter_mut().filter(|cell| **cell != 0).for_each(|cell| *cell -= passed.min(*cell & TIME));
         }

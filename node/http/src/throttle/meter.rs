@@ -1,7 +1,7 @@
 //! Checks orders against their token buckets, and tracks the orders in flight.
 //!
-//! An order is charged to its buckets when it is admitted, so that concurrent orders see the charge. The other nodes get the charge only
-//! when the order has its answer, because until then the charge may be refunded.
+//! An order takes a token from each of its buckets (a *charge*) as soon as it is admitted, so that concurrent orders cannot take the same
+//! token. The other nodes learn of the charge only when the order has its answer, because some answers refund the charge.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Mutex;
@@ -15,7 +15,8 @@ use super::debts::Debts;
 use super::limits::MAX_UNSHARED;
 use super::{Allowance, Bucket, Counted};
 
-/// The token buckets that an order is charged to: first the buyer's or a solved puzzle's, then the IP address's or the API key's.
+/// The token buckets that an order is charged to. The first belongs to the buyer, or to the puzzle if the order has solved one. The second
+/// belongs to the IP address or the API key. `None` means that no such limit applies.
 type Buckets = [Option<Bucket>; 2];
 
 /// The buckets and the orders in flight of one node.
@@ -28,12 +29,12 @@ pub struct Meter {
 #[derive(Default)]
 struct State {
     debts: Debts,
-    /// The hashes of the buyer and of the idempotency key, for each order that has a [`Pass`].
+    /// The orders that are admitted and not yet finished, each as the hashes of its buyer and its idempotency key.
     in_flight: BTreeSet<(u128, u128)>,
     unshared: HashMap<u64, u64>,
 }
 
-/// What a node has charged to one bucket. Never add a field: nodes of different versions exchange this struct.
+/// How much of one token bucket a node's orders have used up. Never add a field: nodes of different versions exchange this struct.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Charge {
     id: u64,
@@ -91,18 +92,18 @@ impl Meter {
         bucket.allowance(debts.of(bucket.id)).left > 0
     }
 
-    /// Waits until there are charges for the other nodes.
+    /// Waits until this node has charged orders to token buckets, and so has charges to send to the other nodes.
     pub async fn charged(&self) {
         self.has_unshared.notified().await;
     }
 
-    /// This node's charges since the last call.
+    /// Removes and returns what this node has charged to token buckets since the last call, for sending to the other nodes.
     pub fn take_charges(&self) -> Vec<Charge> {
         let unshared = std::mem::take(&mut locked(&self.state).unshared);
         unshared.into_iter().map(|(id, ticks)| Charge { id, ticks }).collect()
     }
 
-    /// Adds the charges of another node.
+    /// Applies another node's charges to this node's token buckets, so that a rate limit counts the orders of the whole cluster.
     pub fn add_charges(&self, now_ms: u64, charges: &[Charge]) {
         let debts = &mut locked(&self.state).debts;
         debts.advance(now_ms);
@@ -113,9 +114,9 @@ impl Meter {
 }
 
 impl Pass<'_> {
-    /// Finishes the order. Returns the remaining allowance, or `None` if no limit applies or the charge is refunded. The charge is refunded
-    /// for a replay, and for an attempt that the node asks the caller to repeat. A repeated join of a waiting line stays charged, because
-    /// it takes space in the log.
+    /// Finishes the order, and decides from `answer` whether it counts against the rate limits. A replay of an earlier order does not
+    /// count, nor does an attempt that the node asks the caller to repeat. A repeated join of a waiting line counts, because it takes space
+    /// in the log. Returns the remaining allowance, or `None` if no limit applies or the order does not count.
     pub(crate) fn settle(mut self, answer: &Answer) -> Option<Allowance> {
         self.is_refunded = match answer {
             Answer::Accepted { .. } | Answer::Transitioned { .. } | Answer::Placed { .. } | Answer::OutcomeUnknown => false,

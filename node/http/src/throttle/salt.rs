@@ -1,5 +1,5 @@
-//! Keyed hashes that are equal on all nodes and unpredictable for callers. Otherwise a caller could force a collision with another's
-//! bucket, or solve puzzles in advance.
+//! Keyed hashes that are equal on all nodes and unpredictable for callers. A caller who could predict them could pick a name that shares
+//! another caller's token bucket, or solve puzzles in advance.
 
 use std::hash::Hasher as _;
 
@@ -12,11 +12,12 @@ pub(crate) struct Salt([u8; 16]);
 
 impl Salt {
     pub(crate) fn new(hashes: &Hashes) -> Self {
-        // This cannot equal the hash of a real buyer, because buyer names have no spaces.
+        // Derive the salt with the cluster's secret hash for buyer names. Real names have no spaces, so no buyer's hash equals the salt.
         Self(hashes.buyer("the salt of limits").0.to_le_bytes())
     }
 
-    /// Hashes the concatenated parts. To keep inputs distinct, the first part must name the purpose, and only the last may vary in length.
+    /// Hashes the concatenation of `parts`. So that different inputs never concatenate to the same bytes, the first part must say what the
+    /// hash is for, and only the last part may vary in length.
     pub(super) fn hash(self, parts: &[&[u8]]) -> u64 {
         let mut hasher = SipHasher13::new_with_key(&self.0);
         for part in parts {

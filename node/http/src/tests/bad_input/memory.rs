@@ -1,8 +1,8 @@
 //! No request uses more memory than four times its size plus 1 MiB. The upload of a seating plan is the exception: it is parsed on another
-//! thread, and `MAX_PLAN_ENTRIES` bounds it.
+//! thread, and `MAX_PLAN_ENTRIES` bounds its memory.
 //!
-//! The allocator measures the peak memory of one thread, which includes the request, its handler and its response. While a `Vec` grows,
-//! both its old and its new buffer count.
+//! The allocator measures the peak memory of the test's thread, which includes the request, its handler and its response. While a `Vec`
+//! grows, both its old and its new buffer count.
 
 use axum::body::Body;
 use bytes::Bytes;
@@ -20,7 +20,8 @@ use crate::spec::{Call, Listener};
 use crate::tests::guarded::Guarded;
 use crate::tests::{Shop, one, with_host};
 
-/// A body size at which five copies exceed the memory bound. It is just above a power of two, where a growing `Vec` wastes most.
+/// A body size so large that a fifth copy of the body breaks the memory bound (four times its size plus 1 MiB). It is just above a power of
+/// two, where a growing `Vec` wastes most.
 const LARGE_BYTES: usize = (1 << 20) + (64 << 10);
 const ORDER: &str = r#""buyer":"ann","lines":[{"sku":"tee","quantity":1}]"#;
 
@@ -31,7 +32,8 @@ struct Scale {
 }
 
 impl Scale {
-    /// Raises `max_body_bytes`, so that even a large batch is parsed on the test's thread, where allocations are measured.
+    /// Sets up a node with a high `max_body_bytes`. A batch above that size would be parsed on another thread, and allocations are measured
+    /// only on the test's thread.
     fn new() -> Self {
         Self::of(Shop::with_limits(9, HttpLimits { max_body_bytes: 16 << 20, ..HttpLimits::default() }))
     }
@@ -88,7 +90,8 @@ fn keys(count: usize, value: &str) -> String {
     (0..count).map(|number| format!(r#""{number:x}":{value}"#)).collect::<Vec<_>>().join(",")
 }
 
-/// JSON values that grow a lot when they are parsed or quoted in an error message. The last three are just within the limits of a body.
+/// JSON values that take much more memory than their text when they are parsed, or quoted in an error message. The last three do not depend
+/// on `size`: they are just within `MAX_BODY_ENTRIES` or `MAX_BODY_TEXT_BYTES`.
 fn hostile_values(size: usize) -> Vec<String> {
     let entries = MAX_BODY_ENTRIES - 8;
     vec![

@@ -1,4 +1,4 @@
-//! The fake node as the handlers see it.
+//! Implements `Port`, the trait through which the handlers call a node, for the fake node.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, RwLockReadGuard};
@@ -24,7 +24,8 @@ impl Port for Arc<Fake> {
         self.judge(request)
     }
 
-    /// Returns a program that always fails, in place of `holdfast`, which parses uploads. The system tests run the real program.
+    /// A real node parses uploaded spreadsheets in a child process of `holdfast`. The fake node names a program that always fails instead,
+    /// so only the system tests cover that child process.
     fn program(&self) -> std::io::Result<std::path::PathBuf> {
         Ok("/bin/false".into())
     }

@@ -13,7 +13,7 @@ use serde_json::{Value, json as value};
 use super::sales::create;
 use super::{Reply, Shop, get, json};
 
-/// The seat names of `plan()`, in the order of their numbers. The second row's name has a quote, to test JSON escaping.
+/// The seat names of `plan()`, indexed by each seat's position in the plan. The second row's name has a quote, to test JSON escaping.
 const SEATS: [&str; 7] = ["A-1", "A-2", "A-3", "A-4", "B\"-1", "B\"-2", "B\"-3"];
 
 fn plan() -> Value {
@@ -84,7 +84,7 @@ fn names(bits: &Value) -> Vec<&'static str> {
     serde_json::from_value::<SeatBits>(bits.clone()).unwrap().iter().map(|seat| SEATS[seat]).collect()
 }
 
-/// The seats of a SKU that are not free for its whole route.
+/// Returns the names of the seats of `sku` that are not free. On a train, that includes a seat that is taken for only one leg.
 async fn taken(shop: &Shop, sku: &str) -> Vec<&'static str> {
     let free = names(&shop.api(get(&format!("/v1/skus/{sku}/map"))).await.body["free"]);
     SEATS.into_iter().filter(|seat| !free.contains(seat)).collect()

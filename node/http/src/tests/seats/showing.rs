@@ -1,4 +1,4 @@
-//! Every answer with an order shows its seats and its journey, and a released client still reads it.
+//! Every response with an order shows its seats and its journey, and clients of earlier releases can still parse the response.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::tests::guarded::{Guarded, step};
 use crate::tests::sales::{create, fields, rows};
 use crate::tests::{Shop, get, json, order};
 
-/// Returns all events of the change feed. The stream never ends, so this first adjusts a stock and then reads up to that event.
+/// Returns all events of the change feed. The stream never ends, so this adds a stock adjustment as an end marker, and reads up to it.
 pub(super) async fn events(shop: &Shop) -> Vec<Value> {
     let mark = json("POST", "/v1/skus/tee/adjustments", &[("idempotency-key", "end")], r#"{"delta":1,"reason":"the end"}"#);
     assert_eq!(shop.admin(mark).await.status, 200);
