@@ -17,8 +17,8 @@ impl Client {
     /// Confirms a held order. If the order is confirmed already, returns it unchanged. Release, cancel and extend are safe to repeat in the
     /// same way.
     ///
-    /// After [`ClientError::Unknown`] call again. This client remembers that the unanswered attempt may still take effect. Another client
-    /// does not know that, so a refusal that it gets before the error's `until_ms` is not final.
+    /// After [`ClientError::Unknown`], call again with the same client, which remembers that the unanswered attempt may take effect until
+    /// the error's `until_ms`. Before that time, a different client could report a refusal for a confirm that later succeeds.
     pub async fn confirm_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.confirm_order(id, &ConfirmOrder::default()).await
     }
@@ -87,14 +87,15 @@ impl Client {
         self.answer(&call.with_body(body)?).await
     }
 
-    /// Extends a hold, once. See [`Client::confirm_info`].
+    /// Extends a hold. Each hold can be extended only once. See [`Client::confirm_info`] for how to retry.
     pub async fn extend_info(&self, id: &str) -> Result<OrderInfo, ClientError> {
         self.answer(&step(paths::EXTEND, id)).await
     }
 
-    /// One page of orders. Pass the answer's `next` as the cursor of the next page. Without a buyer this needs the admin listener.
+    /// Lists one page of orders. Pass the answer's `next` as the cursor of the next page. A query without a buyer needs the admin listener.
     ///
-    /// The page names the accepted gaps in history, and the orders whose status is unknown because of them.
+    /// If history is lost and an operator has accepted the loss, the page names those gaps, and the orders whose status is unknown because
+    /// of them.
     pub async fn search_orders(&self, query: &OrderSearch) -> Result<OrderPage, ClientError> {
         let listener = if query.buyer.is_some() { Listener::Api } else { Listener::Admin };
         let target = with_query(

@@ -43,9 +43,10 @@ impl RetryBudget {
     }
 }
 
-/// Counts the rounds of retries that were granted to the calls of one joined request. Each round is charged to the budget as one retry,
-/// however many calls take part. Otherwise joining would drain the budget: a joined request can make far more than `max_in_flight` calls
-/// fail, or reach a rate limit, at once.
+/// The number of retries that the retry budget has paid for, shared by all calls that were joined into one request.
+///
+/// The calls' first retries together cost as much as one retry, and so do their second retries, and so on. If each call paid for itself,
+/// one failed request with many calls could use up the whole budget.
 pub(crate) type SharedRetries = Arc<Mutex<u32>>;
 
 /// The timing of one call: the latest time at which an attempt may start, and the number of retries so far.
@@ -55,8 +56,8 @@ pub(crate) struct Pace<'a> {
     budget: &'a RetryBudget,
     last_begin: Instant,
     retries: u32,
-    /// Set if the call shares the cost of its retries with the other calls of a joined request. Cleared when a request that the call sends
-    /// alone gets no response or a server error.
+    /// Set if this call was joined with others into one request, so that they share the cost of their retries. If the call is later sent
+    /// alone and gets no response or a server error, this is cleared and the call pays for its own retries.
     pub(crate) shared_retries: Option<SharedRetries>,
     /// The number of this call's retries that were charged to the budget.
     paid: u32,
@@ -68,7 +69,7 @@ impl<'a> Pace<'a> {
         Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0, shared_retries: None, paid: 0 }
     }
 
-    /// Extends the time limit for a long poll, so that an attempt that fails late is still retried.
+    /// Extends the time in which retries may start. A long poll needs that, because it can fail after the usual time limit has passed.
     pub(crate) fn longer(self, by: Duration) -> Self {
         Self { last_begin: self.last_begin + by, ..self }
     }
@@ -78,7 +79,8 @@ impl<'a> Pace<'a> {
         Instant::now() + self.config.attempt_timeout
     }
 
-    /// The deadline for getting one of the `max_in_flight` permits. A call may wait for one even if `retry_for` is zero.
+    /// How long the call may wait while the client already has `max_in_flight` requests in flight: until `retry_for` or `attempt_timeout`
+    /// has passed since the call began, whichever is longer. So even a call without retries can wait.
     pub(crate) fn turn_deadline(&self) -> Instant {
         self.last_begin + self.config.attempt_timeout.saturating_sub(self.config.retry_for)
     }
@@ -94,8 +96,10 @@ impl<'a> Pace<'a> {
         self.pause_before(wait, false).await
     }
 
-    /// Like [`pause`](Self::pause), but costs no budget if `is_recheck`. A recheck repeats a refused request, in case a proxy has sent a
-    /// copy to another node. Behind some proxies every refusal needs a recheck, even in a healthy cluster.
+    /// Like [`pause`](Self::pause), but takes nothing from the retry budget if `is_recheck`.
+    ///
+    /// A recheck repeats a refused request, because a proxy may also have sent that request to another node, where it may have succeeded.
+    /// Rechecks are free because behind some proxies every refusal needs one, even in a healthy cluster.
     pub(crate) async fn pause_before(&mut self, wait: Option<Duration>, is_recheck: bool) -> bool {
         let most = self.config.pause_first.saturating_mul(1 << self.retries.min(20)).min(self.config.pause_longest);
         let until = Instant::now() + wait.unwrap_or_default().min(self.left()) + most.mul_f64(rand::random::<f64>());

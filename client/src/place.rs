@@ -27,7 +27,8 @@ impl Client {
         let (identity, fits_batch) = (draft.identity(&self.shared.successes), draft.fits_batch());
         let item = || fits_batch.then(|| join::item(Kind::Order, draft.key.as_str(), &draft.order))?;
         let single = || {
-            // Without an API key, only the admin listener takes an order that staff enter.
+            // Send an entered order (box office or import) to the admin listener if its address is known. The api listener would accept
+            // such an order only with an API key.
             let is_for_admin = draft.order.entered.is_some() && self.shared.endpoints(Listener::Admin).current().is_some();
             let mut call =
                 Call::write(if is_for_admin { Listener::Admin } else { Listener::Api }, Effect::Bounded, paths::ORDERS.to_owned());

@@ -83,8 +83,8 @@ impl<'a> Batch<'a> {
         self.drafts.iter_mut().zip(&mut self.states).filter(|(_, state)| state.result.is_none())
     }
 
-    /// Builds the request for the drafts that have no final answer yet. Saves the `fate` of each, so that it can be restored if this
-    /// attempt has no effect.
+    /// Builds the request for the drafts that have no final answer yet. It first saves each draft's `fate`, which says whether earlier
+    /// attempts may still take effect. The saved value is restored if the new attempt proves to have had no effect.
     fn call(&mut self) -> Result<Call, ClientError> {
         self.open().for_each(|(draft, state)| state.before = draft.fate);
         let open = self.drafts.iter().zip(&self.states).filter(|(_, state)| state.result.is_none());
@@ -92,8 +92,10 @@ impl<'a> Batch<'a> {
         Call::write(Listener::Api, Effect::Bounded, paths::ORDERS_BATCH.to_owned()).with_body(&NewOrders::new(orders))
     }
 
-    /// The earlier deadline that the next attempt must reuse, to recheck refusals that came through a proxy. A batch has only one deadline,
-    /// so this is `None` while any order needs an ordinary retry.
+    /// Returns the deadline to reuse in the next attempt, or `None` if that attempt needs a new deadline.
+    ///
+    /// An order that was refused through a proxy is sent again with its old deadline, to check that the refusal is final. All orders of a
+    /// batch share one deadline, so the old one is reused only if every unfinished order is being checked in this way.
     fn repeated_deadline(&mut self) -> Option<u64> {
         self.open().try_fold(0, |latest, (draft, state)| Some(state.recheck.deadline(draft.fate)?.max(latest)))
     }
@@ -166,7 +168,7 @@ impl<'a> Batch<'a> {
             match state.recheck.judge(&mut problem, reply, context, &mut draft.fate) {
                 Verdict::Refused => state.result = Some(Err(ClientError::Refused(Box::new(problem)))),
                 Verdict::Invalid => state.result = Some(Err(ClientError::Protocol { detail: problem.to_string() })),
-                // Give up on an order whose wait exceeds the time left, so that the other orders can still be retried.
+                // The pause before this order's retry would outlast the call. Fail this order now, so that the others can still be retried.
                 Verdict::Retry { wait: Some(wait) } if wait >= left && draft.fate.is_settled() && succeeded_at.is_none() => {
                     state.result = Some(Err(ClientError::Unavailable { detail: problem.to_string(), problem: Some(Box::new(problem)) }));
                 }

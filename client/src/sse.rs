@@ -4,8 +4,10 @@ use holdfast_api::EventId;
 
 use crate::limits::MAX_FEED_LINE_BYTES;
 
-/// Parses a feed that arrives in chunks of any size. Lines end with LF or CRLF. An event's `data` repeats its name and id, so only `data`
-/// is returned. The first `id` that comes without data is stored in `start`.
+/// Parses a stream of server-sent events that arrives in chunks of any size. Lines end with LF or CRLF.
+///
+/// It returns only the `data` field of each event, because that JSON also contains the event's name and id. A node announces where the feed
+/// begins by sending an `id` without `data`, which is stored in `start`.
 #[derive(Debug, Default)]
 pub(crate) struct FeedReader {
     /// The current incomplete line.

@@ -67,7 +67,8 @@ impl Subject {
                 return Some(name);
             }
         }
-        // The response may have fewer order lines than the request: a retry gets the order without the lines returned since.
+        // Every SKU in the response must have been requested. A requested SKU may be missing, though: a repeated request gets the order as
+        // it is now, and the buyer may have returned that SKU in the meantime.
         let is_asked = |line: &Line| self.lines.iter().any(|asked| is_same(&asked.sku, &line.sku));
         if self.id.is_empty() && !self.lines.is_empty() && !answer.lines.iter().all(is_asked) {
             return Some("sku");

@@ -11,7 +11,8 @@ use tokio::time::Instant;
 
 use crate::limits::{MAX_SUCCESSES, SUCCESS_KEPT};
 
-/// A hash that is the same for a request and its repetitions. A collision costs only a retry.
+/// A hash that identifies a request, and is the same when the request is repeated. If two different requests get the same hash, the only
+/// harm is a needless retry of a refusal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Identity(u64);
 
@@ -21,7 +22,8 @@ pub(crate) struct Successes {
     periods: Mutex<Periods>,
 }
 
-/// The successes since `rotated_at`, and those of the period before.
+/// Successful requests in two generations, so that old ones can be forgotten all at once. `recent` has those since `rotated_at`, and
+/// `older` those of the period before.
 #[derive(Debug, Default)]
 struct Periods {
     recent: Indexes,

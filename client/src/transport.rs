@@ -18,14 +18,14 @@ use crate::endpoints::Authority;
 use crate::limits::{IDLE_CONNECTIONS, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_RESERVED_BYTES};
 use crate::trust::explained;
 
-/// A request to any node.
+/// An HTTP request without a host, so that each attempt can send it to a different node.
 #[derive(Clone, Debug)]
 pub(crate) struct NodeRequest {
     pub(crate) method: Method,
     /// Path and query.
     pub(crate) target: String,
     pub(crate) headers: Vec<(&'static str, String)>,
-    /// Set for each attempt. Marked as sensitive, so that its `Debug` output hides it.
+    /// The `Authorization` header, which is set anew for each attempt. It is marked as sensitive, so that `Debug` output hides it.
     pub(crate) authorization: Option<HeaderValue>,
     pub(crate) body: Option<Bytes>,
 }
@@ -88,7 +88,7 @@ impl Transport {
         Ok(Reply { status: parts.status, headers: parts.headers, body })
     }
 
-    /// Sends `request` to `node` and returns when the answer begins. The caller must limit its time.
+    /// Sends `request` to `node`, and returns as soon as the response's headers arrive. It has no timeout, so the caller must add one.
     pub(crate) async fn open(&self, node: &Authority, request: &NodeRequest) -> Result<Response<Incoming>, Fault> {
         let request = build(node, request).map_err(|error| Fault::NotSent(format!("the request is invalid: {error}")))?;
         self.connections.request(request).await.map_err(|error| {
@@ -102,8 +102,8 @@ impl Transport {
     }
 }
 
-/// Reads a response body of at most [`MAX_ANSWER_BYTES`]. Copies each chunk into one buffer, because a list of tiny chunks could take many
-/// times that much memory.
+/// Reads a response body of at most [`MAX_ANSWER_BYTES`] into one buffer. Keeping the chunks in a list instead could take many times the
+/// body's size in memory, if the chunks are tiny.
 pub(crate) async fn gather(body: Incoming) -> Result<Bytes, Box<dyn std::error::Error + Send + Sync>> {
     let announced = usize::try_from(body.size_hint().lower()).unwrap_or(0).min(MAX_RESERVED_BYTES);
     let (mut body, mut bytes) = (Limited::new(body, MAX_ANSWER_BYTES), Vec::with_capacity(announced));

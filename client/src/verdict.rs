@@ -17,7 +17,7 @@ pub(crate) enum Verdict {
         /// The minimum pause before the retry: what the node has asked for, or the time until an unanswered attempt expires.
         wait: Option<Duration>,
     },
-    /// Neither a refusal nor worth a retry.
+    /// The problem does not prove that the request had no effect, and a retry would not help. The call ends with an error.
     Invalid,
 }
 
@@ -26,7 +26,7 @@ pub(crate) enum Verdict {
 pub(crate) struct AnswerContext {
     /// Whether attempts before this one may still take effect, and until when.
     pub(crate) before: Fate,
-    /// How long an unanswered request may take effect.
+    /// Whether this kind of request changes anything, and whether a deadline limits how late the cluster can apply it.
     pub(crate) effect: Effect,
     /// Cluster time until which this attempt may be applied.
     pub(crate) apply_before: Option<u64>,
@@ -34,17 +34,18 @@ pub(crate) struct AnswerContext {
     pub(crate) stamp: Option<u64>,
     /// The `Retry-After` header.
     pub(crate) retry_after: Option<Duration>,
-    /// The log index at which the same request has just succeeded.
+    /// Set if an identical request of this client has recently succeeded: the log index of that success.
     pub(crate) succeeded_at: Option<u64>,
 }
 
-/// Decides whether `problem` ends the call. The caller has recorded this attempt in `fate` as one that may take effect. That record is
-/// undone if the problem proves that the attempt had no effect.
+/// Decides whether `problem` ends the call, and updates `fate`, which tracks whether any attempt may still take effect. The caller has
+/// already added this attempt to `fate`. It is taken out again if `problem` proves that it had no effect.
 pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) -> Verdict {
     if problem.certainly_no_effect() {
         *fate = context.before;
     } else if problem.kind() == Some(ProblemType::KeyInProgress) {
-        // Another process may have sent the request that is in progress. Its deadline is unknown, so assume a later one than ours.
+        // The node is still processing a request with the same idempotency key, perhaps from another process. That request's deadline is
+        // unknown, so assume that it can take effect up to `FOREIGN_REQUEST_MS` after our own deadline.
         fate.note_sent(context.effect, context.apply_before.map(|ms| ms.saturating_add(FOREIGN_REQUEST_MS)));
     }
     if problem.retry_may_help() {
@@ -67,7 +68,7 @@ pub(crate) fn judge(problem: &Problem, context: AnswerContext, fate: &mut Fate) 
         *fate = Fate::Settled;
         return Verdict::Refused;
     }
-    // Wait until the deadlines of all unanswered attempts have passed. The answer to a retry is then final.
+    // This attempt was refused, but an earlier, unanswered one may still take effect. Retry after its deadline, to get a final answer.
     let wait = fate.until_ms().zip(context.stamp).map(|(until, stamp)| Duration::from_millis(until.saturating_sub(stamp)));
     Verdict::Retry { wait }
 }

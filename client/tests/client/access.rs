@@ -1,4 +1,5 @@
-//! API keys and tokens are sent with every attempt, and appear in no output. A refused key does not prove that earlier attempts failed.
+//! Tests that the client sends its API key or token with every attempt, and never prints it. Also tests that when a retry fails
+//! authentication, the client does not conclude that an earlier, unanswered attempt had no effect.
 
 use holdfast_client::api::{AccessMode, ActQuery, CreateKey, Credential, EventQuery, KeyRole, PatchAccess, ProblemType, RotateKey};
 use holdfast_client::{Client, ClientError};

@@ -1,4 +1,4 @@
-//! The change feed over several connections.
+//! Tests how the client follows the change feed when it has to reconnect.
 
 use holdfast_client::api::{Change, EventId, EventQuery, ProblemType, headers};
 use holdfast_client::{ClientError, FeedError, Holdfast};

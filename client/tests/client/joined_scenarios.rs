@@ -1,4 +1,4 @@
-//! The scenarios that only joined calls have. `sdk/README.md` describes their file.
+//! Runs the test scenarios for calls that the client joins into one request. `sdk/README.md` describes the file of scenarios.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -31,7 +31,7 @@ use crate::script::Node;
 /// Longest attempt, in milliseconds. Long enough for a busy machine.
 const ATTEMPT_MS: u64 = 600;
 
-/// Settings that wait long enough for reliable tests, but not longer.
+/// A client configuration for `nodes`. Its timeouts are long enough for a busy machine, and short enough for quick tests.
 fn config(nodes: &[&Node]) -> ClientConfig {
     let urls: Vec<_> = nodes.iter().map(|node| node.url.clone()).collect();
     ClientConfig {

@@ -1,4 +1,5 @@
-//! Tests of operators' calls. They have no deadline, so a later refusal cannot prove that an unanswered attempt had no effect.
+//! Tests of operators' calls. Unlike orders, they carry no deadline, so an unanswered attempt can take effect at any later time. A refused
+//! retry therefore leaves the outcome unknown.
 
 use holdfast_client::api::{AdjustStock, Consistency, CreateSku, OrderQuery, OrderStatus, PatchSku, ProblemType, headers};
 use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey};

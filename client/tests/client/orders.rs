@@ -1,4 +1,4 @@
-//! One order over many attempts.
+//! Tests how the client retries a single order, and which outcome it reports.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! The scenarios that the clients of all languages pass. `sdk/README.md` describes their file.
+//! Runs the test scenarios that the Rust client shares with the SDKs. `sdk/README.md` describes the file of scenarios.
 
 use std::time::{Duration, Instant};
 

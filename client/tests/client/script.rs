@@ -108,7 +108,7 @@ impl Node {
         Self { url, seen, task }
     }
 
-    /// All requests except those for the time, in order.
+    /// The requests that the node has received, oldest first, except `GET /v1/time`.
     pub(crate) fn seen(&self) -> Vec<Seen> {
         self.seen.lock().unwrap().clone()
     }

@@ -55,7 +55,8 @@ pub(crate) struct BuyArgs {
     /// What else to note on the order: a JSON object of up to 1 KiB, for example '{"channel":"web"}'.
     #[arg(long, value_name = "JSON", value_parser = read_metadata)]
     metadata: Option<Metadata>,
-    /// Order in this presale. It has no effect unless such a presale runs. Not with a buyer's token, which names its presale itself.
+    /// Place the order in the presale of this name. Ignored unless that presale is running. Do not use it with a buyer's token, because the
+    /// token already names the presale.
     #[arg(long, value_name = "NAME")]
     presale: Option<String>,
     /// With --confirm and --seats: sell blocked seats. Each seat must be blocked, or belong to the order that this one replaces. With
@@ -66,7 +67,7 @@ pub(crate) struct BuyArgs {
     /// presale or line. It can never exceed the stock or get a taken seat.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
     pass: Vec<Rule>,
-    /// With --confirm, for merchants and operators: the id of its payment.
+    /// With --confirm, for merchants and operators: the id of the order's payment.
     #[arg(long, value_name = "ID", requires = "confirm")]
     payment: Option<String>,
     #[command(flatten)]
@@ -119,8 +120,8 @@ pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     if endpoints.json { output::json(&placed.order) } else { order::show(&placed.order) }
 }
 
-/// Builds the order lines. The journey applies only to trains, and `--apart` only to SKUs with seats. If an option fits no line, all lines
-/// get it, so that the cluster refuses the order.
+/// Builds the order lines. `--from` and `--to` go only to the SKUs that are trains, and `--apart` only to SKUs with seats. An option that
+/// suits none of the SKUs is put on every line, so that the cluster refuses the order and the option is not silently ignored.
 async fn lines(client: &Client, args: &BuyArgs) -> Result<Vec<NewLine<'static>>, Failure> {
     let Journey { from, to } = &args.journey;
     let must_ask = args.lines.len() > 1 && (args.apart || from.is_some() || to.is_some());

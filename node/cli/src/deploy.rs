@@ -16,8 +16,9 @@ use crate::whole_file::WholeFile;
 /// Permissions of a new file. It holds no secret.
 const READABLE_BY_ALL: u32 = 0o644;
 
-/// The nginx parameters of each node's two `server` lines. The first avoids a failed node for 30 s, because each try of a hanging node
-/// costs a buyer 5 s. The second lists the node as a `backup`, which nginx tries only when all regular entries have failed.
+/// nginx gets two `server` lines for each node, with these parameters. The first line makes nginx skip a failed node for 30 s, because each
+/// request to a hanging node delays a buyer by 5 s. The second, a `backup` line, lets nginx still try the node when all nodes are being
+/// skipped.
 const ROLES: [&str; 2] = ["max_fails=1 fail_timeout=30s", "max_fails=0 backup"];
 
 /// Print nginx's list of upstream servers, which deploy/nginx/holdfast.conf includes. Run it again when members have changed.
@@ -31,7 +32,7 @@ pub struct NginxArgs {
 }
 
 impl NginxArgs {
-    /// Whether errors are JSON.
+    /// Whether `--json` was given, so that errors must be printed as JSON.
     pub fn json(&self) -> bool {
         self.endpoints.json
     }
@@ -112,7 +113,7 @@ mod tests {
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     }
 
-    /// Also checks that `holdfast-servers.conf` in the repository matches the output for a new cluster of three nodes.
+    /// Tests which members nginx's list includes, and that the repository's `holdfast-servers.conf` equals the list for three new nodes.
     #[test]
     fn buyers_go_to_the_members_that_shall_sell() {
         let members = vec![

@@ -39,7 +39,8 @@ struct Report {
     /// The number of orders that the capacity checks assumed; `null` if it could not be estimated.
     expected_orders: Option<u64>,
     checks: Vec<Outcome>,
-    /// The checks that were left out because their program, such as a webhook sender, has never reported to this cluster.
+    /// The checks that were left out because they watch an optional program, such as a webhook sender, that this cluster has never heard
+    /// from.
     not_set_up: Vec<Check>,
 }
 

@@ -45,7 +45,8 @@ impl Endpoints {
         Client::new(self.config())
     }
 
-    /// A client that sends every call to the admin addresses. Operators' commands use it, because `--api` may point at a cache or be unset.
+    /// A client that sends every call to the `--admin` addresses, even calls that normally go to `--api`. Operators' commands use it,
+    /// because `--api` may be unset, or may point at a cache with stale responses.
     pub(crate) fn admin_client(&self) -> Result<Client, ClientError> {
         let config = self.config();
         Client::new(ClientConfig { api: config.admin.clone(), ..config })
@@ -56,7 +57,8 @@ impl Endpoints {
         Client::new(ClientConfig { attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..self.config() })
     }
 
-    /// Like [`impatient_client`](Self::impatient_client), for a call in which the node waits for every member.
+    /// Like [`impatient_client`](Self::impatient_client), but with enough time for a health request, in which the contacted node asks every
+    /// member and waits for their answers.
     pub(crate) fn health_client(&self) -> Result<Client, ClientError> {
         Client::new(self.health_config())
     }
@@ -73,8 +75,8 @@ impl Endpoints {
         ClientConfig { attempt_timeout, retry_for, ..self.config() }
     }
 
-    /// A client with long timeouts, for membership changes and the like. A node may wait long for its leader, and a retry would not be
-    /// faster.
+    /// A client with long timeouts, for membership changes and the like. The contacted node may have to wait long for the leader's answer.
+    /// Timing out early and retrying would only start that wait again.
     pub(crate) fn patient_client(&self) -> Result<Client, ClientError> {
         Client::new(ClientConfig { attempt_timeout: MEMBER_ATTEMPT, retry_for: MEMBER_RETRY_FOR, ..self.config() })
     }
@@ -134,7 +136,7 @@ pub(crate) fn joined(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> 
     joined
 }
 
-/// Whether `next` can only be a further address of `list`.
+/// Whether the argument `next` continues the address list `list`: it is a URL, or `list` ends with a comma and `next` is not an option.
 fn continues(list: &OsStr, next: &OsStr) -> bool {
     let (Some(list), Some(next)) = (list.to_str(), next.to_str()) else { return false };
     next.starts_with("http://") || next.starts_with("https://") || (list.ends_with(',') && !next.starts_with('-'))

@@ -13,7 +13,7 @@ use crate::advice;
 use crate::endpoints::{KEY_VARIABLE, credential};
 use crate::output::counted;
 
-/// Advice after `not-found`, which is what the api listener answers to operators' calls.
+/// Advice for a `not-found` response. An operator's call gets that response if it is sent to the api port by mistake.
 const CHECK_ADMIN: &str = "Check that --admin or HOLDFAST_ADMIN names the admin port, not the api port.";
 /// Advice for a call that could connect to no node.
 const CHECK_ADDRESSES: &str =
@@ -42,7 +42,7 @@ pub enum Failure {
     /// The user interrupted the command. Work that the cluster has started continues.
     #[error("{0}")]
     Interrupted(String),
-    /// A node or its data is at fault, in this process or in one that it started.
+    /// A node has failed, or its data cannot be used. The node ran in this process or in a child process.
     #[error("{sentence}")]
     Node {
         /// What happened.
@@ -53,23 +53,25 @@ pub enum Failure {
 }
 
 impl Failure {
-    /// The failure that `error` explains.
+    /// Wraps the message of `error` as a general failure.
     pub(crate) fn failed(error: impl Display) -> Self {
         Self::Failed(error.to_string())
     }
 
-    /// A wrong command line, which `error` explains.
+    /// Wraps the message of `error` as a mistake in the command line.
     pub(crate) fn usage(error: impl Display) -> Self {
         Self::Usage(error.to_string())
     }
 
-    /// The error of a command that would end a line in which `waiting` buyers wait. `with_flag` says what `--drop-waiting` would do.
+    /// The error of a command that refuses to end a waiting line, because `waiting` buyers would lose their places. `with_flag` is the end
+    /// of the message, and says what the command would do with `--drop-waiting`.
     pub(crate) fn would_drop(waiting: u32, with_flag: &str) -> Self {
         let buyers = counted(waiting.into(), "buyer");
         Self::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
     }
 
-    /// Converts the error of an endpoint added after 0.1.0. There, `not-found` may mean that the node is too old.
+    /// Converts the error of a call that release 0.1.0 did not have. A `not-found` becomes the advice to check the port or upgrade the
+    /// node.
     pub fn of_newer_call(error: ClientError) -> Self {
         match &error {
             ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound) => Self::Failed(format!(
@@ -166,7 +168,7 @@ impl Failure {
         }
     }
 
-    /// Scripts tell failures apart by these titles: do not change them.
+    /// The `title` of the JSON error. Users' scripts tell failures apart by these texts, so do not change them.
     fn title(&self) -> &'static str {
         match self.exit() {
             _ if matches!(self, Self::Unsound(_)) => "What was checked is not sound",

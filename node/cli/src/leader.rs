@@ -24,7 +24,7 @@ enum LeaderCommand {
 
 #[derive(Debug, Args)]
 struct TransferArgs {
-    /// Id of the next leader. Default: a voter with a quick disk and good links that has the most of the log.
+    /// Id of the next leader. Default: the most up-to-date voter among those with a fast disk and good network connections.
     #[arg(value_name = "NODE")]
     node: Option<u64>,
     #[command(flatten)]

@@ -66,7 +66,7 @@ macro_rules! commands {
         }
 
         impl Command {
-            /// Whether errors are JSON.
+            /// Whether `--json` was given, so that errors must be printed as JSON.
             pub fn json(&self) -> bool {
                 match self {
                     $(Self::$variant(args) => args.json()),*

@@ -9,7 +9,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::values::read_seconds;
 
-/// An argument is not the `wanted` kind of value, and not `off`.
+/// The error for an argument that is neither a valid value nor `off`. `wanted` describes a valid value.
 #[derive(Debug, PartialEq, Eq, Error)]
 #[error("write {wanted}, or `off`")]
 struct NeitherValueNorOff {
@@ -90,7 +90,7 @@ impl LimitArgs {
         self.asked().0.json
     }
 
-    /// The nodes to contact, and the change to request. `None` for `list`.
+    /// The nodes to contact, and the change of limits to request. The change is `None` for `limit list`, which only reads.
     fn asked(&self) -> (&Endpoints, Option<PatchLimits>) {
         let same = PatchLimits::default();
         let (endpoints, patch) = match &self.command {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Longest wait of `status` for one answer. A node takes less than this to ask its leader.
+/// Timeout of each request of `holdfast status`. It leaves the contacted node enough time to ask its leader.
 pub const STATUS_ATTEMPT: Duration = Duration::from_millis(700);
 /// After this time `status` asks no further node. It is long enough to reach the third node if two hang.
 pub const STATUS_RETRY_FOR: Duration = Duration::from_millis(1_500);
@@ -28,37 +28,38 @@ pub const VERIFY_ORDERS_WITHIN: Duration = Duration::from_secs(5);
 pub const VERIFY_PAUSE: Duration = Duration::from_millis(20);
 /// Most log indexes for which `verify` keeps the reports of the nodes.
 pub const MAX_DIGESTS_COMPARED: usize = 4_096;
-/// Most SKUs that a command audits by name, concurrently. For more it pages through all audits.
+/// Up to this many SKUs are audited with concurrent requests, one for each. If a cluster has more, their audits are read in pages.
 pub const AUDITS_AT_ONCE: u32 = 16;
 /// Reads of availability that `sale list` and `presale list` have in flight.
 pub const READS_AT_ONCE: usize = 16;
-/// Concurrent requests of `sku open` and `sku close`. The cluster commits concurrent requests together.
+/// Requests that `sku open` and `sku close` have in flight. Sending many at once is faster, because the cluster commits them together.
 pub const SWITCHES_AT_ONCE: usize = 32;
 /// Pause between two redraws of a progress line.
 pub const PROGRESS_PAUSE: Duration = Duration::from_millis(200);
 /// An export flushes its buffer at this size.
 pub const EXPORT_BUFFER_BYTES: usize = 64 << 10;
-/// Bytes that are read of a file to see whether it is an earlier export.
+/// An export may overwrite only an earlier export. It reads this many bytes of an existing file to recognize one.
 pub const EXPORT_START_BYTES: u64 = 4 << 10;
 /// Most rows that a worksheet can have, including its header. A longer export continues on a new worksheet.
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
-/// How often `sku set` tries if somebody else changes the settings at the same moment.
+/// Most attempts of `sku set`, which retries if somebody else changes the SKU's settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
-/// Below level 11: most idempotency keys that `sku import` and `sku set` try for changing a SKU from the same old stock.
+/// Most idempotency keys that `sku import` and `sku set` try for one change of stock below level 11. The key consists of the SKU, its old
+/// stock and a counter. If an earlier change has used that key, the counter is increased.
 pub const MAX_EQUAL_UPDATES: u32 = 1_000;
 /// Most orders of one run of `order cancel --sku`, which keeps them in memory.
 pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 /// Requests that `order cancel --sku` has in flight.
 pub const CANCELS_AT_ONCE: usize = 32;
-/// How often `order cancel --sku` tries an order that changes meanwhile.
+/// Most attempts of `order cancel --sku` to cancel one order. It retries if the order has changed since it was read.
 pub const CANCEL_ATTEMPTS: u32 = 3;
 /// Most orders that `order cancel --sku` follows in one chain of replacements.
 pub const MAX_FOLLOWED_ORDERS: usize = 1_000;
-/// How often `order cancel --sku` rereads an order from a node that has not applied a cancel yet.
+/// Most times that `order cancel --sku` rereads an order while it waits for a lagging node to apply a cancel.
 pub const LAGGING_READS: u32 = 20;
 /// The pause between two of the [`LAGGING_READS`].
 pub const LAG_PAUSE: Duration = Duration::from_millis(100);
-/// `line verify` warns about expired offers if one lasted less than this many milliseconds, which is too short for a person.
+/// `line verify` warns if offers have expired and the shortest offer gave its buyer less than this many milliseconds to pay.
 pub const HASTY_OFFER_MS: u64 = 10_000;
 /// Most places that `line list` prints. `line export` has no limit.
 pub const MAX_LISTED_PLACES: u32 = 100_000;
@@ -67,7 +68,7 @@ pub const MAX_LISTED_PLACES: u32 = 100_000;
 pub const DOCTOR_CERTIFICATE_LEFT: Duration = Duration::from_hours(30 * 24);
 /// `doctor` warns if the last backup is older than this. A continuous backup writes ten log files in that time.
 pub const DOCTOR_BACKUP_AGE: Duration = Duration::from_mins(5);
-/// Replaces [`DOCTOR_BACKUP_AGE`] below level 12, where a daily backup is enough.
+/// Below level 12, `doctor` expects only a daily backup, and warns at this age instead of [`DOCTOR_BACKUP_AGE`].
 pub const DOCTOR_BASE_AGE: Duration = Duration::from_hours(26);
 /// `doctor` warns if a voter takes longer than this to sync its log. A local SSD takes a few milliseconds.
 pub const DOCTOR_SYNC: Duration = Duration::from_millis(50);
@@ -77,7 +78,8 @@ pub const DOCTOR_ROUND_TRIP: Duration = Duration::from_millis(50);
 pub const DOCTOR_ORDER_MEMORY_BYTES: u64 = 170;
 /// Memory that `doctor` plans for the buffers of a node under load.
 pub const DOCTOR_BUFFER_BYTES: u64 = 300_000_000;
-/// Disk space that `doctor` plans for each order: 550 bytes in history, 120 each in the Raft log and two snapshots, 200 in the reserve.
+/// Disk space that `doctor` plans for each order: 550 bytes in history, 120 in the Raft log, 120 in each of two snapshots, and 200 in the
+/// space that a node keeps free.
 pub const DOCTOR_ORDER_DISK_BYTES: u64 = 1_110;
 /// Most SKUs that one finding of `doctor` names.
 pub const DOCTOR_NAMED_SKUS: usize = 5;

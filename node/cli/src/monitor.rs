@@ -1,4 +1,5 @@
-//! `holdfast monitor`: lists and removes the monitors of backups and webhook senders, and reports a copy to another site.
+//! `holdfast monitor`: lists and removes the monitors of backups and webhook senders. It also runs a command that copies a backup to
+//! another site, and reports the copy to the cluster.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,8 +16,9 @@ use crate::limits::MONITOR_WITHIN;
 use crate::output::{self, or_dash};
 use crate::values::read_duration;
 
-/// Name prefix of an empty marker file in a continuous backup's folder. Its name identifies the cluster. Its modification time is when the
-/// folder was last up to date, which the other files do not show while the cluster is idle.
+/// Name prefix of an empty marker file in a continuous backup's folder. The rest of the name identifies the cluster. The file's
+/// modification time says when the backup was last up to date. The backup files cannot show that, because none is written while the cluster
+/// is idle.
 pub const CLUSTER_FILE: &str = "cluster-";
 
 /// Show whether backups and webhook senders keep up.
@@ -122,7 +124,8 @@ async fn offsite(args: &OffsiteArgs) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The time since a backup was last up to date. If the backup's timestamp is in the future, returns how far ahead it is.
+/// The time since a backup was last up to date, by its modification time. If a wrong clock has put that time in the future, the distance to
+/// it counts as the age, so that the backup does not look fresh.
 fn age_of(backup: &Path) -> Result<Duration, Failure> {
     let current_at = || {
         if !backup.is_dir() {
@@ -144,7 +147,8 @@ async fn send(endpoints: &Endpoints, report: &BackupReport) {
     }
 }
 
-/// Builds a monitor's report: the work was up to date `age` ago, and is overdue when that age reaches `within`.
+/// Builds the report that a backup or a webhook sender sends to the cluster. `age` is the time since it was last up to date, if known. It
+/// becomes overdue when that time reaches `within`.
 pub fn work(kind: MonitorKind, age: Option<Duration>, within: Duration) -> WorkReport {
     WorkReport::new(kind, age.map(millis), millis(within.min(*MONITOR_WITHIN.end())))
 }

@@ -87,14 +87,14 @@ async fn more_than_can_be_gone_through_is_not_offered() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stall_is_felt_by_every_request_that_was_due_meanwhile() {
-    // The 60th order comes at 0.3 s, when measuring starts. It blocks all answers for 400 ms.
+    // At 200 orders a second, order 60 comes at 0.3 s, when measuring starts. Its slow response blocks the only connection for 400 ms.
     let node = Fake::start(true, |order| if order == 60 { Reply::AcceptAfter(400) } else { Reply::Accept }).await;
     let report = run(&node, &rate(200.0, 1), 1_000).await.unwrap();
     let point = &report.points[0];
     let latency = point.latency.acknowledged.unwrap();
     assert_eq!(latency.count, 200, "every request that was due within the second is there: {point:?}");
     assert!(latency.max_ms >= 399.0, "{latency:?}");
-    // 80 requests became due during the stall, and waited up to 400 ms. A closed-loop generator would report only one slow request.
+    // The 80 requests that became due during the stall waited up to 400 ms to be sent. That wait must count as latency.
     assert!(latency.p90_ms >= 250.0, "{latency:?}");
 }
 
@@ -116,7 +116,7 @@ async fn what_cannot_be_sent_in_time_is_told_and_saturates() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ladder_ends_where_more_connections_gain_nothing_and_closes_what_it_made() {
-    // Each connection would get 200 answers a second if the machine had time for all of them.
+    // Each response takes 5 ms, so one connection gets at most 200 a second, and more connections raise the throughput.
     let node = Fake::start(true, |_| Reply::AcceptAfter(5)).await;
     let report = run(&node, &Mode::Ladder { most: 4 }, 300).await.unwrap();
     assert_eq!(report.points.iter().map(|point| point.connections).collect::<Vec<_>>(), [1, 2, 4]);
@@ -141,7 +141,7 @@ async fn a_stopped_run_tells_what_it_has_and_closes_what_it_made() {
     let (stop, stopped) = watch::channel(false);
     let began = Instant::now();
     let stopping = async {
-        // The channel closes if the run fails before its first order.
+        // Wait for the first order. If the run fails before that, it closes the `stop` channel, which also ends the wait.
         while node.seen(|seen| seen.orders.is_empty()) && !stop.is_closed() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }

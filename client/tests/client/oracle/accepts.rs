@@ -80,7 +80,8 @@ fn a_life_with_a_late_confirm_a_limit_and_a_sale_of_the_last_unit() {
     world.order((5, 15), "k", "ann", ONE, got);
     let sold_out = world.sold_out(10);
     world.order((16, 25), "kb", "bob", ONE, sold_out);
-    // Entry 520 expires the hold and then confirms it late. The unit is free only within that entry, so "sold out" at 520 is correct.
+    // Log entry 520 expires the hold, and a late confirm in the same entry takes the unit again. No other buyer could have got the unit in
+    // between, so a "sold out" at index 520 is correct.
     world.becomes(520, "a", OrderStatus::Expired);
     world.becomes(520, "a", OrderStatus::Confirmed);
     let confirmed = world.got("a", 520, OrderStatus::Confirmed);

@@ -16,7 +16,7 @@ enum Told {
     Served(u32, &'static str),
     Paid(u32, &'static str),
     Released(u32, &'static str),
-    /// A SKU gets this stock.
+    /// An adjustment raises the stock of this SKU to this number.
     Added(&'static str, u64),
     /// An order of this SKU that bypasses the waiting line.
     Direct(&'static str),

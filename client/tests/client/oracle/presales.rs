@@ -66,7 +66,8 @@ fn a_late_confirm_must_fit_the_presale_of_its_buyer() {
         world.takes(at, "a", Step::Confirm, Confirmed);
         world
     };
-    // The sale then has four sold units. cy's presale allows five, even after it has ended, but ann's allows only three.
+    // The two late confirms bring the sale to four sold units before it opens at 1000 ms. That exceeds ann's presale, which allows three.
+    // It fits cy's presale, which allows five and still applies to a late confirm after it has ended.
     for at in [560, 999] {
         confirmed_at(at, "ann", 200).refused(Invariant::I2, "fits no presale");
         confirmed_at(at, "cy", 500).accepted();

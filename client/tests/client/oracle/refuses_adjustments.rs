@@ -22,7 +22,7 @@ fn an_adjustment_that_is_told_before_it_was_made_is_found_out() {
         world
     };
     told_at(19).refused(Invariant::I5, "answered with an index before 20");
-    // A later index is fine, because the response may show the SKU as it was shortly after the adjustment.
+    // The adjustment was applied at index 20. Its response may name a later index, because it may show the SKU as it was shortly after.
     told_at(21).accepted();
 }
 
@@ -39,7 +39,7 @@ fn an_adjustment_before_what_was_known_when_it_was_first_asked_for_is_found_out(
         world
     };
     asked_again_at(30, 29).refused(Invariant::I16, "before the first request for");
-    // This read ends after the first attempt began, so that attempt may have made the adjustment. The late retry only repeats its index.
+    // Here a client sees the new stock at time 45. That is correct: the unanswered first request, sent at time 30, may have added it.
     asked_again_at(30, 45).accepted();
 }
 

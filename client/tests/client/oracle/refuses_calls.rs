@@ -61,7 +61,7 @@ fn a_step_that_was_acknowledged_before_it_was_taken_is_found_out() {
     };
     answered_at(19, OrderStatus::Held).refused(Invariant::I5, "acknowledged but not applied");
     answered_at(20, OrderStatus::Confirmed).accepted();
-    // A repeated confirm may show the confirmed order at a later index.
+    // The order was confirmed at index 20. A response with a later index is correct too, because a repeated confirm can get one.
     answered_at(21, OrderStatus::Confirmed).accepted();
 }
 

@@ -91,13 +91,13 @@ fn a_hold_that_expires_long_after_its_time_is_found_out() {
     expired_at(5_511).accepted();
     expired_at(5_512).refused(Invariant::I13, "still held 5001 ms after its deadline");
     expired_at(25_510).refused(Invariant::I13, "still held 5001 ms after its deadline");
-    // A late expiry is correct if no entry was applied since the deadline, as when there is no leader.
+    // Holds expire only when a log entry is applied. So a late expiry is correct if there was no entry earlier, as when there is no leader.
     let mut world = held_briefly();
     world.becomes(25_510, "a", OrderStatus::Expired);
     world.accepted();
 }
 
-/// During a time without log entries, more holds become due than the 2,048 that one entry can expire.
+/// One log entry expires at most 2,048 holds. Here 2,049 are overdue at once, so the oracle must allow one of them to expire later.
 #[test]
 fn holds_beyond_those_that_one_entry_sweeps_are_left_to_the_next() {
     let expired_later = |(at, number): (u64, u64)| {
@@ -125,7 +125,8 @@ fn holds_beyond_those_that_one_entry_sweeps_are_left_to_the_next() {
     expired_later((20_001, 2_048)).accepted();
     expired_later((20_002, 2_048)).accepted();
     expired_later((20_006, 2_048)).refused(Invariant::I13, "still held 12947 ms after its deadline");
-    // Holds whose deadlines lie in the same 50 ms interval may expire in any sequence.
+    // Hold 2,040 may be the one that expires late, because its deadline is in the same 50 ms interval as the last hold's deadline. The
+    // holds before it are due in earlier intervals, and must expire first.
     expired_later((20_001, 2_040)).accepted();
     expired_later((20_001, 2_039)).refused(Invariant::I13, "still held 12951 ms after its deadline");
     expired_later((20_001, 0)).refused(Invariant::I13, "still held 14990 ms after its deadline");

@@ -30,14 +30,15 @@ fn a_key_that_owns_nothing_and_is_called_used_is_found_out() {
     let mut world = World::with_tees(9, None);
     world.order((50, 55), "k", "ann", TWO, reused);
     world.refused(Invariant::I8, "the key has no order");
-    // An earlier request with this idempotency key does not justify the refusal either, because it placed no order.
+    // The refusal `idempotency-key-reused` is also wrong if an earlier request had the same idempotency key but placed no order.
     for (lines, heard) in [(TWO, Heard::Nothing), (ONE, refusal(ProblemType::Capacity, Some(9))), (ONE, Heard::Nothing)] {
         let mut world = World::with_tees(9, None);
         world.order((5, 15), "k", "ann", lines, heard);
         world.order((50, 55), "k", "ann", TWO, reused);
         world.refused(Invariant::I8, "the key has no order");
     }
-    // Two unanswered requests and one order: either idempotency key may own that order, so the refusal may be right.
+    // One of two unanswered requests has placed an order. It may be the request with the idempotency key `k`, so the oracle must accept a
+    // later `idempotency-key-reused` for `k`.
     let mut world = World::with_tees(9, None);
     world.held(10, "a", "ann", ONE);
     for key in ["k", "other"] {

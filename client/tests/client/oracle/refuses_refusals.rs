@@ -10,19 +10,19 @@ const TWO: Lines<'_> = &[("tee", 2)];
 
 #[test]
 fn an_order_whose_only_attempt_certainly_had_no_effect_is_found_out() {
-    // The retry finds the order that the first attempt claimed not to have placed.
+    // The first attempt is refused as having had no effect. Yet the retry finds an order that only the first attempt can have placed.
     for problem in [ProblemType::NoLeader, ProblemType::Overloaded, ProblemType::Capacity] {
         let mut world = World::with_tees(9, None);
         world.held(10, "a", "ann", ONE);
         world.order((5, 15), "k", "ann", ONE, refusal(problem, None));
         let replay = world.replay("a", 10, OrderStatus::Held);
-        // Another client saw index 10 before the retry started.
+        // Another client sees index 10, which has the order, before the retry starts. So the retry cannot have placed the order.
         let (sku, seen) = (world.name("tee"), Heard::Available { index: 10, available: 8, held: 1 });
         world.call((11, 12), Asked::Look { sku }, seen);
         world.order((20, 25), "k", "ann", ONE, replay);
         world.refused(Invariant::I16, "was first requested at 0.020000 s, after a client had seen index 10");
     }
-    // No client saw the index: the retry may have placed the order.
+    // Here no client has seen index 10 before the retry starts. So the retry may have placed the order, and the run is correct.
     let mut world = World::with_tees(9, None);
     world.held(10, "a", "ann", ONE);
     world.order((5, 7), "k", "ann", ONE, refusal(ProblemType::NoLeader, None));

@@ -81,7 +81,7 @@ fn a_refusal_that_names_a_sale_must_be_true_of_it() {
     denied("cy", &[("adult", 1)], (SoldOut, "tour"), None).refused(Invariant::I17, "sold-out");
     // `tee` is not in the sale `floor`, so a refusal of tees must not name that sale.
     denied("cy", &[("tee", 2)], (InsufficientStock, "floor"), Some(1)).refused(Invariant::I17, "(floor)");
-    // "Two left" is wrong: `tee` has two units, but its sale has room for only one.
+    // A refusal that reports two available tees is wrong: `tee` has two units left, but the sale `tour` has room for only one.
     denied("cy", &[("tee", 3)], (InsufficientStock, "tee"), Some(2)).refused(Invariant::I17, "2 left (tee)");
     denied("ann", &[("tee", 2)], (BuyerLimit, "tour"), None).accepted();
     denied("ann", &[("tee", 1)], (BuyerLimit, "tour"), None).refused(Invariant::I11, "the limit was not reached");
@@ -119,7 +119,8 @@ fn availability_is_the_least_on_the_path_and_at_most_what_lies_under_a_sale() {
     };
     shown(roomy(), "tee", 5, 0).accepted();
     shown(roomy(), "tee", 9, 0).refused(Invariant::I16, "5 to offer");
-    // No unit of `adult` is held. It must still show held units, because holds of other SKUs may end and free room in its sales.
+    // Holds of other SKUs fill the sale, so `adult` is not available. Its availability must report held units although nobody holds `adult`
+    // itself, because it can be bought again if those holds end.
     let full = || {
         let mut world = tour();
         world.holds(10, "ann", &[("child", 2)]);

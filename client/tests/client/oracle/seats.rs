@@ -64,7 +64,7 @@ fn story() -> Story {
             ("dan", problem("seat-taken", 6, json!({ "pointer": "/lines/0/seats/0" }))),
             ("two", problem("sold-out", 4, json!({ "final": false }))),
         ],
-        // are free, and B-1 is blocked.
+        // `free` and `blocked` are bitmaps in Base64: seats are free, and B-1 is blocked.
         map: json!({
             "sku": "train", "plan": "p", "seats": 4, "available": 2, "from": "X", "to": "Y", "index": 7, "as_of_ms": 0,
             "free": "Aw==", "blocked": "CA==",

@@ -68,7 +68,7 @@ impl World {
         self.event(index, index, Change::OrderHeld { order });
     }
 
-    /// Accepts and holds an order at `index` and `at_ms`.
+    /// Records a new held order at log index `index` and cluster time `at_ms`.
     pub(crate) fn held_at(&mut self, index: u64, at_ms: u64, id: &str, buyer: &str, lines: Lines<'_>) {
         let mut order = new_order(index, id, buyer, lines);
         (order.created_at, order.expires_at) = (Time(at_ms), Some(Time(at_ms + HOLD_MS)));
@@ -76,7 +76,7 @@ impl World {
         self.event(index, at_ms, Change::OrderHeld { order });
     }
 
-    /// Accepts an order and sells it at once.
+    /// Records a new order that is confirmed at once, at log index `index`.
     pub(crate) fn bought(&mut self, index: u64, id: &str, buyer: &str, lines: Lines<'_>) {
         let order = Order { status: OrderStatus::Confirmed, ..new_order(index, id, buyer, lines) };
         self.orders.insert(id.into(), order.clone());
@@ -198,7 +198,7 @@ impl World {
         self.about_tee(ProblemType::Closed, index)
     }
 
-    /// A refusal about `tee`.
+    /// Builds a refusal that names the SKU `tee`.
     pub(crate) fn about_tee(&mut self, problem: ProblemType, index: Option<u64>) -> Heard {
         Heard::Refused { problem, sku: Some(self.name("tee")), index, available: None, is_final: false }
     }

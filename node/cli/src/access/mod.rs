@@ -27,7 +27,7 @@ pub(crate) struct AccessArgs {
 enum AccessCommand {
     /// Write a new access secret, from which all keys are made. Copy the file to every node.
     Init(InitArgs),
-    /// Show the mode, and for each node how many requests it would refuse.
+    /// Show the access mode, and how many requests each node would refuse in mode `keys`.
     Status(Endpoints),
     /// Turn authentication off: anybody who reaches a node may make its calls.
     Open(Endpoints),
@@ -113,7 +113,7 @@ fn describe(patch: &PatchAccess, access: &AccessInfo) -> String {
     if let Some(buyer) = patch.accept_buyers.first() {
         return format!("the tokens of {buyer} are accepted");
     }
-    // A new secret revokes all keys. If any are left, the secret has not changed.
+    // Switching to a new access secret revokes all API keys. So if keys remain, the contacted node still has the old secret.
     if patch.new_secret && !access.keys.is_empty() {
         return format!(
             "no key has ended: node {} has the cluster's secret. Restart a node with the new one, and name it in --admin",

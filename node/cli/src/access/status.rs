@@ -9,7 +9,7 @@ use crate::failure::Failure;
 use crate::limits::{STATUS_ATTEMPT, STATUS_RETRY_FOR};
 use crate::output::{self, or_dash};
 
-/// Prints the policy, and what each node says of itself. Fails if none answers.
+/// Prints the cluster's access policy, and each node's own access status. Fails if no node answers.
 pub(super) async fn run(endpoints: &Endpoints) -> Result<(), Failure> {
     let nodes = endpoints.config().admin;
     let answers = join_all(nodes.iter().map(|node| ask(endpoints, node))).await;

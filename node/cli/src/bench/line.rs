@@ -27,7 +27,7 @@ pub(super) struct LineSale {
 }
 
 impl LineSale {
-    /// The parameters of the comparison. `None` without `--line`.
+    /// The parameters for the benchmark that compares direct orders with a draw. `None` without `--line`.
     pub(super) fn plan(&self, seconds: u64, connections: usize) -> Option<Plan> {
         let (buyers, joining) = (self.buyers, Duration::from_secs(seconds));
         let units = self.units.unwrap_or(buyers.div_ceil(100));
@@ -35,7 +35,7 @@ impl LineSale {
     }
 }
 
-/// Prints the figures of both sales, and fails if either violated a guarantee.
+/// Prints the figures of the sale with direct orders and the sale with a draw. Fails if either violated a guarantee.
 pub(super) fn report(both: &Comparison, json: bool) -> Result<(), Failure> {
     if json {
         output::json(both)?;

@@ -48,7 +48,7 @@ impl Watcher for Progress {
     }
 }
 
-/// Ignores errors: a run must not fail because its progress cannot be shown.
+/// Writes to standard error. Ignores errors, because a run must not fail if its progress cannot be shown.
 fn write(text: &str) {
     io::stderr().write_all(text.as_bytes()).ok();
 }

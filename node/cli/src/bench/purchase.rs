@@ -9,8 +9,8 @@ use super::numbers::{connections, rate, within};
 use super::{Common, Load};
 use crate::endpoints::credential_in;
 
-/// Environment variable with a shop's API key for `--joined`. `HOLDFAST_KEY` cannot hold that key, because the benchmark also creates a
-/// SKU, which a shop may not do.
+/// Environment variable with the shop's API key, with which `--joined` buys. It is separate from `HOLDFAST_KEY`, because the benchmark also
+/// needs a key that may create a SKU, which a shop's key may not.
 const SHOP_KEY_VARIABLE: &str = "HOLDFAST_SHOP_KEY";
 
 #[derive(Debug, Args)]
@@ -31,7 +31,7 @@ pub(super) struct PurchaseArgs {
     /// Number of buyers with --joined. Each makes one purchase after the other.
     #[arg(long, default_value_t = JOINED_BUYERS, value_parser = connections, requires = "joined")]
     buyers: usize,
-    /// Calls in each request with --joined. Default: 256, or with --rate enough for 500 requests per second.
+    /// Calls in each request with --joined. Default: 256. With --rate, the default is chosen so that about 500 requests are sent a second.
     #[arg(long, value_name = "CALLS", value_parser = |text: &str| within(text, MAX_BATCH_CONFIRMS), requires = "joined")]
     per_request: Option<usize>,
     /// With --joined, end after this many purchases instead of after --seconds.

@@ -25,7 +25,7 @@ pub(crate) use self::security::{PeerTraffic, ended_certificates, peer_traffic};
 pub(crate) use self::state::ClusterState;
 pub(crate) use self::upkeep::{Unscrubbed, unscrubbed};
 
-/// One check of `doctor`. Scripts depend on these names.
+/// One check of `doctor`. The variants' names appear in `--skip` and in the JSON output, so users' scripts depend on them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Check {
@@ -78,7 +78,7 @@ pub(crate) struct Case {
     pub(crate) skus: Result<Vec<SkuInfo>, String>,
     /// The number of orders that the operator expects, from `--orders`.
     pub(crate) orders: Option<u64>,
-    /// This machine's time, because clients check certificates against their own clocks.
+    /// The time on this machine. Certificates' expiry is checked against it rather than cluster time, as a TLS client would do.
     pub(crate) now: Time,
 }
 
@@ -166,7 +166,8 @@ impl Finding {
         (!nodes.is_empty()).then(|| Self::fault(format!("{}: {problem}", named(nodes)), fix))
     }
 
-    /// "Unchecked" findings for the members that are down, or too old to report their configuration and resources.
+    /// Builds findings with the verdict `Unchecked` for members that have not reported their configuration and resources, because they are
+    /// down or run an older build.
     fn unknown(state: &ClusterState) -> Vec<Self> {
         let (down, older): (Vec<u64>, Vec<u64>) = state.unknown().into_iter().partition(|node| state.is_down(*node));
         let reasons = [
@@ -178,7 +179,7 @@ impl Finding {
     }
 }
 
-/// `node 1`, or `nodes 1, 2`.
+/// Formats node ids as `node 1` or `nodes 1, 2`.
 fn named(nodes: &[u64]) -> String {
     let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
     format!("node{} {}", if ids.len() == 1 { "" } else { "s" }, ids.join(", "))

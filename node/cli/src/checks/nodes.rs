@@ -50,7 +50,8 @@ pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
         return one_machine(state);
     }
     if running > majority {
-        // Without a leader, an older build does not know which members are up.
+        // Enough voters seem to be up. But a node of an older build cannot tell which are down while there is no leader, and then the check
+        // must not pass.
         let is_known = state.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
         return (!is_known).then(|| Finding::unchecked("it is not known which voters run", REPEAT_WITH_LEADER)).into_iter().collect();
     }
@@ -66,7 +67,7 @@ pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
     vec![Finding::fault(format!("{running} of {} up, and {majority} needed: {outcome}", counted(voters.len() as u64, "voter")), fix)]
 }
 
-/// The findings for a cluster of one machine. That is a deliberate choice, unlike a failed voter or an unfinished expansion.
+/// Lists the risks of a cluster of one machine. They do not fail the check, because the operator has chosen to run only one.
 fn one_machine(state: &ClusterState) -> Vec<Finding> {
     let stop = Finding::risk(
         "one machine: nothing sells while it is down or restarts",

@@ -26,8 +26,8 @@ pub(super) fn expected(case: &Case) -> Result<u64, Finding> {
     for_sale(&mut under, None).ok_or_else(no_limit)
 }
 
-/// The units for sale under `sale`; `None` if unlimited. It removes the sale from `under`, so the recursion ends even if the data has a
-/// cycle.
+/// Sums the available units of the SKUs in `sale`, or of the whole cluster if `sale` is `None`. Returns `None` if they are unlimited. Each
+/// visited sale is removed from `under`, so that the recursion ends even if the data has a cycle.
 fn for_sale<'a>(under: &mut Under<'a>, sale: Option<&'a str>) -> Option<u64> {
     under.remove(&sale).unwrap_or_default().into_iter().try_fold(0_u64, |sum, sku| {
         let below = if sku.kind == SkuKind::Sale { for_sale(under, Some(&sku.sku)) } else { None };
@@ -39,7 +39,8 @@ pub(super) fn for_orders(case: &Case, check: fn(&ClusterState, u64) -> Vec<Findi
     expected(case).map_or_else(|unchecked| vec![unchecked], |orders| check(&case.state, orders))
 }
 
-/// Checks all capacities. If the expected orders exceed `max_orders`, the general warning about that capacity is left out.
+/// Checks that the expected orders fit within `max_orders`, and adds the cluster's own warnings about nearly full capacities. If the orders
+/// do not fit, the cluster's warning about orders is left out as a duplicate.
 pub(super) fn capacities(case: &Case) -> Vec<Finding> {
     let mut findings = for_orders(case, cap);
     let has_orders = findings.iter().any(|finding| finding.verdict == Verdict::Fault);

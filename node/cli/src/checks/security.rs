@@ -18,9 +18,9 @@ pub(crate) enum PeerTraffic {
     Encrypted,
     /// The nodes use TLS, but would still accept plaintext from an older build.
     PlainAllowed,
-    /// A member that runs an older build knows no TLS.
+    /// Some traffic is plaintext, because a member runs an older build without TLS between nodes.
     PartlyPlain,
-    /// The cluster has no secret, or the answering node runs an older build.
+    /// Traffic is plaintext, because no cluster secret is configured or the answering node runs an older build without TLS between nodes.
     Plain,
     /// The health of the members could not be read.
     Unknown,
@@ -61,7 +61,8 @@ pub(super) fn access(state: &ClusterState) -> Vec<Finding> {
         let open = Finding::on(&state.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
         return open.into_iter().chain(Finding::unknown(state)).collect();
     }
-    // Older builds report only the cluster-wide access mode. Below level 3 there is no authentication.
+    // A node of an older build does not report each member's access mode, so use the mode in the cluster's policy. If there is no policy
+    // below level 3, the cluster is open, because authentication needs that level.
     match state.access.as_ref().map(|access| access.mode) {
         Some(AccessMode::Keys) => Vec::new(),
         None if state.cluster.level >= Level::L3_ACCESS.0 => Finding::unknown(state),

@@ -17,14 +17,14 @@ use crate::sku;
 #[derive(Debug)]
 pub(crate) struct ClusterState {
     pub(crate) cluster: ClusterStatus,
-    /// Empty if the stock cannot be read now; `alarms` then says why.
+    /// The audit of each SKU. Empty if the audits cannot be read now, and `alarms` then says why.
     pub(crate) audits: Vec<AuditInfo>,
     pub(crate) alarms: Vec<Alarm>,
     /// The changes of members that are not complete.
     pub(crate) changes: Vec<MemberChange>,
     /// The access policy. `None` without a leader, or if the node runs release 0.1.0.
     pub(crate) access: Option<AccessInfo>,
-    /// Absent if the node runs an older build.
+    /// The health report of all members. `None` if it could not be read, for example because the node runs an older build.
     pub(crate) health: Option<ClusterHealth>,
     /// Whether the node that answered the health request is too old to report the members' configuration and resources.
     pub(crate) is_older: bool,
@@ -65,7 +65,7 @@ impl ClusterState {
             }
         };
         alarms.extend(health.iter().flat_map(|health| of_health(&cluster, health)));
-        // Without a quorum the stock cannot be read. The rest of the status matters most then, so this is an alarm and no error.
+        // Reading the audits fails without a quorum. Report that as an alarm and go on, because the operator then needs the status most.
         let audits = match audits {
             Ok(audits) => match other_cluster(client, &cluster).await {
                 Some(alarm) => {
@@ -112,19 +112,19 @@ impl ClusterState {
         self.members().filter_map(|member| Some((member.id, self.facts_of(member.id)?)))
     }
 
-    /// The ids of the members whose facts satisfy `is_true`.
+    /// The ids of the members whose reported configuration and resources satisfy `is_true`.
     pub(super) fn with(&self, is_true: impl Fn(&NodeFacts) -> bool) -> Vec<u64> {
         self.facts().filter(|(_, facts)| is_true(facts)).map(|(node, _)| node).collect()
     }
 
-    /// The members that have reported no facts.
+    /// The ids of the members that have not reported their configuration and resources.
     pub(super) fn unknown(&self) -> Vec<u64> {
         self.members().map(|member| member.id).filter(|node| self.facts_of(*node).is_none()).collect()
     }
 }
 
-/// If the node that reported `first` knows no leader, it may be cut off. Then returns the status of a node of the same cluster that knows a
-/// leader, and a client for that node.
+/// Looks for a node of the same cluster that knows a leader, in case the node that reported `first` is cut off. Returns its status and a
+/// client for it. `None` if `first` already names a leader, or if no node knows one.
 async fn with_leader(endpoints: &Endpoints, first: &ClusterStatus) -> Option<(ClusterStatus, Client)> {
     if first.leader.is_some() {
         return None;
@@ -135,8 +135,8 @@ async fn with_leader(endpoints: &Endpoints, first: &ClusterStatus) -> Option<(Cl
     views.into_iter().flatten().find(|(view, _)| view.leader.is_some() && view.cluster_id == first.cluster_id)
 }
 
-/// Returns an alarm if the stock came from another cluster. The client fails over from a node without a leader, and after a restore the
-/// next address may belong to a different cluster.
+/// Returns an alarm if `client` now talks to a different cluster than the one that reported `first`. That can happen after a restore: the
+/// client moves on from a node without a leader, and the next address may belong to a different cluster.
 async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String> {
     if first.leader.is_some() || first.applied == 0 {
         return None;

@@ -1,4 +1,4 @@
-//! Whether the chores are done: raising the level, equal settings, backups, scrubbing.
+//! Checks the cluster's maintenance: the level is raised, the nodes' settings agree, backups are recent, and erased texts are scrubbed.
 
 use std::fmt;
 use std::time::Duration;

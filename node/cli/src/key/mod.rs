@@ -96,7 +96,7 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
     }
 }
 
-/// Rotates a key. The request names the old key's number, so that a retry does not create another key.
+/// Rotates an API key. The request names the number of the key to replace, so that a retry does not rotate the new key as well.
 async fn rotate(args: RotateArgs) -> Result<(), Failure> {
     let client = args.endpoints.patient_client()?;
     let access = client.access_info().await.map_err(Failure::of_newer_call)?;

@@ -6,7 +6,8 @@ use holdfast_client::draw::{Examined, FateCount};
 use crate::limits::{HASTY_OFFER_MS, WINNERS_SHOWN};
 use crate::output::counted;
 
-/// Describes how a ticket ended, as a phrase that follows a number. `has_choices` is set for the waiting line of a sale.
+/// Describes how a ticket ended. The phrase is worded to follow a count of tickets. `has_choices` says whether buyers in this waiting line
+/// choose among the SKUs of a sale.
 pub(super) fn words(fate: TicketFate, by: Option<Party>, has_choices: bool) -> String {
     let who = match by {
         Some(Party::Buyer) => "the buyer",
@@ -34,7 +35,8 @@ pub(super) fn tickets(mut all: impl Iterator<Item = u32>) -> String {
     if first.is_empty() { "-".into() } else { format!("tickets {}", first.join(" ")) }
 }
 
-/// Summarizes how offers ended, which were exchanged, and why places were skipped.
+/// Builds up to three labelled rows for `line verify`: how the offers ended, which tickets exchanged their orders, and why places were
+/// skipped.
 pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static str, String)> {
     let listed = |counts: &[FateCount]| {
         let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by, has_choices))).collect();
@@ -63,8 +65,8 @@ pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     warnings
 }
 
-/// Warns of tickets that an operator may have ended without the record showing it. Each item of `ends` has a fate, who caused it if that is
-/// recorded, and the number of such tickets.
+/// Warns of outcomes that an operator could have caused unnoticed, for example with very short offers or a lowered limit per buyer. Each
+/// item of `ends` is (how tickets ended, who ended them if recorded, how many tickets).
 fn doubts(ends: &[(TicketFate, Option<Party>, usize)], shortest_offer_ms: Option<u64>) -> Vec<String> {
     let count = |fates: &[TicketFate]| {
         ends.iter().filter(|(fate, by, _)| fates.contains(fate) && by.is_none()).map(|(_, _, many)| *many as u64).sum::<u64>()
@@ -73,7 +75,7 @@ fn doubts(ends: &[(TicketFate, Option<Party>, usize)], shortest_offer_ms: Option
     if let (expired @ 1.., Some(ms @ ..HASTY_OFFER_MS)) = (count(&[TicketFate::Expired]), shortest_offer_ms) {
         doubts.push(format!("{} expired, and the shortest was held for only {ms} ms", counted(expired, "offer")));
     }
-    // These buyers were within the limit when they joined, so the limit or their orders have changed since.
+    // A buyer who is over the limit per buyer cannot join. So these buyers have since bought more, or an operator has lowered the limit.
     if let over @ 1.. = count(&[TicketFate::OverLimit]) {
         doubts.push(format!("a limit per buyer ended {}, and an operator can lower it after the draw", counted(over, "turn")));
     }

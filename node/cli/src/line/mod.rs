@@ -40,7 +40,7 @@ enum LineCommand {
     Export(list::ExportArgs),
     /// Remove the place of a buyer, or remove many buyers for good. The public record shows it.
     Remove(remove::RemoveArgs),
-    /// Draw a line with the public number that its beacon names. This cannot be undone.
+    /// Hold the draw, using the public number that was announced as its beacon. This cannot be undone.
     Draw(DrawArgs),
     /// Recompute a draw from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
     Verify(verify::VerifyArgs),
@@ -106,7 +106,7 @@ struct LowerArgs {
 struct DrawArgs {
     /// Name of the SKU.
     sku: String,
-    /// The number, spelled exactly as the line's beacon says.
+    /// The public number that decides the draw, in exactly the format announced with `line set --beacon`.
     #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
     beacon: String,
     #[command(flatten)]
@@ -178,7 +178,8 @@ async fn join(client: &Client, JoinArgs { sku, buyer, choices, quantity, confirm
     let mut wanted = NewPlace::new(buyer);
     (wanted.choices, wanted.quantity, wanted.confirm) = (choices, quantity, confirm);
     let mut shown = client.take_place(&sku, &wanted).await?;
-    // A place without choices keeps waiting even when it is final, because a cancel may free units. Scripts rely on that.
+    // With `--wait`, poll while the place is waiting. If everything that it wants is sold (`is_final`), stop only in the line of a sale,
+    // where places have choices. In the line of a single SKU, users' scripts rely on waiting on, because a cancel may still free units.
     while wait && shown.place.status == PlaceStatus::Waiting && (!shown.is_final || shown.choices.is_empty()) {
         let read = client.read_place(&shown.place.id, LONGEST_POLL).await;
         shown = read.map_err(|error| {

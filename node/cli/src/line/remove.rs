@@ -31,12 +31,12 @@ pub(super) struct RemoveArgs {
     /// draw has closed.
     #[arg(long, required_unless_present = "file", conflicts_with_all = ["file", "undo", "apply"])]
     buyer: Option<String>,
-    /// Buyers who can never join this line again: one on each line, or a spreadsheet with a column `buyer`. `-` reads standard input.
-    /// Shows what it would do until you add --apply.
+    /// File of buyers to ban from this waiting line: a text file with one name per row, or a spreadsheet with a column `buyer`. `-` reads
+    /// standard input. Shows what it would do until you add --apply.
     #[arg(long)]
     file: Option<PathBuf>,
-    /// With --file: undo the removal. A buyer gets the old place back only if its draw has not closed yet or, outside a draw, if its turn
-    /// has not come yet.
+    /// With --file: undo the removal. In a draw, buyers get their old places back only if the draw has not closed yet. Without a draw, they
+    /// do only if their turn has not come yet.
     #[arg(long)]
     undo: bool,
     /// With --file: make the changes.

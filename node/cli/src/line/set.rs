@@ -81,7 +81,7 @@ fn late_draw(name: &str, opens_at: Option<Time>, draw_at: Option<Time>) -> Optio
     ))
 }
 
-/// Warns if a sale has no limit per buyer. A winner could then join and win again, once the order's idempotency key is forgotten.
+/// Warns if a sale has no limit per buyer. Without one, a winner can join and win again once the cluster has forgotten the first win.
 async fn warn_without_limit(client: &Client, name: &str) {
     if client.sku_info(name).await.is_ok_and(|sku| sku.kind == SkuKind::Sale && sku.per_buyer_limit.is_none()) {
         let way_out = format!("holdfast sale set {} --per-buyer-limit UNITS", word(name));

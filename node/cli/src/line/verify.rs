@@ -19,7 +19,8 @@ use crate::output::{self, counted};
 pub(super) struct VerifyArgs {
     /// Name of the SKU.
     sku: String,
-    /// A board that you saved with `line show --json` after the time of the draw and before its number was known.
+    /// A board that you saved with `line show --json` after the draw closed and before its public number was known. It proves that the
+    /// participants have not changed since.
     #[arg(long, value_name = "FILE")]
     frozen: Option<PathBuf>,
     /// Your ticket, to check that it has your receipt and to see its rank.

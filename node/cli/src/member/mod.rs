@@ -25,7 +25,7 @@ pub(crate) struct MemberArgs {
 
 #[derive(Debug, Subcommand)]
 enum MemberCommand {
-    /// List the members, and what their changes wait for.
+    /// List the members, and what each pending membership change is waiting for.
     List(Endpoints),
     /// Let a member finish its orders and sell nothing more, for example before maintenance. It keeps its vote.
     Drain(Target),
@@ -132,7 +132,7 @@ async fn change(target: &Target, ask: impl AsyncFn() -> Result<MemberChanged, Cl
     if target.endpoints.json { output::json(&record) } else { output::line(&format!("node {node} {}", goal.done)) }
 }
 
-/// Waits until a node that was admitted sells, and the member that it `replaces` is removed.
+/// Waits until the newly joined `node` sells. If it `replaces` a member, also waits until that member is removed.
 pub async fn await_join(client: &Client, node: u64, replaces: Option<u64>) -> Result<(), Failure> {
     for (node, goal) in [(node, &wait::JOINED)].into_iter().chain(replaces.map(|old| (old, &wait::REMOVED))) {
         wait::until_done(client, node, goal).await?;

@@ -122,7 +122,8 @@ fn waits_for(list: &MemberList, node: u64, goal: &Goal) -> String {
     }
 }
 
-/// One line on standard error that changes in place; without a terminal, a line for each new reason.
+/// Shows on standard error what a membership change is waiting for. On a terminal it rewrites one line. Otherwise it prints a new line
+/// whenever the reason for the wait changes.
 #[derive(Default)]
 struct Progress {
     shown: String,
@@ -152,12 +153,12 @@ impl Drop for Progress {
     }
 }
 
-/// The text without its numbers, which change all the time.
+/// Strips the numbers from a progress message, so that messages that differ only in their counters compare as equal.
 fn reason(text: &str) -> String {
     text.chars().filter(|letter| !letter.is_ascii_digit() && *letter != ',').collect()
 }
 
-/// Ignores errors: a change must not fail because its progress cannot be shown.
+/// Writes to standard error. Ignores errors, because a membership change must not fail if its progress cannot be shown.
 fn write(text: &str) {
     io::stderr().write_all(text.as_bytes()).ok();
 }

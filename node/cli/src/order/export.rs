@@ -17,7 +17,7 @@ use crate::{history, output};
 pub(super) struct ExportArgs {
     #[command(flatten)]
     target: Target,
-    /// Only orders that contain this SKU, with all their lines. Also --sale: any SKU of this sale.
+    /// Only orders that contain this SKU or, if it is a sale, any SKU in it. Each order is exported whole. Alias: --sale.
     #[arg(long, alias = "sale")]
     sku: Option<String>,
     /// Only orders of this buyer.
@@ -40,7 +40,7 @@ pub(super) struct ExportArgs {
 }
 
 impl ExportArgs {
-    /// Writes the export. Warnings about gaps go to standard error, because standard output may be the export.
+    /// Writes the export. Warnings about gaps in history go to standard error, because the export itself may go to standard output.
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         if self.since.zip(self.until).is_some_and(|(since, until)| since >= until) {
             return Err(Failure::Usage("--since must be before --until".into()));
@@ -49,7 +49,8 @@ impl ExportArgs {
         let mut export = self.target.begin(&orders.headings(), self.endpoints.json)?;
         let mut query = OrderSearch::default();
         (query.sku, query.buyer, query.limit, query.facts) = (self.sku, self.buyer, Some(MAX_PAGE), true);
-        // JSON has one record per order, so it filters by the order's status. A sheet filters by the status of each row.
+        // JSON has one record per order, so the node can filter by status. A spreadsheet gives returned units their own row and status, so
+        // a confirmed order can have a cancelled row. To find cancelled or released rows, orders of every status must be listed.
         query.status = if self.endpoints.json { self.status } else { orders.listed_status() };
         let mut gaps = Vec::new();
         loop {
@@ -69,7 +70,8 @@ impl ExportArgs {
     }
 }
 
-/// Reads one page. Retries without `facts` if the node is too old to support that parameter.
+/// Reads one page of orders. A node of an older build rejects the parameter `facts`, which asks for extra details of each order. The
+/// request is then repeated without it.
 async fn page(client: &Client, query: &mut OrderSearch) -> Result<OrderPage, ClientError> {
     match client.search_orders(query).await {
         Err(ClientError::Refused(problem)) if query.facts && problem.kind() == Some(ProblemType::Malformed) => {

@@ -56,7 +56,7 @@ pub(super) struct Part {
     key: Option<IdempotencyKey>,
 }
 
-/// What to return of one order. Without lines, all of it.
+/// The units of one order to release or cancel. If `lines` is empty, the whole order is returned.
 pub(super) struct Return {
     key: IdempotencyKey,
     lines: Vec<LineInfo>,

@@ -1,6 +1,7 @@
-//! `holdfast sku call-off`: calls a sale off, cancels its orders, and shows the list of refunds that the node makes.
+//! `holdfast sku call-off`: calls a sale off, cancels its orders, and shows the payments that the shop must refund.
 //!
-//! Like the console, it leaves a sale's retired goods alone, and also lists the refunds of orders that others have cancelled.
+//! It differs from `order cancel --sku` in two ways, as the console does. It does not cancel the units of the sale's retired SKUs. And its
+//! list of refunds, which comes from the node, includes orders that somebody else has cancelled.
 
 use std::cell::Cell;
 
@@ -39,7 +40,7 @@ pub(crate) struct CallOffArgs {
     pub(crate) endpoints: Endpoints,
 }
 
-/// With `--json` this is the output.
+/// The result of `sku call-off`, which `--json` prints.
 #[derive(Default, Serialize)]
 struct Summary<'a> {
     sku: &'a str,
@@ -50,7 +51,7 @@ struct Summary<'a> {
     to_release: u64,
     refused: Vec<Refused<'a>>,
     units_left: u64,
-    /// The number of refunds that belong to the call-off. `others` counts the remaining refunds.
+    /// The number of refunds for cancels made after the sale was called off. `others` counts all other refunds.
     in_call_off: u64,
     others: u64,
     /// The list of refunds. `None` if `--out` writes it to a file.
@@ -70,7 +71,7 @@ struct Refused<'a> {
 
 impl CallOffArgs {
     pub(crate) async fn run(&self, client: &Client) -> Result<(), Failure> {
-        // Fail before anything is cancelled.
+        // Check the output file first, so that an unwritable file stops the command before anything is cancelled.
         self.target.check_writable(&HEADINGS, self.endpoints.json)?;
         let sku = client.sku_info(&self.sku).await?;
         if self.apply {
@@ -82,7 +83,8 @@ impl CallOffArgs {
             Job { client, sku: &sku.sku, goods: &goods, retired: &[], whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
         let mut report = job.plan().await.map_err(failed)?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
-        // If work remains, the next run lists the refunds. If only refused orders remain, another run would not help, so list them now.
+        // If a failure has left orders to cancel or release, the user must run the command again, and that run lists the refunds. Orders
+        // whose cancel was refused do not delay the list, because another run could not cancel them either.
         if outcome.is_err() && report.count(Action::Cancel) + report.count(Action::Release) > 0 {
             return outcome;
         }

@@ -15,14 +15,14 @@ pub(super) async fn find_payments(client: &Client, entries: &mut [Entry]) -> Res
     stream::iter(paid).map(Ok).try_for_each_concurrent(CANCELS_AT_ONCE, |entry| look_back(client, entry, 0)).await
 }
 
-/// Rereads the payments after a cancel, because a confirm may have added one since the order was listed. `cancelled` is the cancel's
-/// response. A payment that arrives after a full cancel is refused with `refund_required`.
+/// Updates the payments to refund in `entry` after its order was cancelled, because a confirm may have added one since the order was
+/// listed. `cancelled` is the cancel's response. Payments after a full cancel need no listing: their confirm tells the shop to refund them.
 pub(super) async fn complete_payments(client: &Client, entry: &mut Entry, cancelled: OrderInfo) -> Result<(), ClientError> {
     if cancelled.payment.is_some() {
         entry.set_payment(cancelled.payment);
     }
-    // First mark the earlier orders without a known payment as unread, so that the report warns of them if the read fails. A later run
-    // would not list this cancelled order again.
+    // The orders that this one replaced may have got a payment too. Mark those without one as unread before rereading them, so that the
+    // report warns of them if the read fails. This is the last chance to warn, because a later run skips cancelled orders.
     entry.earlier.iter_mut().for_each(|earlier| earlier.is_unread |= earlier.payment.is_none());
     if entry.earlier.iter().any(|earlier| earlier.is_unread) { look_back(client, entry, cancelled.index).await } else { Ok(()) }
 }
@@ -67,8 +67,8 @@ pub(super) async fn successors(client: &Client, entries: &[Entry], first: usize)
     Ok(found)
 }
 
-/// Reads an order, and retries briefly if the node is behind `index`. Lost history gives `None`, so that the other orders are still
-/// cancelled.
+/// Reads an order. If it shows no payment and the node has not applied log index `index` yet, retries briefly. A refused read, as when the
+/// order's history is lost, gives `None` instead of an error, so that the command goes on with the other orders.
 async fn read(client: &Client, id: &str, index: u64) -> Result<Option<OrderInfo>, ClientError> {
     let mut pauses = 0..LAGGING_READS;
     loop {

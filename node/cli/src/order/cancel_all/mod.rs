@@ -38,8 +38,8 @@ const GO_ON: &str = "Repeat the command to continue: it does nothing twice";
 // The options for cancelling all orders of a SKU instead of one order.
 #[derive(Debug, Args)]
 pub(super) struct AllOrders {
-    /// In place of an id: call the sale of this SKU off, and return its units from all confirmed and held orders, however old. Shows what it
-    /// would do until you add --apply. Also --sale: the same for all SKUs of this sale.
+    /// Instead of one order: call off this SKU or sale, and return its units from all confirmed and held orders, however old. Shows what it
+    /// would do until you add --apply. Alias: --sale.
     #[arg(long, alias = "sale", conflicts_with = "key")]
     sku: Option<String>,
     /// With --sku: make the changes.
@@ -76,15 +76,16 @@ impl AllOrders {
     }
 }
 
-/// The SKU itself, or the goods of a sale that are not retired.
+/// Returns the SKUs whose units are to be cancelled. If `sku` is a sale, these are its goods that are not retired. Otherwise it is just
+/// `sku`.
 async fn goods_of(client: &Client, sku: &SkuInfo) -> Result<Vec<SkuInfo>, Failure> {
     let mut goods = if sku.kind == SkuKind::Sale { sku::under(client, &sku.sku).await? } else { vec![sku.clone()] };
     goods.retain(|sku| sku.kind == SkuKind::Goods);
     Ok(goods)
 }
 
-/// Calls the sale off. If the cluster's level is too low for that, closes the sale instead. It then also turns late confirms off, because
-/// they take units even from a closed SKU.
+/// Calls the sale off. If the cluster's level is too low for that, it closes the sale and turns late confirms off instead. Closing alone
+/// would still let a late confirm take units.
 async fn end_sale(client: &Client, name: &str, goods: &[SkuInfo]) -> Result<(), Failure> {
     match client.call_off_sku(name).await {
         Err(error) if call_off::is_below_level(&error) => client.stop_sku(name).await?,
@@ -106,18 +107,19 @@ fn broken_off(sku: &str, failure: &Failure) -> Failure {
 struct Job<'a> {
     client: &'a Client,
     sku: &'a str,
-    /// The SKU itself, or the goods of the sale.
+    /// The SKUs whose units are cancelled: the goods under `sku` if that is a sale, and otherwise just `sku`.
     goods: &'a [SkuInfo],
     /// The sale's retired goods whose orders are cancelled too. Their names may have been reused by other SKUs.
     retired: &'a [SkuUnits],
     whole_orders: bool,
-    /// Set once an order has needed `any_age`. Orders come newest first, so most of the rest need it too.
+    /// Set once a cancel was refused because its order was too old. Later cancels then send `any_age` at once, because orders are processed
+    /// from newest to oldest.
     met_old_order: Cell<bool>,
 }
 
 impl Job<'_> {
-    /// Finds the orders to cancel. It lists all statuses at once, because separate lists could both miss an order that is confirmed in
-    /// between.
+    /// Finds the orders to cancel. It reads one list of all statuses. With separate lists of confirmed and held orders, an order that is
+    /// confirmed between the two reads could be missing from both.
     async fn plan(&self) -> Result<Report, Failure> {
         let progress = Progress::of_items("reading orders", None);
         let mut query = OrderQuery { sku: Some(self.sku.to_owned()), limit: Some(MAX_PAGE), ..OrderQuery::default() };
@@ -149,8 +151,10 @@ impl Job<'_> {
         Ok(entries)
     }
 
-    /// Marks orders as refused if their retired SKU may belong to another sale, because retired SKUs can share a name. A name is
-    /// unambiguous only if all orders were read, and together they have no more of its units than this sale has sold.
+    /// Avoids cancelling the units of another sale's retired SKU that has the same name as a retired SKU of this sale. Orders that might
+    /// contain such units are marked as refused.
+    ///
+    /// A name is safe only if all orders could be read, and their units of that name add up to no more than this sale has sold.
     fn spare_namesakes(&self, report: &mut Report) {
         for name in self.retired.iter().map(|sku| &sku.sku).filter(|_| !self.whole_orders) {
             let sold: u64 = self.retired.iter().filter(|sku| sku.sku == *name).map(|sku| sku.confirmed).sum();
@@ -184,7 +188,8 @@ impl Job<'_> {
             OrderStatus::Confirmed => Action::Cancel,
             OrderStatus::Released | OrderStatus::Expired | OrderStatus::Cancelled => return false,
         };
-        // Release a held order completely. Its buyer may be paying for all of it, and the shop refunds only if the confirm is refused.
+        // Release a held order completely, even its other SKUs. The buyer may be paying the full price right now. After a partial release
+        // the confirm would still succeed, and the shop would not know that it must refund the missing units.
         let is_whole = self.whole_orders || status == OrderStatus::Held;
         (entry.returns, entry.keeps) = lines.iter().cloned().partition(|line| is_whole || is_ours(line));
         entry.retired = retired.to_vec();
@@ -235,7 +240,8 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// Checks with an audit that no units remain in orders. The list alone may be stale, or miss orders in a gap of history.
+    /// Checks with an audit that no units are still held or sold. The list of orders cannot prove that: it may be stale, or lack orders
+    /// whose history is lost.
     async fn check_nothing_is_left(&self) -> Result<(), Failure> {
         let audit = self.client.audit_info(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
         let spared = audit.skus.iter().filter(|sku| sku.retired && sku.kind == SkuKind::Goods && self.retired.is_empty());
@@ -243,7 +249,7 @@ impl Job<'_> {
             0 => return Ok(()),
             left => counted(left, "unit"),
         };
-        // List again, to tell whether another run would find the remaining orders, or their history is gone.
+        // Some units are still in orders. List the orders again, to learn whether another run could cancel them or their history is gone.
         let again = self.plan().await.map_err(|failure| broken_off(self.sku, &failure))?;
         let is_final = again.orders.is_empty() && audit.held == 0;
         let advice = "Look for their buyers in your shop's records";
@@ -257,8 +263,10 @@ impl Job<'_> {
         Err(Failure::Failed(format!("orders that were not listed still have {left}. {GO_ON}")))
     }
 
-    /// Releases or cancels one order's units. After a refusal it rereads the order, which may have changed. A partial return needs no
-    /// stable idempotency key: it names all units of the SKU, so a duplicate is refused.
+    /// Releases or cancels one order's units. After a refusal it rereads the order, which may have changed, and tries again.
+    ///
+    /// Each attempt may safely use a new idempotency key. A partial return takes all of the order's units of a SKU, so a duplicate finds
+    /// none left and is refused.
     async fn return_units(&self, entry: &mut Entry) -> Result<(), ClientError> {
         for _ in 0..CANCEL_ATTEMPTS {
             let units = entry.returns.iter().filter(|_| !entry.keeps.is_empty()).map(|line| LineInfo::new(line.sku.clone(), line.quantity));

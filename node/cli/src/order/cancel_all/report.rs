@@ -34,7 +34,7 @@ pub(super) struct Entry {
     pub(super) payment: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaces: Option<String>,
-    /// Set if the order was replaced during the run. It then has nothing to refund.
+    /// The id of the order that replaced this one while the command ran. If set, this order must not be refunded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaced_by: Option<String>,
     /// The confirmed orders that it has replaced, newest first. Each may have a payment to refund.

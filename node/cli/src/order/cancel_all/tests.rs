@@ -31,7 +31,8 @@ async fn a_failure_after_the_close_says_that_the_sale_is_closed() {
 async fn units_of_orders_that_no_list_had_are_a_failure_unless_they_were_dropped() {
     let gap = json!({ "gaps": [{ "from": 2, "through": 4 }] });
     let drop = json!({ "history_begin": { "index": 5, "at": "2026-01-01T00:00:00.000Z" } });
-    // Dropped history can explain unlisted confirmed units, but not held ones. A gap has its own message, as another run would not help.
+    // The audit shows units, but no order is listed. The command succeeds only if old history was dropped and none of the units is held.
+    // With a gap in history it fails with a different message, because repeating the command would not help.
     for (held, mut page, failure) in [
         (1, json!({}), Some("orders that were not listed still have 3 units")),
         (1, drop.clone(), Some("orders that were not listed still have 3 units")),
@@ -48,8 +49,8 @@ async fn units_of_orders_that_no_list_had_are_a_failure_unless_they_were_dropped
     }
 }
 
-/// The order `id` as it is after the command has listed the orders. The order `kept` was replaced twice by orders of the same SKU. The
-/// orders `moved` and `held` were replaced by orders of another SKU.
+/// The JSON of the order `id`, with replacements that happened after the command listed it. `kept` was replaced by `kept-2` and then
+/// `kept-3`, all of the same SKU. `moved` and `held` were replaced by orders of another SKU.
 fn changed(id: &str) -> Value {
     let (status, sku, replaces, replaced_by) = match id {
         "kept" => ("cancelled", "gig", None, Some("kept-2")),

@@ -80,7 +80,7 @@ pub(super) struct Hints {
     pub(super) encoding: Option<&'static Encoding>,
 }
 
-/// The meaning of a column. The last four occur only in Holdfast's own export.
+/// What a column of the imported file contains. The last four variants occur only in Holdfast's own export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Id,
@@ -101,7 +101,8 @@ pub(super) enum Part {
     ReplacedBy,
 }
 
-/// For each [`Part`]: the name in its `--…-column` option, its heading in Holdfast's export, and its common headings, all [`folded`].
+/// How to find the column of each [`Part`]: (the word in its `--…-column` option, its heading in Holdfast's export, the headings that other
+/// shops use). Headings are [`folded`]: in lower case, without spaces and punctuation.
 const PARTS: [(&str, &str, &str); 16] = [
     ("id", "order", "order orderid ordernumber orderno ordernr ordercode id bestellnummer"),
     ("status", "status", "status orderstatus paymentstatus financialstatus paid"),

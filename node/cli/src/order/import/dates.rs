@@ -35,14 +35,14 @@ pub(super) enum DateError {
 pub(super) struct Dates {
     zone: Option<TimeZone>,
     is_chosen: bool,
-    /// The sequences of day, month and year that fit all dates seen so far.
+    /// The date formats (day first, month first or year first) that fit all dates seen so far.
     orders: Vec<DateOrder>,
 }
 
 /// A date without its time of day.
 enum Day {
     Certain(Date),
-    /// An ambiguous date: its value under each sequence of day, month and year that is valid.
+    /// An ambiguous date such as `03/04/2026`: each format in which it is valid, with the date that it then means.
     Readings(Vec<(DateOrder, Date)>),
 }
 
@@ -72,7 +72,7 @@ impl Dates {
             return Ok(time);
         }
         let (text, malformed) = (plain(cell), || DateError::Malformed(cell.to_owned()));
-        // Seconds or milliseconds since 1970.
+        // A number of 10 digits is a Unix time in seconds, and one of 13 digits is in milliseconds.
         if let (10 | 13, Ok(number)) = (text.len(), text.parse::<u64>()) {
             return Ok(Time(if text.len() == 10 { number * 1_000 } else { number }));
         }

@@ -23,7 +23,7 @@ struct Job<'a> {
     repeats: Semaphore,
     /// When an order was last imported successfully.
     progressed: Cell<Instant>,
-    /// The first failure that is not about one order. No request begins after it.
+    /// The first failure that would affect all orders, such as an unreachable cluster. Once it is set, no further request is sent.
     stop: RefCell<Option<(u64, ClientError)>>,
 }
 
@@ -62,7 +62,8 @@ impl Job<'_> {
         let (mut draft, mut turn, began) = (self.draft(entry), None, Instant::now());
         let error = loop {
             match self.client.place_info(&mut draft).await {
-                // Count a replayed response as imported too: the original may be this run's own first attempt.
+                // Count the order as imported even if the response says that it existed already, because an unanswered attempt of this same
+                // run may have placed it.
                 Ok(placed) => {
                     (entry.action, entry.order) = (Action::Entered, Some(placed.order.id));
                     self.progressed.set(Instant::now());

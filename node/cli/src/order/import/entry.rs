@@ -32,7 +32,7 @@ pub(super) struct Entry {
     /// The id of the cluster's order that this order replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) replaces: Option<String>,
-    /// The orders that it replaced according to the file, newest first. Emptied when they have been looked up in the cluster.
+    /// The orders that this order has replaced according to the file, newest first. Emptied once they have been looked up in the cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) earlier: Vec<Earlier>,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -52,12 +52,12 @@ pub(super) enum Action {
     #[default]
     New,
     Entered,
-    /// The order was imported before, or is one of the cluster's own.
+    /// The cluster already has the order: it was imported before, or was originally placed in this cluster.
     Exists,
     Unpaid,
     Skipped,
     Wrong,
-    /// The cluster refused it, because something has changed since the check.
+    /// The order passed the import's check, but the cluster then refused it, because something had changed in between.
     Refused,
 }
 

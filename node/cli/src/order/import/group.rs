@@ -1,5 +1,5 @@
-//! Combines the rows with the same id into one order. An order is imported completely or not at all, because a second run could not add the
-//! rest.
+//! Combines the rows with the same order id into one order. If one row is wrong, the whole order is left out. Importing only the good rows
+//! would lose the rest for good, because a later run skips ids that are already imported.
 
 use holdfast_api::LineInfo;
 use holdfast_api::limits::{MAX_LINES, MAX_QUANTITY};
@@ -38,7 +38,7 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
         }
         [false, false, _] => return Err((entry.line, "the order has no status".into())),
         [true, true, true] => return Err((entry.line, "some of its rows are paid and some are not, so each needs a status".into())),
-        // Holdfast's own export needs no note, because its unpaid rows in a paid order are partial returns.
+        // Tell the user that unpaid rows are left out. In Holdfast's own export such rows are just returned units, and need no note.
         [true, true, false] if !header.is_own => entry.add_note("its rows that are not paid are left out"),
         [true, ..] => {}
     }
@@ -75,7 +75,8 @@ fn fill(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
     Ok(())
 }
 
-/// Merges a field of the whole order, such as the buyer. Rows may omit or repeat it, but must not disagree.
+/// Stores one row's value `new` in `known`, for a field that an order has only once, such as the buyer. Fails if an earlier row of the
+/// order had a different value.
 fn agree<T: PartialEq>(what: &str, known: &mut Option<T>, new: Option<T>) -> Result<(), String> {
     match (&*known, new) {
         (Some(known), Some(new)) if *known != new => return Err(format!("an earlier row with this id has another {what}")),

@@ -1,7 +1,7 @@
-//! Compares the orders of a file with the cluster: which it has already, which replace one of its orders, and which it would refuse.
+//! Compares the orders of a file with the cluster. It finds those that the cluster has already, those that replace an order in the cluster,
+//! and those that the cluster would refuse.
 //!
-//! Replacements are imported first, in a sequence in which each can succeed. Another order may need a seat or unit that a replacement
-//! frees.
+//! Replacements are imported first, because another order may need a seat or unit that a replacement frees.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -34,9 +34,11 @@ pub(super) struct Judge<'a> {
     ledger: &'a mut Ledger,
     skips_wrong: bool,
     plan: Plan,
-    /// For a sample of new orders: whether the cluster already has an identical imported order.
+    /// For a sample of the file's new orders: whether an identical order was imported before. If most were, the file was probably imported
+    /// with another `--source`.
     has_twin: Vec<bool>,
-    /// For a sample of already imported ids: whether the cluster's order has a different buyer.
+    /// For a sample of the file's ids that were imported before: whether the cluster's order has a different buyer than the file's. If most
+    /// do, another shop's file was probably imported with the same `--source`.
     is_foreign: Vec<bool>,
     /// The orders of the cluster that the file replaces.
     replaced: HashSet<String>,
@@ -86,7 +88,8 @@ impl<'a> Judge<'a> {
         self.check_source().map(|()| self.plan)
     }
 
-    /// Reads the next entries, and looks up their ids and their predecessors' ids in the cluster.
+    /// Reads the next chunk of `entries`, or `None` at the end. Also returns a map from the file's ids to the cluster's order ids, for
+    /// those orders and the orders that they replace, as far as the cluster has them.
     async fn next_chunk(
         &self,
         entries: &mut impl Iterator<Item = io::Result<Entry>>,
@@ -98,8 +101,10 @@ impl<'a> Judge<'a> {
         Ok((!entries.is_empty()).then_some((entries, known)))
     }
 
-    /// Finds the cluster's confirmed order that `entry` replaces. If `entry` has no payment id, it also takes one from an earlier order of
-    /// its chain that is only in the file.
+    /// Finds the confirmed order in the cluster that `entry` replaces, if there is one.
+    ///
+    /// `entry` may also have replaced orders that exist only in the file, and are not imported. If `entry` has no payment id, it takes the
+    /// newest of their payment ids.
     async fn replaced(&self, entry: &mut Entry, known: &HashMap<String, String>) -> Result<Option<OrderInfo>, Failure> {
         let chain = std::mem::take(&mut entry.earlier);
         let lacking = chain.iter().take_while(|earlier| !known.contains_key(&earlier.id));
@@ -153,7 +158,8 @@ impl<'a> Judge<'a> {
             (query.buyer, query.reference) = (Some(entry.buyer.clone()), entry.reference.clone());
             let is_twin = |order: &OrderInfo| {
                 let has_texts = (&order.reference, &order.payment) == (&entry.reference, &entry.payment);
-                // Compare times only if there is no payment id, because an earlier import may have used another `--time-zone`.
+                // A payment id identifies the order well enough. Compare times only without one, because they differ if the earlier import
+                // used another `--time-zone`.
                 let has_time = entry.payment.is_some() || order.placed_at == entry.placed_at;
                 let has_skus = order.lines.iter().all(|line| entry.lines.iter().any(|own| own.sku == line.sku));
                 has_texts && has_time && has_skus && order.channel == Some(Channel::Import) && order.retired.is_empty()
@@ -200,7 +206,8 @@ impl<'a> Judge<'a> {
         self.plan.entries.push(&entry)
     }
 
-    /// Detects a wrong `--source`. A second name for one shop would import its orders twice, and one name for two shops would skip orders.
+    /// Fails if `--source`, the name of the shop that the file comes from, seems wrong. Imported orders are recognized by source and id. So
+    /// a new name for the same shop would import its orders twice, and one name for two shops would skip orders with equal ids.
     fn check_source(&self) -> Result<(), Failure> {
         let (most, source) = (|found: &[bool]| 2 * found.iter().filter(|is_so| **is_so).count() > found.len(), word(self.source));
         let fault = if most(&self.has_twin) {
