@@ -9,27 +9,28 @@ use crate::fate::Effect;
 use crate::orders::with_query;
 use crate::{Client, ClientError};
 
-/// Repeating a change has no further effect. The response takes some seconds, because it waits until no node uses the earlier policy. So
-/// set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
+/// Calls that read or change the access policy. Repeating a change has no further effect. A change takes some seconds, because the node
+/// answers only when no node uses the earlier policy. So set [`attempt_timeout`](crate::ClientConfig::attempt_timeout) to 10 s or more.
 impl Client {
     /// Reads the access policy, such as the mode and the names of the keys. It contains no secrets.
     pub async fn access_info(&self) -> Result<AccessInfo, ClientError> {
         self.answer(&Call::read(Listener::Admin, paths::ACCESS.to_owned())).await
     }
 
-    /// Changes the access mode and the list of refused tokens.
+    /// Changes the access mode, and the list of buyers whose tokens are refused.
     pub async fn patch_access_info(&self, patch: &PatchAccess) -> Result<AccessInfo, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS.to_owned()).with_body(patch)?;
         call.request.method = Method::PATCH;
         self.answer(&call).await
     }
 
-    /// Makes a key. The same call gives the same key again, as long as it is valid.
+    /// Creates an API key. Repeating the call returns the same key, as long as that key is valid.
     pub async fn create_key_info(&self, key: &NewKey) -> Result<GivenKeyInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::ACCESS_KEYS.to_owned()).with_body(key)?).await
     }
 
-    /// Replaces a key. With a [`number`](RotateKey::number), a repeated call gives the same new key.
+    /// Replaces the API key of the holder `name`. If [`number`](RotateKey::number) names the old key, a repeated call returns the same new
+    /// key instead of making another.
     pub async fn rotate_key_info(&self, name: &str, rotate: &RotateKey) -> Result<GivenKeyInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ROTATE_KEY, name)).with_body(rotate)?).await
     }
@@ -41,8 +42,8 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Reads one page of the audit log, newest first. Pass the answer's `next` as `before` of the next page. The page names the accepted
-    /// gaps in history in which entries may be missing.
+    /// Reads one page of the audit log, newest first. Pass the answer's `next` as `before` of the next page. If an operator has accepted
+    /// the loss of some history, the page lists those gaps, because audit entries may be missing there.
     pub async fn act_page(&self, query: ActQuery) -> Result<ActPage, ClientError> {
         let values = [("before", query.before.map(|index| index.to_string())), ("limit", query.limit.map(|limit| limit.to_string()))];
         self.answer(&Call::read(Listener::Admin, with_query(paths::ACCESS_LOG, &values))).await

@@ -28,7 +28,7 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::ORDER_HISTORY, id))).await
     }
 
-    /// Finds the ids that were imported already, or are ids of this cluster's own orders. Linearizable.
+    /// Finds which order ids in `lookup` were imported already, or belong to this cluster's own orders. The read is linearizable.
     pub async fn known_imports(&self, lookup: &ImportLookup) -> Result<KnownImports, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::None, paths::IMPORT_LOOKUP.to_owned()).with_body(lookup)?).await
     }

@@ -1,4 +1,4 @@
-//! Downloads backups, and reports those that are stored.
+//! Downloads backups, and tells the cluster when a backup has been stored.
 
 use bytes::Bytes;
 use holdfast_api::{BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupSource, paths};
@@ -35,13 +35,14 @@ impl Client {
         self.download(with_query(paths::BACKUP_BASE, query)).await
     }
 
-    /// Starts to download the log entries after `query.after`, from the first node that still has them. The file reaches past every order
-    /// that was acknowledged before this call.
+    /// Starts to download the log entries after `query.after`, from the first node that still has them. The file ends only after the last
+    /// order that was acknowledged before this call.
     pub async fn backup_log(&self, query: BackupLogQuery) -> Result<BackupStream, ClientError> {
         self.download(format!("{}?after={}", paths::BACKUP_LOG, query.after.unwrap_or(0))).await
     }
 
-    /// Asks one node to keep the entries that a continuous backup lacks. Give each node a client of its own, and ask them all.
+    /// Asks one node to keep the log entries that a continuous backup has not copied yet. To ask every node, as a backup should, create one
+    /// client for each node.
     pub async fn hold_backup_log(&self, reader: &BackupReader) -> Result<BackupSource, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::BACKUP_READER.to_owned()).with_body(reader)?).await
     }
@@ -57,7 +58,7 @@ impl Client {
         call.request.authorization.clone_from(&self.authorization);
         let endpoints = self.shared.endpoints(Listener::Admin);
         let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
-        // Prefer one node's error message to a later node's timeout.
+        // If all attempts fail, report a node's error response, which says more than a later timeout at another node.
         let mut answered = None;
         loop {
             let (position, node) =

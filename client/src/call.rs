@@ -32,11 +32,12 @@ pub(crate) struct Call {
     pub(crate) request: NodeRequest,
     /// For a long poll, how long the node may delay its response. Zero for other calls.
     pub(crate) wait: Duration,
-    /// Identifies repetitions of this call. With `None`, only an identical request counts as a repetition.
+    /// A value that this call shares with its repetitions, so that the client can track their attempts together. With `None`, only an
+    /// identical request counts as a repetition.
     pub(crate) identity: Option<Identity>,
 }
 
-/// The log index, which every successful response to a call with a deadline has.
+/// Reads only the log index from a response. If a call has an `Apply-Before` deadline, its successful response always has an index.
 #[derive(serde::Deserialize)]
 struct Indexed {
     index: u64,
@@ -53,9 +54,10 @@ pub(crate) struct Attempt {
 
 /// The first attempt of a call.
 pub(crate) enum First {
-    /// Not sent yet. If there is a `Slot`, the attempt holds it until it ends, so that further calls wait and are joined.
+    /// Not sent yet. The `Slot`, if any, is a permit that is held until the attempt ends. While all slots are taken, new calls wait and are
+    /// joined.
     Unsent(Option<Slot>),
-    /// Already sent in a joined request. The `Fate` says which attempts were open before that request.
+    /// Already sent in a joined request. The `Fate` says whether attempts from before that request may still take effect.
     Made(Fate, Box<Attempt>),
 }
 
@@ -92,7 +94,7 @@ impl Client {
     pub(crate) async fn answer<T: DeserializeOwned>(&self, call: &Call) -> Result<T, ClientError> {
         let mut fate = Fate::Settled;
         let Some(identity) = self.identity(call) else { return read_body(&self.reply(call, &mut fate).await?) };
-        // Track unanswered attempts across calls: one from an earlier call of the same request may still take effect.
+        // An earlier call may have sent the same request and got no response. Add its attempts to `fate`, since they may still take effect.
         let tracked = self.shared.open_steps.track(identity, &mut fate);
         read_body(&self.reply(call, tracked.fate).await?)
     }
@@ -146,8 +148,8 @@ impl Client {
                 Ok(reply) => {
                     let mut problem = read_problem(&reply);
                     are_alike &= problem.kind() != Some(ProblemType::KeyInProgress);
-                    // An invalid request fails in every attempt. A refusal with a stamp does not prove that: it depends on the cluster's
-                    // state.
+                    // If the request is malformed, earlier attempts with the same body had no effect either. A refusal with a stamp is
+                    // excluded: it depends on the cluster's state, which may have been different for those attempts.
                     let is_wrong = are_alike && before != Fate::Open && reply.stamp_ms().is_none() && refuses_every_copy(&problem);
                     let context = AnswerContext {
                         before: if is_wrong { Fate::Settled } else { before },
@@ -231,8 +233,8 @@ impl Client {
         Ok(Attempt { node_index, apply_before, answer })
     }
 
-    /// The cluster time until which an attempt that starts now may be applied. Asks `node` for the time if it is not known. Without an
-    /// answer the attempt is not sent, because nobody would know how long it may take effect.
+    /// Returns the `Apply-Before` deadline for an attempt that starts now; `None` unless `effect` is `Bounded`. If cluster time is unknown,
+    /// asks `node` for it. If that fails, the attempt is not sent, because without a deadline it could take effect at any later time.
     async fn apply_before(&self, effect: Effect, node: &Authority, deadline: Instant) -> Result<Option<u64>, Fault> {
         if effect != Effect::Bounded {
             return Ok(None);
@@ -257,8 +259,8 @@ impl Client {
     pub(crate) fn learn_from(&self, listener: Listener, node_index: usize, reply: &Reply) {
         let refusal = (reply.status == 503).then(|| read_problem(reply).kind()).flatten();
         if reply.status.is_server_error() {
-            // Avoid a drained node for a while. Otherwise, once the other nodes have been slow, the client would spend all its retries
-            // there.
+            // Avoid a drained node for a while. Slow nodes are avoided too, so a drained node, which refuses quickly, could otherwise get
+            // every retry.
             self.shared.endpoints(listener).leave(node_index, refusal == Some(ProblemType::Draining));
         }
         if let Some(ms) = reply.stamp_ms() {
@@ -270,7 +272,8 @@ impl Client {
     }
 }
 
-/// The error of a call that ran out of time or retries. A request that has succeeded before is never said to have had no effect.
+/// Builds the error of a call that ran out of time or retries. It is `Unavailable`, which promises no effect, only if no attempt can still
+/// take effect and the same request has not succeeded before. Otherwise it is `Unknown`.
 pub(crate) fn give_up(call: &Call, fate: Fate, succeeded_at: Option<u64>, problem: Option<Problem>, detail: String) -> ClientError {
     if fate.is_settled() && succeeded_at.is_none() {
         ClientError::Unavailable { problem: problem.map(Box::new), detail }

@@ -47,7 +47,7 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Removes a member for ever; it may be down. Otherwise like [`patch_member`](Self::patch_member).
+    /// Removes a member for ever, even if it is down. Progress, repetition and timeout are as for [`patch_member`](Self::patch_member).
     pub async fn remove_member(&self, member: u64, query: RemovalQuery) -> Result<MemberChanged, ClientError> {
         let target = member_path(member) + if query.no_spare { "?no_spare=true" } else { "" };
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, target);

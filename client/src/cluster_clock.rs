@@ -55,7 +55,7 @@ impl ClusterClock {
         }
     }
 
-    /// Records that a node rejected a request as too old: the estimate may be behind.
+    /// Marks the estimate of cluster time as possibly too low. Called after `overloaded`, which can mean that a deadline had passed.
     pub(crate) fn doubt(&self) {
         if let Some(sample) = self.lock().as_mut() {
             sample.doubted = true;

@@ -22,8 +22,8 @@ pub struct ClientConfig {
     pub attempt_timeout: Duration,
     /// Longest time to open a connection. A TLS handshake counts towards `attempt_timeout` instead.
     pub connect_timeout: Duration,
-    /// No attempt starts later than this after its call. The last one may take another `attempt_timeout`: cutting it short would turn a
-    /// certain failure into an unknown outcome.
+    /// How long a call keeps retrying: no attempt starts after this time. The last attempt still gets its whole `attempt_timeout`, because
+    /// cutting it short would leave its outcome unknown.
     pub retry_for: Duration,
     /// Longest backoff before the first retry. Doubles for each further one.
     pub pause_first: Duration,

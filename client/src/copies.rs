@@ -16,7 +16,8 @@ use crate::verdict::{AnswerContext, Verdict, judge};
 const LASTING: [&str; 7] =
     ["hold-expired", "order-state", "order-replaced", "more-than-left", "order-erased", "place-state", "older-member"];
 
-/// A refusal that came through a proxy, kept while the call checks that no copy of the request has succeeded.
+/// A refusal that came through a proxy. The proxy may also have sent a copy of the request to another node, so the refusal is kept here
+/// until the call has checked that no copy succeeded.
 #[derive(Debug, Default)]
 pub(crate) struct Recheck(Option<Box<Problem>>);
 
@@ -26,8 +27,8 @@ impl Recheck {
         self.0.as_ref().and(fate.until_ms())
     }
 
-    /// Like [`judge`], but allows for copies that a proxy may have sent. Once no copy can have succeeded, replaces `problem` with the
-    /// refusal that was being rechecked.
+    /// Like [`judge`], but considers that a proxy may have sent copies of the request to other nodes. A refusal is then stored, and the
+    /// call retries. Once a response proves that no copy succeeded, `problem` is replaced with the stored refusal.
     pub(crate) fn judge(&mut self, problem: &mut Problem, reply: &Reply, context: AnswerContext, fate: &mut Fate) -> Verdict {
         let is_too_late = problem.pointer.as_deref() == Some("header/apply-before") && problem.index.is_some();
         if let Some(refusal) = self.0.take_if(|_| is_too_late && fate.is_settled_at(context.stamp)) {
@@ -42,10 +43,12 @@ impl Recheck {
             (Verdict::Retry { .. }, Fate::OpenUntil(_)) if self.0.is_some() => RECHECK_PAUSE,
             (Verdict::Retry { .. }, Fate::OpenUntil(until)) if is_in_doubt => {
                 self.0 = Some(Box::new(problem.clone()));
-                // Wait until the deadline. Limit the wait, because an idle cluster's stamp can be seconds old.
+                // Wait until the request's deadline, after which no copy can succeed. Cap the wait: it is computed from the response's
+                // stamp, which can be seconds old on an idle cluster.
                 Duration::from_millis(until.saturating_sub(context.stamp.unwrap_or(0)).min(FOREIGN_REQUEST_MS))
             }
-            // The request has no deadline, so no later response can prove that a copy failed. This wait makes the call give up.
+            // The request has no deadline, so no later response can prove that a proxy's copy failed. A wait longer than `retry_for` makes
+            // the call give up with an unknown outcome.
             (Verdict::Retry { .. }, Fate::Open) if is_in_doubt => Duration::MAX,
             _ => return verdict,
         };
@@ -81,8 +84,8 @@ fn copy_may_succeed(problem: &Problem, effect: Effect) -> bool {
     }
 }
 
-/// Whether a later copy of the request would get the same conflict. That is not certain for a held or expired order that can still be paid:
-/// after the payment, a copy could cancel or replace it.
+/// Whether a proxy's copy of the request would get the same `problem` if it arrived later. That is not certain while the order can still be
+/// paid: a cancel or a replacement that is refused now could succeed after the payment.
 fn is_lasting(problem: &Problem) -> bool {
     let name = problem.urn.rsplit(':').next().unwrap_or_default();
     let may_be_paid = problem.order_status == Some(OrderStatus::Held) || name == "hold-expired" && problem.refund_required != Some(true);

@@ -125,8 +125,8 @@ impl OrderDraft {
         self
     }
 
-    /// [Replaces](Self::replacing) the old order only if it still has `units` units over all its lines. So a form that was opened before a
-    /// partial refund cannot bring the refunded units back.
+    /// [Replaces](Self::replacing) the old order only if it still has `units` units over all its lines. This keeps a change that was
+    /// prepared before a partial refund from bringing the refunded units back.
     #[must_use]
     pub fn if_units(mut self, units: u64) -> Self {
         self.order.if_units = Some(units);
@@ -147,14 +147,16 @@ impl OrderDraft {
         self
     }
 
-    /// Sells blocked seats. The order must be [`confirmed`](Self::confirmed), and name all its seats. Not in a batch.
+    /// Lets the order buy house seats, which are blocked for other buyers. The order must be [`confirmed`](Self::confirmed), and name all
+    /// its seats. Not allowed in a batch.
     #[must_use]
     pub fn house(mut self) -> Self {
         self.order.house = true;
         self
     }
 
-    /// Enters the order as a merchant or an operator. It must be [`confirmed`](Self::confirmed). Not in a batch.
+    /// Marks the order as entered by a merchant or an operator, as at a box office. It must be [`confirmed`](Self::confirmed). Not allowed
+    /// in a batch.
     #[must_use]
     pub fn entered(mut self, entered: Entered) -> Self {
         self.order.entered = Some(entered);
@@ -176,12 +178,13 @@ impl OrderDraft {
         &self.key
     }
 
-    /// Identifies the order by its buyer and idempotency key, as the cluster does. The result is the same alone and in a batch.
+    /// Identifies the order by its buyer and idempotency key, as the cluster does. So an order has the same identity whether it is sent
+    /// alone or in a batch.
     pub(crate) fn identity(&self, successes: &Successes) -> Identity {
         successes.identify((&self.order.buyer, &self.key))
     }
 
-    /// Whether it has none of the fields that a batch refuses.
+    /// Whether the order may be sent in a batch, which does not accept some options, such as `replaces`.
     pub(crate) fn fits_batch(&self) -> bool {
         let order = &self.order;
         order.replaces.is_none()

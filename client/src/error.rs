@@ -62,8 +62,8 @@ impl ClientError {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(true))
     }
 
-    /// Whether a confirm was refused because its payment has already bought the order, which was replaced or cancelled since. Do not refund
-    /// the payment, and do not confirm again.
+    /// Whether a confirm was refused because the same payment confirmed the order earlier, and the order has since been replaced or
+    /// cancelled. Do not refund the payment, and do not confirm again.
     pub fn is_payment_settled(&self) -> bool {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(false))
     }

@@ -48,7 +48,7 @@ struct Connection {
     reader: FeedReader,
 }
 
-/// What the feed needs of a cluster's status.
+/// The only field of a cluster's status that the feed reads.
 #[derive(serde::Deserialize)]
 struct Named {
     cluster_id: String,
@@ -149,7 +149,7 @@ impl EventStream {
         self.last
     }
 
-    /// Drops the connection and moves on to the next node: a node that shuts down ends its connections.
+    /// Drops the connection, and chooses the next node for the reconnect, because this node may be shutting down.
     fn disconnect(&mut self) {
         if let Some(connection) = self.connection.take() {
             self.start = self.start.or(connection.reader.start);
@@ -218,8 +218,8 @@ impl EventStream {
         Ok(Err(error))
     }
 
-    /// Reads the cluster id from the feed's response headers, or else asks `node` if the id is required. The feed is opened before asking,
-    /// so that a restored cluster's feed never gets the id of the cluster that it replaced.
+    /// Reads the cluster id from the feed's response headers. If they lack it and `needs_cluster_id` is set, asks `node`. Asking before the
+    /// feed is open would be unsafe: after a restore in between, the new cluster's events would get the old cluster's id.
     async fn cluster_of(&self, node: &Authority, head: &HeaderMap, deadline: Instant) -> Result<Option<String>, OpenError> {
         let named = head.get(headers::HOLDFAST_CLUSTER).and_then(|id| id.to_str().ok());
         if named.is_some() || !self.needs_cluster_id {

@@ -35,7 +35,8 @@ impl Fate {
         };
     }
 
-    /// Whether a refusal with this stamp is final: all earlier attempts had passed their `Apply-Before` by then.
+    /// Whether a refusal made at the cluster time `stamp` is definite, because every unanswered attempt had passed its `Apply-Before`
+    /// deadline by then.
     pub(crate) fn is_settled_at(self, stamp: Option<u64>) -> bool {
         match self {
             Self::Settled => true,

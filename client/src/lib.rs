@@ -160,7 +160,7 @@ mod transport;
 mod trust;
 mod verdict;
 
-// Last, so that the documentation lists the older methods after the current ones.
+// Declared last, so that the documentation lists the older methods after the current ones.
 mod compat;
 
 pub use backup::BackupStream;

@@ -12,7 +12,7 @@ pub(crate) const MAX_ANSWER_DEPTH: usize = holdfast_api::limits::MAX_STORED_META
 pub const LONGEST_POLL: Duration = Duration::from_secs(25);
 /// Longest line of the change feed, in bytes.
 pub const MAX_FEED_LINE_BYTES: usize = 1 << 20;
-/// Cluster time is asked for again when the last answer is older than this.
+/// How long the client relies on a node's report of cluster time before it asks again.
 pub const TIME_KEPT: Duration = Duration::from_secs(30);
 /// Replaces `TIME_KEPT` after a response has suggested that the client's estimate of cluster time is wrong.
 pub const TIME_DOUBTED: Duration = Duration::from_secs(1);
@@ -25,15 +25,17 @@ pub const IDLE_CONNECTIONS: usize = 64;
 pub const IDLE_KEPT: Duration = Duration::from_secs(30);
 /// Longest silence of the change feed before another node is asked. A node sends keep-alive comments at shorter intervals.
 pub const FEED_SILENCE: Duration = Duration::from_mins(1);
-/// Longest wait after `rate-limited` while an earlier attempt of the order may still take effect, in milliseconds.
+/// Longest wait after `rate-limited` while an earlier attempt is unanswered, in milliseconds. It is short because that attempt may have
+/// placed the order, and then the retry is not rate-limited.
 pub(crate) const OPEN_ATTEMPT_WAIT_MS: u64 = 200;
-/// Pause between the retries that verify a refusal which came through a proxy. They wait for a later stamp, and an idle cluster's stamp
-/// advances once a second.
+/// Pause between the retries that check whether a proxy's copy of a refused request has succeeded. They go on until a response's stamp
+/// passes the request's deadline, and an idle cluster's stamp advances only once a second.
 pub(crate) const RECHECK_PAUSE: Duration = Duration::from_millis(500);
 /// Least time for which the client remembers a successful call, to recognize an outdated refusal from a lagging node. A node lags by at
 /// most a second, or answers `stale`.
 pub(crate) const SUCCESS_KEPT: Duration = Duration::from_secs(5);
-/// Most successful calls that are remembered in one period of `SUCCESS_KEPT`. At this number the next period begins early.
+/// Most successful calls that are remembered in one period of `SUCCESS_KEPT`. At this number the period ends early, and the calls of the
+/// previous period are forgotten.
 pub(crate) const MAX_SUCCESSES: usize = 1 << 20;
 
 /// A backup fails if its node sends nothing for this long.
@@ -63,5 +65,6 @@ pub(crate) const MAX_JOINED_BYTES: usize = 60 << 10;
 pub(crate) const USUAL_ITEM_BYTES: usize = 256;
 /// Longest confirm that is joined, in bytes. Every valid one fits.
 pub(crate) const MAX_JOINED_CONFIRM_BYTES: usize = 1 << 10;
-/// Calls are not joined for this long after a node or a proxy did not serve a joined request.
+/// Calls are not joined for this long after a response suggests that a node or a proxy does not support joined requests, such as a 404.
+/// Timeouts, 429 and server errors do not start this pause.
 pub(crate) const JOIN_PAUSE: Duration = Duration::from_secs(10);

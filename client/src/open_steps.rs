@@ -14,7 +14,7 @@ use crate::successes::Identity;
 #[derive(Debug, Default)]
 pub(crate) struct OpenSteps(Mutex<HashMap<Identity, u64>>);
 
-/// The deadline of a request's earlier open attempts, as read at the start of a call.
+/// What `OpenSteps` had stored for a request when a call began: the cluster time until which earlier, unanswered attempts may take effect.
 #[derive(Clone, Copy)]
 pub(crate) struct Recalled {
     request: Identity,

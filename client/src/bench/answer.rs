@@ -8,7 +8,7 @@ use super::limits::{MAX_ANSWER_BYTES, MAX_HEADERS};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Answer<'a> {
     pub(super) status: u16,
-    /// Whether it repeats the answer to an earlier attempt.
+    /// Whether the node replayed the result of an earlier attempt with the same idempotency key.
     pub(super) replayed: bool,
     /// Whether the server closes the connection after it.
     pub(super) closes: bool,
@@ -18,7 +18,7 @@ pub(super) struct Answer<'a> {
 /// The result of parsing.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Parsed<'a> {
-    /// An incomplete answer. If its head is complete, this is its total length.
+    /// An incomplete response. The value is its expected total length, which is known once all headers have arrived.
     Partial(Option<usize>),
     /// A complete answer.
     Complete(Answer<'a>),

@@ -49,7 +49,7 @@ pub(super) async fn check(session: &Session<'_>, recorder: &Recorder) -> Result<
     Ok(Some(CheckResult { checked, violations, notes }))
 }
 
-/// Waits until no hold is left that ends soon. Returns false if some do not end in time.
+/// Waits for the end of all holds that could otherwise expire during the check. Returns false if some remain after `QUIET_WITHIN`.
 async fn wait_for_quiet(session: &Session<'_>) -> Result<bool, BenchError> {
     let (deadline, mut lasting) = (Instant::now() + QUIET_WITHIN, true);
     for own in session.own_skus.iter().filter(|own| own.hold_ttl_ms > 0) {

@@ -131,7 +131,7 @@ impl Reader<'_> {
 
     fn judge(&mut self, parsed: &Parsed<'_>) -> Next {
         match parsed {
-            // An answer without a request, such as a refusal of the connection, is not counted for any request.
+            // Count a response only if a request is in flight. An unrequested response, as when a node refuses the connection, is invalid.
             Parsed::Complete(answer) if self.worker.began(self.connection).is_some() => {
                 self.worker.finish_request(self.connection, Some(*answer), false);
                 if answer.closes { Next::Ended } else { Next::Answered }

@@ -127,7 +127,8 @@ async fn baseline(session: &mut Session<'_>, sku: &Arc<str>) -> Result<Option<Du
     Ok(point.latency.acknowledged.map(|quantiles| Duration::from_secs_f64(quantiles.p99_ms / 1e3)))
 }
 
-/// Measures the seconds from `last`, the sale's last response, until order latency is near `before` again; `None` if that takes too long.
+/// Measures the seconds from `last`, the sale's last response, until order latency is again near `before`, the latency before the sale.
+/// Returns `None` after `RECOVERY_WITHIN`.
 async fn recovery(session: &mut Session<'_>, sku: &Arc<str>, before: Duration, last: Instant) -> Result<Option<f64>, BenchError> {
     let (began, bound) = (Instant::now(), before.saturating_mul(RECOVERED_FACTOR));
     let mut latencies = Vec::new();

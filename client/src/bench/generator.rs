@@ -12,9 +12,9 @@ use super::thread::ThreadCost;
 pub struct Generator {
     /// Processor time for a request, including the kernel, in microseconds; `None` if nothing was answered.
     pub cpu_us_per_request: Option<f64>,
-    /// Share of the time in which its busiest thread ran while requests were sent.
+    /// Fraction of the sending phase in which the generator's busiest thread was running.
     pub busy_share: f64,
-    /// Share of the time in which a thread could have run but had no core.
+    /// Fraction of the sending phase in which a generator thread waited for a core; the highest value of all threads.
     pub starved_share: f64,
     /// At a fixed request rate: how late requests were sent although a connection was free. 99th percentile, in milliseconds.
     pub lag_p99_ms: Option<f64>,
@@ -74,7 +74,7 @@ mod tests {
             starved: Duration::from_millis(starved_ms),
             ..used
         };
-        // The thread then waited five more seconds for the last response.
+        // Simulate one second of sending, followed by five idle seconds of waiting for the last response.
         let whole = ThreadUse { wall: Duration::from_secs(6), ..sending };
         let cost = ThreadCost { sending, whole };
         let mut lag = Histogram::default();

@@ -41,8 +41,8 @@ pub struct Plan {
     pub buyers: usize,
     /// The API key for the buyers' calls, such as a shop's. `None` uses the credential in `Settings`, which also creates the SKU.
     pub key: Option<Credential>,
-    /// Calls in each request: at most 256, and at most `buyers`. The default is that maximum or, if `rate` is set, the number that results
-    /// in 500 requests a second.
+    /// Calls in each joined request: at most 256, and at most `buyers`. By default a request has as many calls as these limits allow. If
+    /// `rate` is set, the default is instead chosen so that 500 requests are sent each second.
     pub per_request: Option<usize>,
     /// The number of holds to place before the measurement. This many stay open throughout, and each confirm picks one at random.
     pub open_holds: usize,
@@ -164,7 +164,7 @@ impl Shop {
         let began = Instant::now();
         let answer = call.await;
         let verdict = match &answer {
-            // Only this call uses its idempotency key, so even a replayed response counts as a new order.
+            // A replay can only answer the client's own retry within this call. The order has not been counted yet, so count it as new.
             Ok(_) => Verdict::Success { replayed: false },
             Err(ClientError::Unknown { .. }) => Verdict::Unknown(None),
             Err(error) => error.problem().and_then(Problem::kind).map_or(Verdict::Error, Verdict::Refused),

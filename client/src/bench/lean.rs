@@ -38,7 +38,7 @@ pub(super) async fn point(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>
         if plan.purchases.is_some() { (Duration::ZERO, Duration::from_secs(MAX_SECONDS)) } else { (WARM_UP, session.settings.measured) };
     let load = Load { what, connections, pace: pace(plan.rate, size), warm_up, measured };
     let measured = session.measure(&load, work(plan.purchases.unwrap_or(u64::MAX))).await?;
-    // The benchmark comparison parses this note. The figure is in a note because the report's released types cannot gain a field.
+    // `tests/bench` parses the text of this note. The latency is in a note because a new field in `Report` would break compatibility.
     session.notes.extend(measured.tally.longest_warm.map(|(took, due)| {
         let (ms, second) = (took.as_secs_f64() * 1e3, due.as_secs_f64());
         format!("after the first {} s, the longest call took {ms:.1} ms and was due at {second:.1} s", COLD_START.as_secs())
@@ -61,9 +61,10 @@ struct Purchases {
     size: usize,
     held: Arc<Held>,
     open_holds: usize,
-    /// Purchases that all threads have yet to make. Failed ones count too, so that a run against a broken cluster ends.
+    /// The number of purchases still to make, shared by all threads. A failed purchase also lowers it, so that a run against a broken
+    /// cluster ends.
     left: Arc<AtomicU64>,
-    /// A reused buffer.
+    /// Scratch space for building each request's body.
     body: Vec<u8>,
 }
 

@@ -58,11 +58,11 @@ pub const OPEN_HOLDS_PER_SECOND: f64 = 1e9;
 pub const JOINED_BUYERS: usize = 2_048;
 /// At a fixed rate of purchases, calls are by default joined so that this many requests are sent each second.
 pub(super) const JOINED_REQUESTS_PER_SECOND: f64 = 500.0;
-/// The report also gives the highest latency after this initial part of a measurement.
+/// The initial part of a measurement, in which the nodes may still be cold. A note in the report gives the highest latency after it.
 pub(super) const COLD_START: Duration = Duration::from_secs(10);
 /// Default hold time in the `mix` benchmark, in milliseconds. Short enough for some holds to expire.
 pub const MIX_HOLD_MS: u64 = 2_000;
-/// Most requests that one measurement may schedule. The bound exists because unsent requests are counted one by one at the end.
+/// Most requests that one measurement may schedule. Unsent requests are counted one by one at the end, so more would take too long.
 pub const MAX_OFFERED: f64 = 1e9;
 /// Most requests of a flash sale.
 pub const MAX_FLASH_REQUESTS: u64 = 100_000_000;
@@ -106,5 +106,5 @@ pub const MAX_FOLLOW_UPS: usize = 65_536;
 pub const REMEMBERED_ORDERS: usize = 1_024;
 /// How long a buyer in the `line` benchmark retries to get a definite response.
 pub const BUYER_PATIENCE: Duration = Duration::from_secs(30);
-/// Time from the last buyer's joining to the draw, and from the draw to the opening.
+/// In the `line` benchmark, the length of two pauses: from the last join to the draw, and from the draw to the opening.
 pub const LINE_PAUSE: Duration = Duration::from_secs(3);

@@ -38,7 +38,8 @@ pub(super) async fn connect(target: &Target) -> io::Result<(Incoming, Outgoing)>
 }
 
 impl Outgoing {
-    /// Writes what can be sent without waiting, and returns its length. With TLS that is nothing, because a write must also be flushed.
+    /// Writes as many bytes as the socket takes without waiting, and returns their number. With TLS it writes nothing, because a TLS write
+    /// needs a flush, which may wait.
     pub(super) fn try_write(&self, bytes: &[u8]) -> usize {
         match self {
             Self::Plain(write) => write.try_write(bytes).unwrap_or(0),

@@ -21,7 +21,7 @@ pub(super) struct Load {
 }
 
 impl Load {
-    /// Rejects a load that schedules more than `MAX_OFFERED` requests, because unsent requests are counted one by one at the end.
+    /// Rejects a load that schedules more than `MAX_OFFERED` requests. Counting the unsent ones at the end would take too long.
     pub(super) fn check_size(&self) -> Result<(), ClientError> {
         let Pace::Open { per_second, count } = self.pace else { return Ok(()) };
         let offered = (per_second * (self.warm_up + self.measured).as_secs_f64()).min(count as f64);

@@ -39,7 +39,7 @@ impl Session<'_> {
         self.measure_threads(load, thread_main).await
     }
 
-    /// Measures `load`. `make` creates what each thread runs.
+    /// Measures `load`. `make` is called once for each generator thread, and returns that thread's main function.
     pub(super) async fn measure_threads<L, F>(&mut self, load: &Load, make: impl Fn(Names) -> L) -> Result<Measured, BenchError>
     where
         L: FnOnce(ThreadSetup) -> F + Send + 'static,

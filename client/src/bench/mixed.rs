@@ -31,7 +31,7 @@ pub struct Shares {
     pub reads: u32,
 }
 
-/// The attempt number of a deliberately repeated order.
+/// A special value of `attempt` that marks an accepted order which is sent again on purpose, as opposed to a retry.
 const DUPLICATE: u8 = u8::MAX;
 
 /// An accepted order.

@@ -6,7 +6,7 @@ use super::tally::{Times, Verdict};
 /// The outcome of a request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Outcome<'a> {
-    /// `None` without a valid answer.
+    /// The response; `None` if no valid response arrived.
     pub(super) answer: Option<Answer<'a>>,
     /// Whether something arrived that is not a valid answer.
     pub(super) is_invalid: bool,

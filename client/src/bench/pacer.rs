@@ -12,7 +12,7 @@ pub(super) struct Pacer {
 
 #[cfg(target_os = "linux")]
 impl Pacer {
-    /// Call it on the thread that will sleep, inside its runtime.
+    /// Creates the timer. Call this on the thread that will sleep, inside that thread's tokio runtime.
     #[expect(deprecated, reason = "unsound for a type that gives out another descriptor each time, which an owned one does not")]
     pub(super) fn new() -> io::Result<Self> {
         use rustix::time::{TimerfdClockId, TimerfdFlags, timerfd_create};
@@ -39,7 +39,7 @@ impl Pacer {
 
 #[cfg(not(target_os = "linux"))]
 impl Pacer {
-    /// Call it on the thread that will sleep, inside its runtime.
+    /// Creates the timer. Call this on the thread that will sleep, inside that thread's tokio runtime.
     pub(super) fn new() -> io::Result<Self> {
         Ok(Self {})
     }

@@ -48,8 +48,8 @@ impl Default for Plan {
     }
 }
 
-/// Measures purchases, with the promises of [`run`](super::run()). In the report, `acknowledged_per_second` and all processor times count
-/// confirmed purchases.
+/// Measures purchases. It stops, fails and closes its SKUs as [`run`](super::run()) does. In the report, `acknowledged_per_second` counts
+/// confirmed purchases, and all processor times are for one confirmed purchase.
 pub async fn run(settings: &Settings, plan: Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Report, BenchError> {
     check_plan(settings, plan.open_holds, plan.rate)?;
     let mut session = Session::open(settings, watcher, stop).await?;
@@ -80,7 +80,7 @@ async fn point(session: &mut Session<'_>, plan: Plan) -> Result<Point, BenchErro
     Ok(Point::of_purchases(&load, &session.measure(&load, work).await?))
 }
 
-/// The pace for `rate` purchases a second, each of which is two calls.
+/// Converts `rate` purchases a second into a request rate. A purchase is two calls. Without a rate, connections send as fast as they can.
 pub(super) fn pace(rate: Option<f64>, calls_per_request: usize) -> Pace {
     rate.map_or(Pace::Closed, |rate| Pace::Open { per_second: 2.0 * rate / calls_per_request as f64, count: u64::MAX })
 }

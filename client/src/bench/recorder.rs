@@ -54,7 +54,7 @@ impl Recorder {
         self.keep(&mut recording, asked, answer, outcome);
     }
 
-    /// Records a batch. Each order is a call of its own with the batch's start and end.
+    /// Records each order of a batch as a separate call, with the start and end times of the whole request.
     pub(super) fn batch(&self, orders: Vec<(String, String)>, sku: &str, outcome: &Outcome<'_>) {
         let parsed = outcome.answer.filter(Answer::is_success).and_then(|answer| serde_json::from_slice::<BatchAnswer>(answer.body).ok());
         let mut results = parsed.map(|parsed| parsed.results.into_iter());

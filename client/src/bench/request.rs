@@ -65,7 +65,8 @@ pub(super) fn checkout(out: &mut Vec<u8>, host: &str, key: &Uuid, buyer: &Uuid, 
     json(out, &checkout_fields(b"{", key, buyer, sku));
 }
 
-/// Returns the pieces of a hold's JSON body, with `start` in place of the opening brace.
+/// Returns the pieces of a hold's JSON body. `start` precedes the `buyer` field: it is `{`, unless the caller has written other fields
+/// first.
 fn checkout_fields<'a>(start: &'a [u8], key: &'a Uuid, buyer: &'a Uuid, sku: &'a str) -> [&'a [u8]; 10] {
     let (reference, rest) = (br#"","quantity":1}],"reference":"WEB-"#, br#"","metadata":"#);
     [start, br#""buyer":""#, buyer, br#"","lines":[{"sku":""#, sku.as_bytes(), reference, &key[..13], rest, METADATA.as_bytes(), b"}"]

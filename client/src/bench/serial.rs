@@ -10,22 +10,23 @@ use super::target::Target;
 const METRIC: &str = "holdfast_serial_seconds_total";
 const PARTS: [&str; 5] = ["desk", "consensus", "log", "apply", "order_log"];
 
-/// Processor time of each of [`PARTS`].
+/// The processor time, in seconds, of each single-threaded part of a node, in the order of [`PARTS`].
 pub(super) type Seconds = [f64; 5];
 
 /// Processor time of each single-threaded part of a node, taken from the node where that part was busiest. Times are in microseconds for
 /// each answered request. The `batch` benchmark divides by orders instead, and the `purchase` benchmark by confirmed orders.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Serial {
-    /// Admitting and answering, under the Desk's lock.
+    /// Time spent admitting orders and answering them while holding the Desk's lock.
     pub desk_us: f64,
-    /// Raft's core.
+    /// Time spent in Raft's core.
     pub consensus_us: f64,
     /// Writing the Raft log, without the wait for the disk.
     pub log_us: f64,
     /// Applying log entries, including the Desk's responses to the orders in them.
     pub apply_us: f64,
-    /// The rate at which the slowest part would fill a core. That part is one of the four above, or the writer of the order log.
+    /// The highest possible throughput: at this rate the slowest single-threaded part would use a whole core. That part is the Desk, Raft's
+    /// core, the Raft log, applying, or the writer of the order log.
     pub ceiling_per_second: f64,
 }
 
@@ -37,8 +38,8 @@ impl Serial {
         (requests > 0 && longest > 0.0).then(|| Self { desk_us, consensus_us, log_us, apply_us, ceiling_per_second: 1e6 / longest })
     }
 
-    /// Returns the name and microseconds of the slowest part. This released type has no field for the order log, so that part's time is
-    /// derived from `ceiling_per_second`.
+    /// Returns the name and microseconds of the slowest part. If that is the order log, its time is derived from `ceiling_per_second`:
+    /// `Serial` has no field for it, and adding one would break compatibility.
     pub(super) fn longest(self) -> (&'static str, f64) {
         let mut fields = PARTS.into_iter().zip([self.desk_us, self.consensus_us, self.log_us, self.apply_us]);
         fields.find(|(_, us)| 1e6 / us <= self.ceiling_per_second).unwrap_or((PARTS[4], 1e6 / self.ceiling_per_second))
@@ -48,7 +49,7 @@ impl Serial {
 /// The admin listeners whose metrics have the processor time of a node's single-threaded parts.
 pub(super) struct SerialSources {
     nodes: Vec<Target>,
-    /// How many of `nodes` report all parts. Release 0.3.0 does not report the order log.
+    /// How many of `nodes` report the time of every single-threaded part. Release 0.3.0 does not report the order log's time.
     pub(super) complete: usize,
 }
 

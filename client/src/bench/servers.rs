@@ -25,7 +25,8 @@ pub(super) enum Servers {
 }
 
 impl Servers {
-    /// Uses the given processes, or those that listen on this machine, or the nodes' metrics.
+    /// Chooses where to read the nodes' processor time. It prefers the process ids in `named`, then local processes that listen on
+    /// `listeners`, then the metrics at `admin`.
     pub(super) async fn find(named: &[u32], listeners: &[SocketAddr], admin: &[Target]) -> Self {
         if !named.is_empty() {
             return Self::Processes(named.to_vec());

@@ -111,7 +111,7 @@ impl<'a> Session<'a> {
         *self.stop.borrow() || self.recorder.as_ref().is_some_and(|recorder| recorder.is_full())
     }
 
-    /// Waits until the run should end; forever if the sender is gone.
+    /// Waits until `stop` becomes true. Never returns if the sender of `stop` is dropped before that.
     pub(super) async fn stopped(&self) {
         if self.stop.clone().wait_for(|stop| *stop).await.is_err() {
             std::future::pending::<()>().await;
@@ -201,7 +201,7 @@ impl<'a> Session<'a> {
 async fn addresses(status: &ClusterStatus, api: &[Target], admin: &[Target]) -> Vec<SocketAddr> {
     let mut addresses: Vec<_> = api.iter().chain(admin).map(|target| target.address).collect();
     for member in &status.members {
-        // An address that does not resolve here belongs to another machine.
+        // Skip an address that does not resolve: it belongs to another machine, and only local nodes are looked for.
         if let Ok(target) = Target::resolve(&member.api, &Trust::default()).await {
             addresses.push(target.address);
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::ClientConfig;
 
-/// Where the nodes are, and how to load them.
+/// The nodes' addresses, and how to generate the load on them.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// The nodes. The load is spread evenly over the api listeners. SKUs are created through the admin listeners.

@@ -10,7 +10,7 @@ use super::answer::Answer;
 use super::histogram::Histogram;
 use super::limits::{COLD_START, MAX_SLOTS, SLOT};
 
-/// Requests by outcome. The numbers are never added up: a refusal is not a sale, and an unknown outcome is neither.
+/// Requests by outcome. There is deliberately no total, which would make refusals and unknown outcomes look like sales.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
     /// Accepted orders, each counted once.
@@ -102,7 +102,8 @@ pub(super) struct Tally {
     pub(super) window: Window,
     pub(super) counts: Counts,
     pub(super) latencies: Latencies,
-    /// The longest latency of a request that was due after [`COLD_START`], and how long after the start it was due.
+    /// The highest latency, ignoring requests that were due within the first [`COLD_START`] of the measurement. The second value is when
+    /// that slowest request was due, counted from the start.
     pub(super) longest_warm: Option<(Duration, Duration)>,
     /// How late requests were sent although a connection was free.
     pub(super) lag: Histogram,

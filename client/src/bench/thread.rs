@@ -23,7 +23,7 @@ use super::{connection, link};
 pub(super) enum Pace {
     /// Each connection sends its next request when it has an answer.
     Closed,
-    /// `per_second` requests, however fast the answers come; `count` in total.
+    /// Sends `per_second` requests a second and `count` in total, regardless of when responses arrive.
     Open { per_second: f64, count: u64 },
 }
 

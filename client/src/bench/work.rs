@@ -10,7 +10,7 @@ use super::request::{self, Names};
 use super::tally::{Kind, Tally, Verdict};
 use crate::oracle::Step;
 
-/// A request that was written.
+/// Describes a sent request, so that its response can be counted and recorded.
 #[derive(Debug)]
 pub(super) enum Request {
     /// An order: its number, the position of its SKU, and how many times it was sent before.
@@ -106,8 +106,8 @@ impl Work for Batches {
     }
 }
 
-/// Counts the results of a request with `count` calls, and passes the id of each order in them to `on_order`. Does not parse the JSON: in the
-/// responses to the generator's requests, only an order starts with an `id`.
+/// Counts the results of a request with `count` calls, and passes the id of each returned order to `on_order`. Instead of parsing the JSON,
+/// it searches for `{"id":"`, with which only orders begin in these responses.
 pub(super) fn count_batch(kind: Kind, count: u64, outcome: &Outcome<'_>, tally: &mut Tally, mut on_order: impl FnMut(&str)) {
     tally.note_latency(kind, outcome.verdict(), outcome.times);
     let Some(answer) = outcome.answer.filter(Answer::is_success) else {

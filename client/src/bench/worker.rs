@@ -133,8 +133,8 @@ impl Worker {
         }
     }
 
-    /// Takes the connection that was idle the longest, so that all are used. A node closes connections that are silent for some seconds,
-    /// and hundreds at once if they were opened together.
+    /// Takes the connection that was idle the longest, so that all stay in use. A node closes connections that are silent for some seconds,
+    /// so hundreds of unused ones would otherwise be lost at the same moment.
     fn pop_idle(&self) -> Option<usize> {
         self.idle.borrow_mut().pop_front()
     }
@@ -185,7 +185,8 @@ impl Worker {
         let end = running.window.until;
         match &mut *running.source.borrow_mut() {
             Source::Closed => (!self.is_over(now)).then_some(now),
-            // A request due just before the end may be sent slightly after it. It keeps its scheduled time, and nothing later is due.
+            // Allow a delay of `LATE_SEND`, so that a request due just before `end` is still sent. Requests due after `end` are never
+            // taken.
             Source::Open(schedule) if !self.should_stop() && now < end + LATE_SEND => schedule.take(now, end),
             Source::Open(_) => None,
         }
@@ -225,7 +226,7 @@ impl Worker {
         }
         let running = self.running.get()?;
         let mut tally = running.tally.borrow_mut();
-        // After an interrupt the remaining requests do not count as unsent.
+        // After an interrupt, end the measurement now, so that requests scheduled for later do not count as unsent.
         let end = if self.signals.stop.load(Ordering::Relaxed) { Instant::now() } else { running.window.until }.min(running.window.until);
         tally.window.until = end;
         if let Source::Open(schedule) = &mut *running.source.borrow_mut() {

@@ -6,7 +6,7 @@ use crate::{ClientError, EventStream};
 
 /// Kept for programs written against earlier releases.
 impl EventStream {
-    /// Older form of [`next_or_gap`](Self::next_or_gap). This one gives an accepted gap in history as an unknown event.
+    /// Older form of [`next_or_gap`](Self::next_or_gap). `Event` has no variant for a gap in history, so a gap appears as an unknown event.
     pub async fn next(&mut self) -> Result<Event, ClientError> {
         self.next_or_gap().await.map(Event::from)
     }

@@ -1,5 +1,5 @@
-//! Checks a draw like the [`Verifier`], and also reads the public record of how each ticket ended, which correct ranks alone do not show.
-//! Does no IO.
+//! Checks a draw like the [`Verifier`], and also reads the public record of how each ticket ended. Correct ranks alone would not show that
+//! an operator removed a place, for example. Does no IO.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +16,23 @@ pub enum Objection {
     /// The order of serving does not follow from the public data.
     #[error(transparent)]
     Flaw(#[from] Flaw),
-    /// The beacon's number is not written in its announced format. Each spelling of a number gives different ranks.
+    /// The beacon's number is not written in its announced format. Each spelling of a number gives different ranks, so an operator could
+    /// otherwise choose among several results.
     #[error("the number is not spelled in the format of its beacon")]
     Misspelled,
     /// The beacon's format differs from the format on the board that was saved before the draw.
     #[error("the format of the beacon differs from the saved board")]
     FormatChanged,
-    /// An offer was held for less time than promised. By letting offers expire quickly, an operator could reach any rank.
+    /// An offer was held for less time than promised. By letting offers expire quickly, an operator could pass the units on to a favoured
+    /// buyer further back.
     #[error("an offer was held for a shorter time than the saved board promises")]
     OfferShortened,
-    /// The record contradicts the list of served tickets for this ticket, or lists it twice.
+    /// The public record of this ticket's fate contradicts the roll, or appears twice.
     #[error("the record of ticket {0} contradicts the roll")]
     Record(u32),
 }
 
-/// A draw that follows from its public data, and the outcomes of its tickets.
+/// A draw that was recomputed from its public data and found correct, and the outcomes of its tickets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Examined {
@@ -43,9 +45,11 @@ pub struct Examined {
     pub shortest_offer_ms: Option<u64>,
     /// How the offers ended. The counts add up to the number of winners.
     pub offers: Vec<FateCount>,
-    /// Why ranks were passed over. The counts add up to `passed_over`; the fate is `unknown` where the record gives no reason.
+    /// The places that got no order although their turn came, counted by reason. The counts add up to `verified.passed_over`. The fate is
+    /// `unknown` where the public record gives no reason.
     pub passes: Vec<FateCount>,
-    /// The tickets whose place or offer a shop or an operator has ended or changed, also those whose turn has not come.
+    /// The tickets in which a shop or an operator intervened, by ending or changing the place or its offer. Includes tickets whose turn has
+    /// not come.
     pub interventions: Vec<TicketRecord>,
     /// The tickets whose order was exchanged. Such a ticket is also in `interventions` if the exchange freed a unit that went to a later
     /// rank.
@@ -100,8 +104,8 @@ impl Examiner {
         if saved.beacon_format.is_some_and(|format| Some(format) != self.board.beacon_format) {
             return Err(Objection::FormatChanged);
         }
-        // Report only a format that the saved board has, which proves that it was fixed before the number was known. The client of release
-        // 0.2.0 saves boards without the format.
+        // Report the format only if the saved board has it, because only that proves that the format was fixed before the beacon's number
+        // was known. Boards saved by release 0.2.0 have no format.
         self.board.beacon_format = saved.beacon_format;
         match self.board.shortest_offer_ms.zip(saved.board.offer_ttl_ms) {
             Some((shortest, promised)) if shortest < promised => Err(Objection::OfferShortened),
@@ -146,7 +150,7 @@ impl Examiner {
     }
 }
 
-/// Fills the counts up to `total` with the fate `rest`, so that tickets missing from the record still show.
+/// Converts `counts` to a list that adds up to `total`. Tickets that the public record does not mention are counted under the fate `rest`.
 fn filled(mut counts: Counts, total: usize, rest: TicketFate) -> Vec<FateCount> {
     if let lacking @ 1.. = total.saturating_sub(counts.values().sum()) {
         *counts.entry((rest, None)).or_default() += lacking;

@@ -11,13 +11,13 @@ use super::Shuffle;
 /// Why a draw is not verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Flaw {
-    /// There is nothing to verify.
+    /// The line has no draw, or the draw has not happened yet.
     #[error("the line has no draw, or is not drawn yet")]
     NotDrawn,
-    /// The secret was replaced.
+    /// The revealed secret does not match the hash that the board published before the draw.
     #[error("the secret is not the one that the board committed to")]
     Secret,
-    /// The seed was replaced, or the public number is missing or has hidden characters.
+    /// The seed is not the hash of the secret, the roll and the beacon's number; or that number is missing or has hidden characters.
     #[error("the seed does not follow from secret, roll and number")]
     Seed,
     /// Receipts were added, dropped or moved.
@@ -29,12 +29,12 @@ pub enum Flaw {
     /// The saved board proves nothing, because it was not saved between `draw_at` and the draw.
     #[error("the saved board is not from between draw_at and the draw")]
     NotFrozen,
-    /// The draw differs from the saved one.
+    /// The draw's terms or its roll differ from the board that was saved before the draw.
     #[error("time, beacon, commitment, count or roll differ from the saved board")]
     Changed,
 }
 
-/// A draw that follows from its public data.
+/// A draw that was recomputed from its public data and found correct.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verified {
     /// What was checked.

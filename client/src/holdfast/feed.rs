@@ -40,7 +40,7 @@ pub enum FeedError {
     /// No node serves the feed, or a node refuses it. The same feed can go on later.
     #[error(transparent)]
     Call(#[from] ClientError),
-    /// Another cluster serves the feed, as after a restore. Events that you have processed may be undone.
+    /// Another cluster serves the feed, as after a restore. That cluster may lack events that you have already processed.
     #[error("the feed is now that of the cluster {cluster_id}: compare your orders with it, then follow it anew")]
     #[non_exhaustive]
     ClusterChanged {

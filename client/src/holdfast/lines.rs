@@ -21,9 +21,10 @@ pub struct Places<'a>(pub(super) &'a Client);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WaitOptions {
-    /// Default: no limit.
+    /// The longest time to wait. Default: no limit.
     pub timeout: Option<Duration>,
-    /// Keep waiting when the place is final: a cancellation or new stock may still serve it.
+    /// Keep waiting even if the place is final, which means that it would get nothing if all holds came back. A cancellation or new stock
+    /// may still serve it.
     pub past_final: bool,
 }
 

@@ -49,8 +49,8 @@ impl<'a> Orders<'a> {
         self.0.order_page(query).await
     }
 
-    /// Iterates over all orders that match `query`. It omits accepted gaps in history and orders of unknown status: [`page`](Self::page)
-    /// shows both.
+    /// Iterates over all orders that match `query`. If history was lost, it silently omits the lost orders and those whose status is
+    /// unknown. [`page`](Self::page) reports such gaps.
     pub fn list(self, query: OrderQuery) -> List<'a, OrderInfo> {
         List::new(query.cursor.clone(), move |cursor| {
             let query = OrderQuery { cursor, ..query.clone() };
@@ -74,7 +74,8 @@ impl<'a> Orders<'a> {
         self.0.release_info(id).await
     }
 
-    /// Cancels a confirmed order. After the refusal `order-replaced` the buyer has other goods: do not refund.
+    /// Cancels a confirmed order. If the call is refused with `order-replaced`, do not refund: the buyer has exchanged the order for
+    /// another.
     pub async fn cancel(self, id: &str, options: CancelOptions) -> Result<OrderInfo, ClientError> {
         // Send no body for the default options, because older nodes refuse a cancel with a body.
         if options == CancelOptions::default() {

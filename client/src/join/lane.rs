@@ -30,7 +30,8 @@ struct State {
 
 #[derive(Debug, Default)]
 struct SlotState {
-    /// How many times the slot was taken. It keeps an expired `Slot` from freeing the slot for a later holder.
+    /// How many times the slot was taken. Each `Slot` remembers its count, so that dropping an expired `Slot` does not free a slot that
+    /// another request has taken since.
     takes: u64,
     taken_until: Option<Instant>,
 }
@@ -63,7 +64,8 @@ pub(crate) struct Slot {
     take: u64,
 }
 
-/// The task that sends the waiting calls. If its runtime drops it too early, each call is sent alone.
+/// The task that sends the waiting calls as a joined request. If the task is dropped before that, as when its runtime stops, each call
+/// sends its own request.
 struct Dispatcher {
     joiner: Arc<Joiner>,
     kind: Kind,

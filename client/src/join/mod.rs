@@ -33,12 +33,12 @@ pub(crate) enum Kind {
     Confirm,
 }
 
-/// The waiting calls of one credential.
+/// Queues the concurrent calls that use one credential, to send them in joined requests.
 #[derive(Debug, Default)]
 pub(crate) struct Joiner {
     /// One queue for each [`Kind`], so that confirms, whose buyers have already paid, never wait behind orders.
     lanes: [Lane; 2],
-    /// Zero outside of tests: see [`Client::gather`].
+    /// The number of calls that the next joined request waits for. Only tests set it, with [`Client::gather`].
     gather: AtomicUsize,
 }
 
@@ -49,13 +49,14 @@ enum Outcome {
     Alone(Option<Slot>),
     /// The call must be sent in its own request. The joined attempt had no effect.
     Rejected,
-    /// The call succeeded. `json` is the order, and `plain` the same order if it is parsed already.
+    /// The call succeeded. `json` is the order. `plain` is the parsed order, if the fast parser in `results` could read it.
     Order { json: Bytes, plain: Option<Box<OrderInfo>>, replayed: bool },
     /// A problem, or no answer.
     Failed(Box<Attempt>, SharedRetries),
 }
 
-/// A call that waits to be joined. Dropping this either records the sent attempt in `fate`, or ensures that the call is never sent.
+/// A call that waits to be joined. If it is dropped after the joined request was sent, it records that attempt in `fate`. If it is dropped
+/// earlier, the call is left out of the request.
 struct Waiting<'a> {
     outcome: oneshot::Receiver<Outcome>,
     sent: Arc<Mutex<Fate>>,
@@ -91,9 +92,9 @@ impl Client {
         }
     }
 
-    /// Makes a call whose response is an order. `item` encodes the call for a joined request. `single` builds a request for this call
-    /// alone, which most joined calls never need. If `is_own` recognizes the returned order as this call's, the slower `check_subject` is
-    /// skipped.
+    /// Makes a call whose response is an order, in a joined request if possible. `item` encodes the call for a joined request, and `single`
+    /// builds a separate request if one is needed. `is_own` is a quick test that the returned order belongs to this call; if it passes, the
+    /// slower `check_subject` is skipped.
     pub(crate) async fn order_call(
         &self,
         identity: Identity,
@@ -148,8 +149,8 @@ impl Client {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        // Close the channel before reading `sent`. Under that lock, the sender records the attempt and leaves out calls with closed
-        // channels. So this call is either left out, or sees the attempt.
+        // Close the channel before reading `sent`. While `send_joined` holds the lock of `sent`, it records the attempt and leaves out
+        // calls with closed channels. So this call is either never sent, or finds the attempt in `sent`.
         self.outcome.close();
         let sent = *locked(&self.sent);
         if !sent.is_settled() {

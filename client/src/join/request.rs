@@ -16,7 +16,7 @@ use crate::limits::{MAX_JOINED_CONFIRM_BYTES, USUAL_ITEM_BYTES};
 use crate::pace::SharedRetries;
 use crate::transport::{NodeRequest, Reply};
 
-/// The fields of a problem that a single response has in its status line and headers.
+/// The fields of a problem from which the HTTP status and the stamp header are rebuilt for one call of a joined request.
 #[derive(Deserialize)]
 struct ProblemHead {
     status: u16,
@@ -36,8 +36,8 @@ pub(crate) fn item(kind: Kind, name: &str, body: &impl Serialize) -> Option<(Kin
     } else {
         item[brace] = b',';
     }
-    // Two kinds of confirm go alone. An oversized one would fail the whole request. One with an empty id would get another response than
-    // alone, where the id is part of the path.
+    // Do not join an oversized confirm, which would fail the whole request. Do not join a confirm with an empty order id either: a single
+    // request has the id in its path, so joining would change the error.
     (kind == Kind::Order || (!name.is_empty() && item.len() <= MAX_JOINED_CONFIRM_BYTES)).then_some((kind, item))
 }
 
@@ -88,7 +88,8 @@ impl Client {
             _ => {
                 tracing::debug!(?kind, status = reply.status.as_u16(), "a joined request was not served, so its calls go alone");
                 self.joiner.iter().for_each(|joiner| joiner.pause(kind));
-                // A rejection proves nothing if a proxy may have sent a copy to another node, which may support joined requests.
+                // A 4xx status proves that nothing happened only if no other node got the request. A proxy may have sent a copy to a node
+                // that does support joined requests.
                 let had_no_effect = reply.status.is_client_error() && was_delivered_once(reply);
                 for_all(&|| if had_no_effect { Outcome::Rejected } else { Outcome::Alone(None) })
             }

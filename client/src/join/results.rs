@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 pub(super) struct OneResult<'a> {
     /// The JSON of its order. Each call parses its own, so that one faulty result does not fail the others.
     pub(super) order: Option<&'a str>,
-    /// The parsed order, if the result is plain.
+    /// The parsed order, if the fast parser, `Reader`, could read it.
     pub(super) plain: Option<Box<OrderInfo>>,
     pub(super) problem: Option<&'a str>,
     pub(super) replayed: bool,
@@ -151,7 +151,7 @@ impl<'a> Reader<'a> {
         Some(taken)
     }
 
-    /// What was consumed since `rest` was `start`.
+    /// Returns the text that was consumed since `start`, which is an earlier value of `self.rest`.
     fn since(&self, start: &'a str) -> &'a str {
         &start[..start.len() - self.rest.len()]
     }

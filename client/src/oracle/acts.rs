@@ -1,4 +1,4 @@
-//! Calls that are judged beside orders and steps: partial cancels, changes of settings, retirements and erasures.
+//! The calls that the oracle records as an `Act` instead of a `Call`: partial cancels, calls about settings, retirements and erasures.
 
 use holdfast_api::{Problem, ProblemKind};
 use serde::Deserialize;
@@ -7,7 +7,8 @@ use super::answer::Answer;
 use super::body::Line;
 use super::names::Name;
 
-/// One attempt of a `Deed` at one node. Its times are in microseconds, from the same clock as the times of a [`Call`](super::Call).
+/// One attempt at a partial cancel, a call about a setting, a retirement or an erasure. Its times are in microseconds, from the same clock
+/// as the times of a [`Call`](super::Call).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Act {
@@ -25,7 +26,7 @@ pub struct Act {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Deed {
-    /// A cancel of some units, with `any_age`. Record either all partial returns of an order, or none.
+    /// A cancel of some units, sent with `any_age`. If the history records one partial return of an order, it must record all of them.
     CancelPart {
         /// The order.
         order: Name,

@@ -1,6 +1,6 @@
-//! Checks adjustments of stock against the ledger: none lost (I5), none invented (I7), none applied twice (I8), and each later in the log
-//! than everything that a client had seen before the first request (I16). A response's log index must not be below the adjustment's. A
-//! repeated request gets the index of the original adjustment.
+//! Checks adjustments of stock against the ledger: none is lost (I5), invented (I7) or applied twice (I8). Each must come later in the log
+//! than everything that a client had seen before the adjustment was first requested (I16). A response's log index must not be below the
+//! adjustment's. A repeated request gets the index of the original adjustment.
 
 use std::collections::HashMap;
 

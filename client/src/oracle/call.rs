@@ -42,12 +42,12 @@ pub enum Asked {
         /// The change.
         step: Step,
     },
-    /// An order's current state.
+    /// A read of an order's current state.
     Read {
         /// The order.
         order: Name,
     },
-    /// How many units of a SKU can be bought, linearizable.
+    /// A linearizable read of how many units of a SKU can be bought.
     Look {
         /// The SKU.
         sku: Name,
@@ -76,8 +76,8 @@ pub enum Step {
     Extend,
 }
 
-/// A hash of the fields that a change of status keeps: buyer, lines, creation time and node. Only a partial return changes the lines,
-/// and only an erasure the buyer.
+/// A hash of an order's buyer, lines, creation time and node. These stay the same when its status changes. Only a partial return changes
+/// the lines, and only an erasure changes the buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Content {
     /// The hash of the buyer's name; `None` if the buyer was erased.
@@ -141,7 +141,7 @@ pub enum Heard {
     },
     /// A problem.
     Refused {
-        /// The problem's type. Types that `ProblemType` lacks are stored as a substitute, which [`Heard::problem`] translates back.
+        /// The problem's type. A newer type that `ProblemType` lacks is stored as an older one. [`Heard::problem`] returns the real type.
         problem: ProblemType,
         /// The SKU it is about.
         sku: Option<Name>,
@@ -156,8 +156,8 @@ pub enum Heard {
     Nothing,
 }
 
-/// Each problem that `ProblemType` lacks, with the type that is stored in its place. `available: Some(0)` marks a substitute, because real
-/// problems of these four types never have that value.
+/// Pairs of a newer problem type, which `ProblemType` lacks, and the older type that `Heard::Refused` stores in its place. Such a refusal
+/// is marked with `available: Some(0)`, which real problems of these older types never have.
 const STAND_INS: [(ProblemKind, ProblemType); 4] = [
     (ProblemKind::PresaleFull, ProblemType::NotOpen),
     (ProblemKind::NotGoods, ProblemType::UnknownSku),
@@ -166,8 +166,8 @@ const STAND_INS: [(ProblemKind, ProblemType); 4] = [
 ];
 
 impl Heard {
-    /// Creates a `Heard::Refused`. Returns `None` if `kind` is not a `ProblemType` and has no substitute: no recorded call can get such a
-    /// problem.
+    /// Creates a `Heard::Refused`. Returns `None` if that variant cannot represent `kind`. A correct node never answers a recorded call
+    /// with such a problem.
     pub fn refusal(kind: ProblemKind, sku: Option<Name>, index: Option<u64>, available: Option<u64>, is_final: bool) -> Option<Self> {
         let (problem, available) = match kind {
             ProblemKind::Released(problem) => (problem, available),
@@ -176,8 +176,9 @@ impl Heard {
         Some(Self::Refused { problem, sku, index, available, is_final })
     }
 
-    /// The problem of a refusal. [`Heard::Refused`] holds `presale-full` as `not-open`, `not-goods` as `unknown-sku`, `seat-taken` as
-    /// `buyer-limit` and `not-together` as `closed`, each with `available` 0.
+    /// Returns the real problem type of a refusal; `None` for other answers. `ProblemType` lacks four types, so [`Heard::Refused`] stores
+    /// `presale-full` as `not-open`, `not-goods` as `unknown-sku`, `seat-taken` as `buyer-limit` and `not-together` as `closed`, each
+    /// marked with `available` 0.
     pub fn problem(self) -> Option<ProblemKind> {
         let Self::Refused { problem, available, .. } = self else { return None };
         let newer = STAND_INS.iter().find(|(_, stand_in)| *stand_in == problem && available == Some(0));

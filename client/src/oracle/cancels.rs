@@ -70,8 +70,8 @@ fn phase(case: &Case<'_>, number: u32, status: OrderStatus) -> Option<Phase> {
     case.replay.phases(number).iter().find(|phase| phase.status == status).copied()
 }
 
-/// Checks that an order has no more partial returns than idempotency keys that asked for them, and lacks no acknowledged one. A partial
-/// cancel of all remaining units appears as a cancel of the whole order.
+/// Checks the partial returns of order `number`: each needs its own idempotency key in `asked`, and every acknowledged return must be in
+/// the ledger. The ledger shows a return of all remaining units as a cancel of the whole order.
 fn check_parts(case: &Case<'_>, number: u32, asked: &BTreeMap<Vec<Line>, Keys>, may_be_whole: bool, judgement: &mut Judgement) {
     let mut applied: BTreeMap<Vec<Line>, Vec<u64>> = BTreeMap::new();
     for reduction in case.ledger.reductions_of(number) {
@@ -118,8 +118,8 @@ fn check_age(case: &Case<'_>, number: u32, judgement: &mut Judgement) {
     }
 }
 
-/// Whether a confirmed order may be too old at `index` for a cancel without `any_age`. This uses the shortest cancel window so far, because
-/// a longer window does not bring forgotten orders back.
+/// Whether a confirmed order may be too old at `index` for a cancel without `any_age`. It uses the shortest cancel window so far: the
+/// cluster forgets orders that are older than the window, and raising the setting later does not bring them back.
 pub(super) fn may_be_too_old(case: &Case<'_>, number: u32, index: u64, until_us: u64) -> bool {
     let window = case.history.settings_at(WINDOW, 0, until_us).into_iter().min();
     let is_sold = case.replay.phases_at(number, index).iter().any(|phase| phase.status == OrderStatus::Confirmed);

@@ -55,7 +55,8 @@ impl ChoiceLine {
         self.skus.insert(sku.to_owned(), Units { sale: sale.map(str::to_owned), stock, held: 0, confirmed: 0 });
     }
 
-    /// States that the line limits its rate of offers. Units may then stay free while places wait, except at the end of the feed.
+    /// Declares that the line limits its rate of offers. It is then no violation if units are free while places wait, unless that is still
+    /// so at the end of the feed.
     pub fn pace(&mut self) {
         self.is_paced = true;
     }
@@ -65,7 +66,8 @@ impl ChoiceLine {
         self.wishes.insert(buyer.to_owned(), Wish { quantity, choices: choices.iter().map(ToString::to_string).collect(), place: None });
     }
 
-    /// Notes an acknowledged place. Leave out those that a buyer will try to give up.
+    /// Records the place that an acknowledged join returned. Do not call this for a buyer who will try to leave the line, because a
+    /// recorded place is expected to wait until it is served.
     pub fn joined(&mut self, buyer: &str, ticket: u32, index: u64) {
         if let Some(wish) = self.wishes.get_mut(buyer) {
             wish.place = Some((ticket, index));
@@ -122,7 +124,7 @@ impl ChoiceLine {
     }
 }
 
-/// The line according to the feed, up to some event.
+/// The state of the waiting line, rebuilt from the events of the change feed that were replayed so far.
 struct Replay<'a> {
     line: &'a ChoiceLine,
     shuffle: Option<&'a Shuffle>,
@@ -187,7 +189,7 @@ impl<'a> Replay<'a> {
         Ok(())
     }
 
-    /// Moves the units of an order to its new status, on the whole path of each line.
+    /// Updates the held and confirmed units for the order's new status, in each of its SKUs and in the sales above them.
     fn count(&mut self, order: &'a Order, index: u64) -> Result<(), Violation> {
         let is_live = matches!(order.status, OrderStatus::Held | OrderStatus::Confirmed);
         let before = if is_live { self.live.insert(&order.id, order) } else { self.live.remove(&*order.id) };

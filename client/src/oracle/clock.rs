@@ -5,7 +5,7 @@ use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::limits::{CLOCK_FACTOR, CLOCK_STEP_US};
 
-/// Checks the stamps of acknowledged orders, each against the previous one in the log.
+/// Checks that cluster time did not advance too fast between any two consecutive acknowledged orders.
 pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     let made = |call: &Call| {
         let (Asked::Order { .. }, Heard::Order { id, replayed: false, .. }) = (call.asked, call.heard) else { return None };
@@ -16,7 +16,8 @@ pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     made.sort_unstable();
     for pair in made.windows(2) {
         let [(_, at, began_us, _), (index, next, _, ended_us)] = *pair else { continue };
-        // The first order was stamped after its call began, the second before its call ended.
+        // Each order was stamped during its call. So the real time between the two stamps is at most the time from the start of the first
+        // call to the end of the second.
         let passed_us = ended_us.saturating_sub(began_us);
         let advance_us = next.saturating_sub(at) * 1_000;
         if advance_us > passed_us * CLOCK_FACTOR + CLOCK_STEP_US {

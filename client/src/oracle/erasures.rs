@@ -1,4 +1,4 @@
-//! Checks erasures: an acknowledged one has left no name in the ledger or in a later answer (I5), and no other order is erased (I7).
+//! Checks erasures: an erased buyer's name is gone from the ledger and from later answers (I5), and no other order is erased (I7).
 //!
 //! The ledger shows an erased order without its buyer. The other checks need that name, so it is first put back from the history.
 
@@ -42,8 +42,9 @@ impl<'a> Erasures<'a> {
         Self { asked, orders: erased.map(|(number, _)| number).collect() }
     }
 
-    /// Returns the ledger with the buyers' names restored in erased orders. An unacknowledged order is matched with an erased buyer's
-    /// attempt whose outcome is unknown. Without such an attempt, the order keeps its empty name, and is later reported as never requested.
+    /// Returns the ledger with the buyers' names restored in erased orders. The name comes from the call that got the order as its
+    /// response, or else from an erased buyer's matching attempt whose outcome is unknown. If there is neither, the name stays empty, and a
+    /// later check reports the order as never requested.
     pub(super) fn named<'l>(&self, history: &History, ledger: &'l Ledger, known: &KnownIndexes) -> Cow<'l, Ledger> {
         if self.orders.is_empty() {
             return Cow::Borrowed(ledger);
@@ -86,7 +87,8 @@ impl<'a> Erasures<'a> {
 
     /// Checks that exactly the right orders are erased, in the ledger and in every response. `case.ledger` must be the result of `named`.
     pub(super) fn check(&self, case: &Case<'_>, judgement: &mut Judgement) {
-        // An erasure covers the orders that existed when it began.
+        // An acknowledged erasure must have erased each of the buyer's orders that was certainly in the log before the erasure was
+        // requested.
         let covers = |act: &Act, order: &LedgerOrder| act.done_by().is_some() && order.index <= case.known.index_before(act.began_us);
         for (number, order) in (0u32..).zip(case.ledger.orders()) {
             let is_held = || case.replay.phases(number).last().is_some_and(|last| last.status == OrderStatus::Held);
@@ -124,8 +126,9 @@ fn may_have_made(call: &Call, body: &Body, order: &LedgerOrder, known: &KnownInd
     is_in_time && is_as_asked && known.index_before(call.began_us) < order.index
 }
 
-/// Whether a node at `index` has certainly applied an acknowledged erasure. The erasure's response has only the index at which it searched
-/// for orders. So the proof is an order that was requested after the erasure, and accepted by `index`.
+/// Whether a node at `index` has certainly applied an acknowledged erasure. The erasure's response does not tell at which index it was
+/// applied. But an order that was requested after that response comes later in the log, so this looks for such an order at or before
+/// `index`.
 fn is_applied_at(history: &History, erasure: &Act, index: u64) -> bool {
     let placed = |call: &Call| match (call.asked, call.heard) {
         (Asked::Order { .. }, Heard::Order { index, replayed: false, .. }) => Some(index),

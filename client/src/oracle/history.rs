@@ -16,7 +16,7 @@ pub struct History {
     pub names: Names,
     bodies: Vec<Body>,
     calls: Vec<Call>,
-    /// The positions of the calls with `any_age`, ascending.
+    /// The positions in `calls` of the cancels that were sent with `any_age`, ascending.
     any_age: Vec<usize>,
     acts: Vec<Act>,
     /// The initial value of each cluster setting that the oracle checks.
@@ -68,7 +68,8 @@ impl History {
         &self.acts
     }
 
-    /// States the value that a setting has before the first call. Without `cancel_window_ms` no order counts as too old for a cancel.
+    /// Declares the value that a cluster setting has before the first call. Unless `cancel_window_ms` is declared, the oracle treats no
+    /// order as too old for a cancel.
     pub fn found_with(&mut self, setting: &'static str, value: u64) {
         self.founded.insert(setting, value);
     }

@@ -1,4 +1,4 @@
-//! How long orders are held: by the terms of their SKUs, and longer after an extension.
+//! Computes how long orders are held, from their SKUs' hold times and from requested extensions.
 
 use std::collections::HashMap;
 

@@ -1,5 +1,5 @@
 //! Checks how long holds last, by the ledger's stamps (I13). A hold's deadline must follow from its SKUs' hold time. The hold must not
-//! expire before the deadline. If it is still open then, it must expire soon, before any other change.
+//! expire before the deadline. An order that is still held at its deadline must expire soon, and get no other status first.
 
 use holdfast_api::OrderStatus;
 
@@ -17,10 +17,12 @@ pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     }
 }
 
-/// The latest ledger entry by which the cluster must have *swept* each deadline, that is, expired its hold. Assumes the slowest case, in
-/// which the log has no entries besides those in the ledger.
+/// For each hold deadline, the ledger entry by which the cluster must have *swept* it: taken the deadline from its queue, and expired the
+/// order if it was still held. One log entry sweeps only a limited number, so this assumes the slowest case: a log with no entries besides
+/// those in the ledger.
 struct Sweeps {
-    /// The deadlines of all holds, ascending. Holds that ended early count too, because the cluster keeps a deadline until it is swept.
+    /// The deadlines of all holds, ascending. Holds that ended early count too: their deadlines stay in the cluster's queue, and delay the
+    /// others.
     deadlines: Vec<u64>,
     /// For each of `deadlines`, the position of the ledger entry that processes it at the latest.
     entries: Vec<usize>,
@@ -46,8 +48,8 @@ impl Sweeps {
         Self { deadlines, entries }
     }
 
-    /// The first ledger entry after which no hold with this deadline can be left, if there is one. Deadlines within one period of
-    /// `HOLD_GRANULE_MS` are processed in any order.
+    /// Returns the position of the ledger entry by which every hold with this deadline must have ended; `None` if the ledger ends earlier.
+    /// Deadlines within one period of `HOLD_GRANULE_MS` are processed in any order, so the period's last one decides.
     fn after(&self, deadline: u64) -> Option<usize> {
         let swept = self.deadlines.partition_point(|other| granule(*other) <= granule(deadline));
         swept.checked_sub(1).map_or(Some(0), |last| self.entries.get(last).copied())
@@ -69,7 +71,7 @@ fn check_order(case: &Case<'_>, number: u32, sweeps: &Sweeps, judgement: &mut Ju
     }
     let Some(until) = until else { return };
     let more = until.saturating_sub(order.at_ms);
-    // A hold can be extended once, by its full length.
+    // An extension doubles the hold time. If it was requested but not acknowledged (`Some(false)`), either deadline is possible.
     let (earliest, latest) = match case.hold_terms.extended.get(&order.id) {
         None => (until, until),
         Some(false) => (until, until + more),
@@ -86,8 +88,8 @@ fn check_order(case: &Case<'_>, number: u32, sweeps: &Sweeps, judgement: &mut Ju
             judgement.violation(Invariant::I13, || format!("its deadline was {latest}: {end:?} of {}", case.describe(number)));
         }
     }
-    // Holds expire only when a log entry is applied. So the hold must have ended by the first entry long after its deadline, unless more
-    // holds are due than one entry may expire.
+    // Holds expire only when a log entry is applied. So the hold must have ended by the first entry more than `EXPIRY_LAG_MS` after its
+    // deadline. If more holds are due than one entry may expire, `sweeps` allows a later entry.
     let entries = case.ledger.entries();
     let long_after = entries.partition_point(|entry| entry.at_ms <= latest + EXPIRY_LAG_MS);
     let sweep = sweeps.after(latest).and_then(|swept| entries.get(long_after.max(swept)));

@@ -10,7 +10,7 @@ use super::history::History;
 use super::ledger::Ledger;
 use super::limits::MAX_TOLD;
 
-/// What must hold. Each invariant has one check.
+/// A rule that a correct cluster never breaks. `docs/reference/invariants.md` lists them by number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Invariant {
     /// Held and confirmed units never exceed the stock, or the ceiling of a presale.
@@ -19,8 +19,8 @@ pub enum Invariant {
     I5,
     /// An acknowledged order is never lost: no call reports it as missing, or with a status that it never had.
     I6,
-    /// Every order in the ledger was requested by a buyer who was allowed to order at that time, and applied before the deadline of an
-    /// attempt.
+    /// Every order in the ledger was requested by a buyer who was allowed to order at that time. It was applied before the `Apply-Before`
+    /// deadline of one of its attempts.
     I7,
     /// An idempotency key has at most one order. A retry with that key gets the order, not a refusal.
     I8,

@@ -11,7 +11,8 @@ use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::settle::{Attempt, Settled};
 
-/// Checks the responses to every idempotency key that has an order. For a key without an order, checks only `idempotency-key-reused`.
+/// Checks the responses to every idempotency key that has an order. For a key without an order, checks only that each
+/// `idempotency-key-reused` refusal was justified.
 pub(super) fn check(case: &Case<'_>, settled: &Settled, judgement: &mut Judgement) {
     let ordered = LazyCell::new(|| case.ledger.orders().iter().map(|order| (order.buyer, &*order.lines)).collect::<HashSet<_>>());
     for key in &settled.keys {

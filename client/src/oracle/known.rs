@@ -12,7 +12,7 @@ pub(super) struct KnownIndexes {
 }
 
 impl KnownIndexes {
-    /// Reads all answers of a history. An index in an answer was applied before the answer.
+    /// Collects the log indexes in all responses of `history`. A response proves that its index had been applied by the time it arrived.
     pub(super) fn of(history: &History) -> Self {
         let seen = history.calls().iter().filter_map(|call| Some((call.ended_us, call.heard.index()?)));
         let mut highest: Vec<(u64, u64)> = seen.collect();
@@ -44,7 +44,7 @@ impl KnownIndexes {
         self.earliest.get(at).map(|(_, ended)| *ended)
     }
 
-    /// When the last answer with an index ended.
+    /// The arrival time of the last response that had a log index; 0 if there is none.
     pub(super) fn last_us(&self) -> u64 {
         self.highest.last().map_or(0, |(ended, _)| *ended)
     }

@@ -3,15 +3,15 @@
 /// Most violations that are kept with details. Further ones are only counted.
 pub const MAX_TOLD: usize = 100;
 
-/// A "sold out" is based on a state that was current at most this long before the call, in microseconds. The default of
-/// `stock.fresh_for_ms`.
+/// A node may answer "sold out" from a state that is out of date by at most this many microseconds. The default of `stock.fresh_for_ms`.
 pub const FRESH_FOR_US: u64 = 1_000_000;
 
-/// Cluster time runs at half speed while it is ahead of the wall clocks, and at double speed while it is behind.
+/// The most by which the speed of cluster time differs from real time. It runs at half speed while it is ahead of the wall clocks, and at
+/// double speed while it is behind.
 pub const CLOCK_FACTOR: u64 = 2;
 
-/// Largest jump of cluster time at the start of a term, where it corrects a difference to the wall clocks of a majority. Includes a margin
-/// for the duration of a call. In microseconds.
+/// Largest jump of cluster time, in microseconds. It may jump at the start of a Raft term, to match the wall clocks of a majority. Includes
+/// a margin for the duration of a call.
 pub const CLOCK_STEP_US: u64 = 6_000_000;
 
 /// Longest time from a hold's deadline until the cluster expires it, provided that entries are being applied. In milliseconds of cluster

@@ -1,4 +1,5 @@
-//! What buyers can get of a SKU at a log index. In a sale that depends on the SKUs above it and under it.
+//! Computes how many units of a SKU are available at a log index. Within a sale, the sales above the SKU and the SKUs under it limit that
+//! number too.
 
 use super::case::Case;
 use super::names::Name;
@@ -10,7 +11,7 @@ pub(super) fn is_true(case: &Case<'_>, sku: Name, index: u64, (available, held):
     if !case.sales.has(sku) {
         return (own.available(), own.held) == (available, held);
     }
-    // A sale does not offer the units of closed SKUs, and the history does not tell when they closed.
+    // A sale does not offer the units of closed SKUs, and the history does not tell when they closed. So check only the upper bound.
     if may_close_under(case, sku) {
         return available <= room(case, sku, index, Moment::available);
     }

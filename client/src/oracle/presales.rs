@@ -1,4 +1,4 @@
-//! Presales: before an opening only entitled buyers get units (I7), within the presale's ceiling (I2) and its limit (I11).
+//! Checks presales: before a SKU opens, only entitled buyers get units (I7), within the presale's total (I2) and per-buyer (I11) limits.
 
 use super::judgement::Invariant;
 use super::names::Name;
@@ -38,7 +38,7 @@ pub(super) struct Taken {
 type Breach = (Invariant, &'static str);
 
 impl PresaleTerms {
-    /// A presale without bounds that lasts until the opening.
+    /// Creates a presale that has no limits on units, and lasts until its SKU opens for everybody.
     pub fn new(name: Name, opens_at_ms: u64) -> Self {
         Self { name, opens_at_ms, closes_at_ms: None, up_to: None, per_buyer_limit: None }
     }

@@ -23,8 +23,8 @@ pub struct Reduction {
 }
 
 impl Ledger {
-    /// The lines of an order after all of its partial returns. A return of all remaining units ends the order, and does not change its
-    /// lines.
+    /// The lines of an order after all of its partial returns. They are never empty: a return of all remaining units counts as a release or
+    /// cancel of the order, which keeps its lines.
     pub fn left<'a>(&'a self, order: &'a LedgerOrder) -> &'a [Line] {
         let latest = self.number(order.id).and_then(|number| self.reductions_of(number).last());
         latest.map_or(&order.lines, |reduction| &reduction.left)
@@ -56,8 +56,8 @@ impl Ledger {
         numbers.iter().filter_map(|number| self.reductions.get(*number as usize))
     }
 
-    /// Whether an answer at `index` shows a content that order `number` had neither then nor later. The content may be newer than the
-    /// index: a node reads it after the status.
+    /// Whether `answered`, the content in a response at `index`, is one that order `number` had neither then nor later. A later content is
+    /// allowed because a node reads the content after the status, and a partial return may come in between.
     pub(super) fn never_had(&self, number: u32, index: u64, answered: Option<Content>) -> bool {
         let accepted = self.orders().get(number as usize).and_then(|order| order.content);
         let Some((answered, mut content)) = answered.zip(accepted) else { return false };

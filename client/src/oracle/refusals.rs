@@ -1,5 +1,6 @@
-//! Checks that refusals were justified. Depending on the problem, the SKU must have had too few units at the response's recent log index,
-//! or been unknown or not on sale (I17), or the buyer must have reached the limit (I11). A refusal may name a sale above the ordered goods.
+//! Checks that refusals were justified. A refusal for lack of stock must be true at its log index, and that index must be recent. A SKU
+//! that is called unknown or not on sale must have been so (I17). A buyer who is refused for the limit must have reached it (I11). A
+//! refusal may name a sale above the ordered goods.
 
 use holdfast_api::{ProblemKind, ProblemType};
 
@@ -73,7 +74,8 @@ fn check_call(case: &Case<'_>, call: &Call, judgement: &mut Judgement) {
     }
 }
 
-/// Whether a refusal is recent, and names an ordered SKU with a plan. A [`SeatBook`](super::SeatBook) judges whether it is true.
+/// Whether a refusal about seats is plausible: its log index is recent, and it names an ordered SKU that has a seating plan. A
+/// [`SeatBook`](super::SeatBook) checks whether the seats really were unavailable.
 fn is_of_a_map(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u64>) -> bool {
     sku.zip(index)
         .is_some_and(|(sku, index)| case.sales.has_plan(sku) && asked_units(case, call, sku).is_some() && is_fresh(case, call, index))
@@ -94,8 +96,8 @@ fn check_limit(case: &Case<'_>, call: &Call, sku: Option<Name>, index: Option<u6
     }
 }
 
-/// Whether `sku` is the scarcest SKU on the path of an ordered line: no SKU there had both fewer units than requested and fewer than
-/// `reported`. Otherwise a new order for the reported units would be refused too.
+/// Whether a refusal that reports `reported` units of `sku` names the scarcest SKU on the path of an ordered line. If another SKU on that
+/// path was also short and had even fewer units, a buyer who then ordered the reported units would be refused again.
 fn has_fewest(case: &Case<'_>, call: &Call, sku: Name, index: u64, reported: u64) -> bool {
     let has_fewer = |other: Name| {
         let least = asked_units(case, call, other).map_or(0, |asked| asked.min(reported));
@@ -111,8 +113,8 @@ fn is_presale_full(case: &Case<'_>, call: &Call, sku: Name, index: u64) -> bool 
     case.replay.moments_at(sku, index).iter().any(|moment| moment.held + moment.confirmed + asked > up_to)
 }
 
-/// Whether `index` may be before `sku` opened for this buyer. If the buyer's presale lasts until the general opening, the presale's start
-/// counts as the opening.
+/// Whether `sku` may not yet have been open to the call's buyer at `index`. If the buyer's presale lasts until the general opening, the SKU
+/// is open to that buyer from the presale's start.
 fn is_early(case: &Case<'_>, call: &Call, sku: Name, index: u64) -> bool {
     let Some(opening) = case.sales.opening(sku) else { return false };
     let lasting = presale_at(case, call, sku, index).filter(|presale| opening.end_of(presale) == opening.at_ms);
@@ -132,12 +134,12 @@ fn earliest_ms(case: &Case<'_>, index: u64) -> u64 {
     entries[..entries.partition_point(|entry| entry.place.0 <= index)].last().map_or(0, |entry| entry.at_ms)
 }
 
-/// Whether no client had seen a later index than `index` a second before the call.
+/// Whether a refusal at `index` is recent enough: `FRESH_FOR_US` before the call began, no client had yet seen a higher index.
 fn is_fresh(case: &Case<'_>, call: &Call, index: u64) -> bool {
     case.known.index_before(call.began_us.saturating_sub(FRESH_FOR_US)) <= index
 }
 
-/// Units of `sku` that the call requested, or of the goods under it.
+/// The units of `sku` that the call requested. If `sku` is a sale, sums the requested goods under it. `None` if the call requested none.
 fn asked_units(case: &Case<'_>, call: &Call, sku: Name) -> Option<u64> {
     case.sales.with_implied(written(case, call)).iter().find(|line| line.sku == sku).map(|line| u64::from(line.units))
 }

@@ -15,7 +15,7 @@ use super::reductions::Reduction;
 use super::sales::Sales;
 use super::terms::Terms;
 
-/// A SKU's numbers after one entry of the ledger.
+/// A SKU's stock, held and confirmed units after one entry of the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Moment {
     pub(super) index: u64,
@@ -36,7 +36,7 @@ impl Moment {
     }
 }
 
-/// A status of an order, and the index at which it got it.
+/// A status of an order, and the log index at which the order reached that status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Phase {
     pub(super) order: u32,
@@ -50,7 +50,8 @@ pub(super) struct Phase {
 pub(super) struct Replay {
     /// Each SKU's stock, held and confirmed units after every change, in log order. The first item is the state at its creation.
     pub(super) moments: HashMap<Name, Vec<Moment>>,
-    /// For SKUs with a limit or an opening: each buyer's units after every change, with its log index.
+    /// By buyer and SKU: the log index of each change, and the buyer's units after it. Kept only for SKUs with a buyer limit or an opening
+    /// time.
     bought: HashMap<(Name, Name), Vec<(u64, u64)>>,
     /// Every status that each order had, sorted by order number and then by log index.
     phases: Vec<Phase>,
@@ -178,7 +179,7 @@ impl<'a> Replayer<'a> {
         }
     }
 
-    /// Checks an order that has just taken its units against the openings and presales on its paths.
+    /// Checks that a new or late-confirmed order obeys the opening times and presales of its SKUs, and of the sales above them.
     fn check_openings(&mut self, entry: &Entry, order: &LedgerOrder, lines: &[Line], is_late_confirm: bool) {
         for line in &*self.sales.with_implied(lines) {
             let Some(opening) = self.sales.opening(line.sku) else { continue };

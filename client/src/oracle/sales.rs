@@ -49,8 +49,8 @@ impl Sales {
         self.plans.insert(sku, false);
     }
 
-    /// States that `sku` is a train: it has a seating plan and a route. Its stock has no limit, so only a [`SeatBook`](super::SeatBook)
-    /// knows whether a journey was sold out. Its availability must not be in the history.
+    /// States that `sku` is a train: it has a seating plan and a route. A train sells a seat once for each leg, so its stock has no limit,
+    /// and only a [`SeatBook`](super::SeatBook) knows whether a journey was sold out. The history must have no reads of its availability.
     pub fn put_train(&mut self, sku: Name) {
         self.plans.insert(sku, true);
     }

@@ -59,7 +59,7 @@ struct Open<'a> {
     key: usize,
 }
 
-/// What an order and an attempt must have in common.
+/// The fields that must be equal in an attempt and an order if that attempt placed the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Request<'a> {
     buyer: Name,
@@ -74,7 +74,7 @@ impl<'a> Request<'a> {
         Self { buyer: body.buyer, lines: &body.lines, at_once: ttl.is_some_and(|ttl| body.confirm || ttl == 0) }
     }
 
-    /// What a request for order `number` must have been.
+    /// Reconstructs the request that must have placed order `number` of the ledger.
     fn behind(case: &'a Case<'_>, number: u32) -> Self {
         let order = case.order(number);
         let first = case.replay.phases(number).first().map(|phase| phase.status);

@@ -115,7 +115,8 @@ fn check_answer(case: &Case<'_>, order: Name, call: &Call, has_any_age: bool, ju
     }
 }
 
-/// Whether an order had this status at an index.
+/// Whether a response at `index` may show order `number` with `status`. A hold past its deadline may be shown as expired before the ledger
+/// says so.
 fn had(case: &Case<'_>, number: u32, index: u64, status: OrderStatus) -> bool {
     let is_told =
         |is: OrderStatus| is == status || (is, status) == (OrderStatus::Held, OrderStatus::Expired) && may_be_over(case, number, index);
@@ -127,13 +128,13 @@ fn may_be_over(case: &Case<'_>, number: u32, index: u64) -> bool {
     case.hold_terms.deadline_ms(case.order(number)).is_some_and(|until| until <= case.latest_ms(index))
 }
 
-/// Whether the ledger has the requested step at or before `index`. The feed does not show extensions.
+/// Whether the ledger has the requested step at or before `index`. Always true for reads and extensions, which the ledger does not show.
 fn was_taken(case: &Case<'_>, number: u32, index: u64, asked: Asked) -> bool {
     let Asked::Step { step, .. } = asked else { return true };
     step == Step::Extend || case.replay.phases(number).iter().any(|phase| phase.index <= index && step_to(phase.status) == Some(step))
 }
 
-/// Whether an order had a status at `index` for which this step is refused with this problem.
+/// Whether the status of order `number` at `index` justifies refusing the step in `asked` with `problem`.
 fn may_refuse(case: &Case<'_>, number: u32, index: u64, asked: Asked, problem: ProblemType) -> bool {
     use OrderStatus::{Cancelled, Confirmed, Expired, Held, Released};
     let Asked::Step { step, .. } = asked else { return false };

@@ -25,7 +25,7 @@ pub(super) trait Errand: Send + Sync + 'static {
     type Got: Send;
     /// Writes the request of a buyer.
     fn write(&self, out: &mut Vec<u8>, host: &str, buyer: u32);
-    /// Extracts the buyer's result from a response. `None` means that it has no result, so the buyer retries if that may help.
+    /// Extracts the buyer's result from a response. Returns `None` if the response has no result; the buyer then retries if that may help.
     fn read(&self, answer: &Answer<'_>) -> Option<Self::Got>;
 }
 

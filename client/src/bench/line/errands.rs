@@ -33,7 +33,7 @@ pub(super) struct Join {
     pub(super) path: String,
 }
 
-/// What a buyer keeps of a place.
+/// The id and ticket of the place that a buyer got by joining the line.
 #[derive(Deserialize)]
 pub(super) struct Joined {
     pub(super) id: Box<str>,

@@ -58,7 +58,7 @@ pub struct Sale {
     pub peak_per_second: u64,
     /// Seconds from the opening until every buyer can know whether they got a unit.
     pub answered_after_s: f64,
-    /// Percentage of the winners who are among the quickest tenth of the buyers.
+    /// Percentage of the winners who were among the first tenth of the buyers to arrive. A fair draw gives about 10.
     pub quickest_tenth_percent: f64,
     /// Processor time of all nodes for each buyer, in microseconds.
     pub cpu_us_per_buyer: Option<f64>,

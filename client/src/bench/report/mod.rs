@@ -78,7 +78,7 @@ pub struct Checked {
     pub settled_present: usize,
     /// Calls with an unknown outcome whose order does not exist.
     pub settled_absent: usize,
-    /// Answers that break the contract.
+    /// The number of responses that break the API contract or report an internal error.
     pub oddities: usize,
 }
 

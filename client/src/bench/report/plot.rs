@@ -25,7 +25,7 @@ const WIDTH: f64 = 640.0;
 const HEIGHT: f64 = 320.0;
 /// Left, right, top, bottom.
 const MARGIN: (f64, f64, f64, f64) = (70.0, 20.0, 34.0, 44.0);
-/// Distinguishable for colour-blind readers. The dashes help on paper.
+/// Line colours that colour-blind readers can tell apart. `DASHES` tells the lines apart in black-and-white print.
 const COLOURS: [&str; 4] = ["#0072b2", "#d55e00", "#009e73", "#cc79a7"];
 const DASHES: [&str; 4] = ["", "6 3", "2 3", "8 3 2 3"];
 

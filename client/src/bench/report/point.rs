@@ -26,8 +26,8 @@ pub struct Point {
     pub answered_per_second: f64,
     /// Acknowledged orders a second. The `purchase` benchmark counts only confirmed orders.
     pub acknowledged_per_second: f64,
-    /// Whether less than 99 % of the scheduled requests were answered. If all requests were orders, only acknowledged ones count. `None`
-    /// for a flash sale, and without a fixed rate.
+    /// Whether the cluster fell behind: it answered less than 99 % of the scheduled requests. If all requests were orders, only
+    /// acknowledged ones count as answered. `None` for a flash sale, and without a fixed rate.
     pub saturated: Option<bool>,
     /// All requests by outcome, including the warm-up.
     pub counts: Counts,
@@ -87,7 +87,7 @@ pub struct Quantiles {
 /// Little's law: the average number of requests in flight is rate × latency.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Little {
-    /// Rate times mean latency.
+    /// The number of busy connections that Little's law predicts: rate times mean latency.
     pub expected_connections: f64,
     /// Whether `expected_connections` is within 5 % of the real number. If not, the connections spent time on something other than
     /// requests.
@@ -192,20 +192,22 @@ impl Point {
 }
 
 impl Point {
-    /// The figures of a measurement of batches. Rates and processor time count each order, latencies each request.
+    /// Computes the figures for batches of `size` orders. Rates and processor times are per order, and latencies are per request.
     pub(in crate::bench) fn of_batch(load: &Load, measured: &Measured, size: u64) -> Self {
         let point = Self::for_each_of(measured.tally.sent.saturating_mul(size), load, measured);
         Self { batch_size: Some(size), ..point.with_calls_per_request(size) }
     }
 
-    /// The figures of a measurement of purchases. The acknowledged rate and processor time count each confirm, latencies each request.
+    /// Computes the figures for purchases. The acknowledged rate and the processor times are per confirmed order, and latencies are per
+    /// request.
     pub(in crate::bench) fn of_purchases(load: &Load, measured: &Measured) -> Self {
         let point = Self::for_each_of(measured.tally.counts.steps, load, measured);
         let acknowledged_per_second = if point.seconds > 0.0 { measured.tally.steps_within as f64 / point.seconds } else { 0.0 };
         Self { acknowledged_per_second, ..point }
     }
 
-    /// Corrects the offered rate, the saturation and Little's law for requests of `size` calls each, whose results were counted by call.
+    /// Corrects the figures for requests that carry `size` calls each. Responses were counted in calls, but the offered rate and the
+    /// connections in requests, so the figures that compare the two must be scaled by `size`.
     pub(in crate::bench) fn with_calls_per_request(self, size: u64) -> Self {
         let offered_per_second = self.offered_per_second.map(|requests| requests * size as f64);
         let saturated = offered_per_second.map(|offered| self.answered_per_second < offered * ACHIEVED_LEAST);

@@ -130,7 +130,7 @@ fn by_name(counts: &std::collections::BTreeMap<&'static str, u64>) -> String {
     if parts.is_empty() { "0".into() } else { parts.join(", ") }
 }
 
-/// A time with a suitable number of digits.
+/// Formats milliseconds with two decimals below 10, and with one otherwise.
 pub(super) fn figure(ms: f64) -> String {
     if ms < 10.0 { format!("{ms:.2}") } else { format!("{ms:.1}") }
 }

@@ -9,7 +9,7 @@ use super::replay::Replay;
 use super::{Asked, Wish};
 use crate::oracle::judgement::Invariant;
 
-/// What an answer said of a map at a log index.
+/// What a response claimed about a SKU's seats at a log index: a refusal, a seat map or a count of free seats.
 #[derive(Clone, Debug)]
 pub(super) struct Claim {
     pub(super) index: u64,

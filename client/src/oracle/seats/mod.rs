@@ -30,9 +30,10 @@ use super::judgement::Judgement;
 /// The SKUs with a seating plan, and their buyers' requests and responses. The run must not reuse the name of such a SKU.
 #[derive(Clone, Debug, Default)]
 pub struct SeatBook {
-    /// Empty maps, by the SKU that has the plan.
+    /// The initial seat maps, with all seats free, by the SKU that has the seating plan.
     maps: BTreeMap<String, Map>,
-    /// Maps each SKU with seats to the SKU that has its seating plan: itself, or a sale above it.
+    /// Maps each SKU with seats to the SKU that has its seating plan: to itself if it has its own plan, otherwise to the sale whose plan it
+    /// shares.
     map_of: BTreeMap<String, String>,
     /// The requested orders, by idempotency key.
     wishes: BTreeMap<String, Wish>,
@@ -62,7 +63,7 @@ struct Asked {
 }
 
 impl SeatBook {
-    /// Adds a SKU that has a plan: goods or a sale. A hall has no `stops`.
+    /// Adds a SKU that has a seating plan: goods or a sale. `stops` is the route of a train, and empty otherwise.
     pub fn map(&mut self, sku: &str, rows: &[PlanRow], stops: &[&str]) {
         self.maps.insert(sku.to_owned(), Map::new(rows, stops));
         self.goods(sku, sku);
@@ -153,7 +154,8 @@ impl SeatBook {
             while let Some(claim) = claims.next_if(|claim| claim.index < index) {
                 replay.check_claim(claim);
             }
-            // A refusal is justified if it was true before or after any event of its log entry.
+            // A log entry can have several events, and a refusal does not say between which of them it was decided. So it is justified if
+            // it was true at any point in its entry.
             let mut open: Vec<&Claim> = std::iter::from_fn(|| claims.next_if(|claim| claim.index == index)).collect();
             for event in entry {
                 open.retain(|claim| !(matches!(claim.said, Said::Refusal(..)) && replay.is_true(claim)));

@@ -1,4 +1,5 @@
-//! Replays the feed: one owner for each seat and leg (I2), the life of an order's seats (I12), and what was asked for (I7).
+//! Replays the change feed, and checks that each seat has at most one owner on each leg (I2), that orders keep and return only their own
+//! seats (I12), and that they get what was requested (I7).
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use super::map::{Legs, Map, Use};
 use super::{Asked, SeatBook};
 use crate::oracle::judgement::{Invariant, Judgement};
 
-/// The maps and orders according to the feed, up to some event.
+/// The seat maps and orders, rebuilt from the events of the change feed that were replayed so far.
 pub(super) struct Replay<'a> {
     pub(super) book: &'a SeatBook,
     pub(super) maps: BTreeMap<String, Map>,
@@ -21,7 +22,7 @@ pub(super) struct Replay<'a> {
     returns: BTreeMap<String, Vec<Vec<Asked>>>,
 }
 
-/// An order of the feed.
+/// The state of an order in the replay, with every version of its lines.
 pub(super) struct Life<'a> {
     number: usize,
     used: Use,
@@ -190,7 +191,7 @@ impl<'a> Life<'a> {
     }
 }
 
-/// SKU, seat and stops of each seat, sorted.
+/// Lists every seat in `lines` as `[sku, seat, from, to]`, sorted so that two lists can be compared.
 fn tickets(lines: &[LineInfo]) -> Vec<[Option<&str>; 4]> {
     let mut tickets = Vec::new();
     for line in lines {
