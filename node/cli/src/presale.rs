@@ -52,7 +52,7 @@ struct SetArgs {
     /// The presale stops when this many units of the sale are held or sold, including those of other presales. Default: `none`, all units.
     #[arg(long, value_name = "UNITS", value_parser = read_stock)]
     up_to: Option<OrNone<u64>>,
-    /// Most units that one buyer may have while ordering in it. Default: `none`, only the sale's limit applies.
+    /// Most units that one buyer may have when ordering in this presale. Default: `none`, only the sale's limit applies.
     #[arg(long, value_name = "UNITS", value_parser = read_limit)]
     per_buyer_limit: Option<OrNone<u32>>,
     /// Allow a new presale outside mode `keys`, although everybody who knows its name can then order in it.

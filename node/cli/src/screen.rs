@@ -47,7 +47,8 @@ impl Screen {
     }
 }
 
-/// Fits a report to the screen. Wraps long lines, and omits lines before the last paragraph, so that the alarms stay visible.
+/// Fits a report to the screen, and wraps long lines. If the report is too tall, lines just above its last paragraph are left out, because
+/// that paragraph has the alarms, which must stay visible.
 fn fitted(lines: Vec<String>, rows: usize, columns: usize) -> Vec<String> {
     let wrapped = |line: String| {
         let letters: Vec<char> = line.chars().collect();

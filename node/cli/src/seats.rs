@@ -49,7 +49,7 @@ impl PlanFlags {
 
 /// Parses comma-separated names. A comma inside a name is written `\,`.
 pub(crate) fn read_names(text: &str) -> Result<Names, EmptyName> {
-    // NUL is a safe placeholder, because no argument can contain it.
+    // Hide escaped commas as NUL while splitting. That is safe, because no command-line argument can contain a NUL.
     let names: Vec<String> = text.replace("\\,", "\0").split(',').map(|name| name.trim().replace('\0', ",").nfc().collect()).collect();
     if names.iter().any(String::is_empty) { Err(EmptyName) } else { Ok(Names(names)) }
 }
@@ -59,7 +59,8 @@ pub(crate) fn all(flags: &[Names]) -> Vec<String> {
     flags.iter().flat_map(|names| names.0.clone()).collect()
 }
 
-/// Distributes the seats over the order lines in sequence, one per unit. A single line's quantity defaults to the number of seats.
+/// Builds order lines from pairs of SKU and quantity, and hands out `seats` to them in sequence, one per unit. A missing quantity is 1, or
+/// the number of seats if there is only one order line.
 pub(crate) fn deal(lines: &[(String, Option<u32>)], seats: &[Names]) -> Result<Vec<LineInfo>, Failure> {
     let mut seats = all(seats);
     let named = u32::try_from(seats.len()).unwrap_or(u32::MAX);
@@ -92,7 +93,8 @@ pub(crate) fn plan(seating: &Seating) -> String {
     format!("{} with {}, {} blocked", seating.plan, counted(seating.seats.into(), "seat"), seating.blocked)
 }
 
-/// Lists the seating plans that removed or retired SKUs leave behind. No later output shows their ids.
+/// Returns a note for each seating plan that stays stored after its SKU is removed or retired. The note has the plan's id, which the user
+/// needs for `holdfast plan remove`, and which no later output shows.
 pub(crate) fn left_plans<'a>(ended: impl IntoIterator<Item = &'a SkuInfo>) -> Vec<String> {
     let left = |sku: &SkuInfo| {
         let ids = [("plan", sku.seating.as_ref().map(|seating| &seating.plan)), ("picture", sku.picture.as_ref())];

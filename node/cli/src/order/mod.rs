@@ -34,7 +34,7 @@ enum OrderCommand {
     Confirm {
         #[command(flatten)]
         order: OneOrder,
-        /// Id of the payment. The order keeps its first one, and refuses any other.
+        /// Id of the payment. An order keeps the first payment id that it gets, and refuses any other.
         #[arg(long, value_name = "ID")]
         payment: Option<String>,
     },

@@ -6,15 +6,15 @@ use std::collections::BTreeMap;
 use super::layout;
 use super::venue::{Point, Run};
 
-/// Sorts the runs of each row from the middle outwards. Only consecutive runs of the same row change places.
+/// Sorts the runs (groups of adjacent seats) of each row from the middle outwards. Only consecutive runs of one row change places.
 ///
-/// Without coordinates, a page would draw the runs in their new sequence. So `place` is called to assign coordinates in each reordered
-/// category.
+/// The shop page draws seats without coordinates in the listed sequence, so sorting would scramble the drawing. To prevent that, `place` is
+/// first called to assign coordinates to the runs of each category whose sequence will change.
 pub(super) fn middle_first(runs: Vec<Run>, mut place: impl FnMut(&mut [Run])) -> Vec<Run> {
     let mut ranks = Vec::new();
     for parts in runs.chunk_by(|one, next| one.row == next.row) {
         let first = ranks.len();
-        // Non-negative floats sort like their bit patterns.
+        // `f64` is not `Ord`, so the sort key has the distance's bits. For non-negative floats, that gives the same ordering.
         ranks.extend(layout::off_middle(parts).into_iter().zip(first..).map(|(distance, at)| (first, distance.to_bits(), at)));
     }
     let mut categories = BTreeMap::<String, (Vec<_>, Vec<Run>)>::new();
@@ -32,12 +32,15 @@ pub(super) fn middle_first(runs: Vec<Run>, mut place: impl FnMut(&mut [Run])) ->
     ranked.into_iter().map(|(_, run)| run).collect()
 }
 
-/// Guesses the position of the stage: on the hall's centre line, in front of the first run. `None` if the seats have no coordinates.
+/// Guesses the position of the stage: on the hall's centre line, in front of the seats that the file lists first. `None` if the seats have
+/// no coordinates.
 ///
-/// Avoids floating-point functions whose results may differ between machines, because the plan's id depends on this position.
+/// Avoids floating-point functions whose results may differ between machines. The stage decides the sequence of the rows, and so the plan's
+/// id, which must be the same everywhere.
 pub(super) fn likely_stage(runs: &[Run]) -> Option<Point> {
     let (middle, first) = (centre(runs)?, centre(runs.get(..1)?)?);
-    // Average the rows' directions with doubled angles, so that rows numbered in opposite directions do not cancel out.
+    // Find the average direction of the rows; `across` is perpendicular to it. Rows numbered from opposite ends would cancel out in a plain
+    // sum. So each direction is first squared as a complex number, which makes opposite directions equal.
     let ends = runs.iter().filter_map(|run| run.seats.first()?.at.zip(run.seats.last()?.at));
     let [a, b] =
         ends.map(|(from, to)| [to[0] - from[0], to[1] - from[1]]).fold([0.0; 2], |[a, b], [x, y]| [a + x * x - y * y, b + 2.0 * x * y]);

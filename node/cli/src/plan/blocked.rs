@@ -28,7 +28,8 @@ pub(super) struct Blocked {
     named: Vec<(String, bool)>,
     /// The full names of the seats to block.
     pub(super) seats: HashSet<String>,
-    /// A status whose seats were left out of the plan. It is suggested as a value for `--blocked`.
+    /// A status in the file that made the import leave seats out of the plan. In case those seats are only sold or reserved, a note
+    /// suggests passing the status to `--blocked`.
     pub(super) other_status: Option<String>,
 }
 
@@ -49,8 +50,8 @@ impl Blocked {
         self.other_status.as_ref().filter(|_| !self.is_left_out).map(advice).unwrap_or_default()
     }
 
-    /// Assigns the blocked seats to their categories, and returns a note about them. Fails if a value of `--blocked` matches nothing,
-    /// because a typo would put those seats on sale.
+    /// Assigns the blocked seats to their categories, and returns a note about them. Fails if a value of `--blocked` matches no seat: it is
+    /// probably a typo, and the seats that the user meant could go on sale.
     pub(super) fn mark(&self, categories: &mut [Category]) -> Result<Option<String>, Fault> {
         if let Some((name, _)) = self.named.iter().find(|(_, is_found)| !is_found) {
             return Err(format!("no seat has the status {} of --blocked", shown(name)).into());
@@ -77,7 +78,8 @@ pub(super) async fn still_free(client: &Client, sku: &str, category: &Category) 
     Ok(names(category).enumerate().filter(|(at, seat)| map.free.contains(*at) && wanted.contains(seat)).map(|(_, seat)| seat).collect())
 }
 
-/// Blocks the seats of an [unfinished](UNFINISHED) SKU, and then sets its real opening and closing times.
+/// Completes the import of a SKU: blocks the seats that the file marks as sold or reserved, and then replaces the placeholder opening time
+/// [`UNFINISHED`] with `hours`, the real opening and closing times.
 pub(super) async fn finish(client: &Client, sku: &str, category: &Category, hours: [Option<Time>; 2]) -> Result<(), ClientError> {
     for seats in still_free(client, sku, category).await?.chunks(MAX_BLOCK_SEATS) {
         client.adjust(sku, &IdempotencyKey::random(), &NewAdjustment::block(seats.to_vec(), REASON)).await?;

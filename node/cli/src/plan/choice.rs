@@ -1,4 +1,4 @@
-//! Chooses the category of a file that becomes a single plan.
+//! Picks one of a file's seat categories, for `holdfast plan add`, which stores only one plan.
 
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;

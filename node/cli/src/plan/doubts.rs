@@ -41,7 +41,8 @@ fn has_digit(text: &str) -> bool {
     text.contains(|c: char| c.is_ascii_digit())
 }
 
-/// Checks a list of seats for words such as the `a` of `1 a 12`, and for numbers such as `1,040`.
+/// Checks a cell with a list of seats for text that would be misread as seat names: a word such as the `a` ("to") in `1 a 12`, or a number
+/// with a separator such as `1,040`. Fails if a misreading is likely, and returns a note if it is only possible.
 pub(super) fn seats(cell: &str) -> Result<Option<String>, DoubtError> {
     let (text, mut note) = (ranges::with_hyphens(cell), None);
     let (has_numbers, has_capitals) = (has_digit(&text), text.contains(char::is_uppercase));

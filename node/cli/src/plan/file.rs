@@ -53,8 +53,8 @@ enum OptionError {
 pub(crate) struct PlanFile {
     /// The JSON, CSV or .xlsx file, or - for standard input.
     file: PathBuf,
-    /// The best place in a JSON plan, such as the middle of the stage: rows are sold by their distance from it. Default for pretix: its
-    /// stage, or the middle before its first row.
+    /// The best place in a JSON plan, such as the middle of the stage: the nearest rows are sold first. Default for a pretix plan: its
+    /// stage, or else a point centred in front of its first row.
     #[arg(long, value_name = "X,Y", value_parser = read_point, allow_hyphen_values = true)]
     pub(super) focus: Option<Point>,
     /// Sell the parts of rows in the order of the file instead of from the middle. The plans then have the ids that they had before 0.5.0.
@@ -63,7 +63,7 @@ pub(crate) struct PlanFile {
     /// If set, parse as an earlier release did, with this way of detecting aisles.
     #[arg(skip)]
     released: Option<Aisles>,
-    /// Leave the seats that are sold or kept back out of the plan.
+    /// Whether the plan omits the seats that the file marks as sold or reserved, instead of including them as blocked seats.
     #[arg(skip)]
     omits_blocked: bool,
     /// What the picture calls the stage, such as Screen or Pitch, or `none`. Default: Stage, and none in a train.
@@ -76,7 +76,8 @@ pub(crate) struct PlanFile {
     /// Leave out the seats with this category or status. May be repeated.
     #[arg(long, value_name = "NAME")]
     off_sale: Vec<String>,
-    /// Block the seats with this status, like those that are sold, held or house seats. May be repeated. `plan add` leaves them all out.
+    /// Also block the seats with this status, besides sold, held and house seats. May be repeated. `plan add` leaves such seats out
+    /// instead.
     #[arg(long, value_name = "STATUS")]
     blocked: Vec<String>,
     #[command(flatten)]
@@ -102,8 +103,10 @@ impl PlanFile {
         Self { omits_blocked: true, ..self.clone() }
     }
 
-    /// Parses the file by the rules of 0.5.0, 0.4.0 or 0.3.0, so that an import made with such a release can be repeated. `venue` is the
-    /// result of today's rules. Returns `None` unless older rules reproduce one of the `stored` plan ids that `venue` lacks.
+    /// Parses the file as release 0.5.0, 0.4.0 or 0.3.0 did, so that repeating an import made with that release gives the same plan ids.
+    ///
+    /// `stored` has plan ids from the cluster, and `venue` is the file as parsed today. Returns `None` if the older rules produce no stored
+    /// id beyond those that `venue` has.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
@@ -115,7 +118,7 @@ impl PlanFile {
         earlier.rev().max_by_key(known).filter(|earlier| known(earlier) > 0)
     }
 
-    /// The failure of a command that has refused this file.
+    /// Builds the error with which a command refuses this file for `reason`.
     pub(super) fn wrong(&self, reason: impl Display) -> Failure {
         Failure::Failed(format!("{}: {reason}. Nothing was changed", self.file.display()))
     }

@@ -9,7 +9,7 @@ use crate::sku::import::file::Row;
 use crate::sku::import::header::folded;
 use crate::sku::import::limits::HEADER_WITHIN_ROWS;
 
-// The positions in `Header::columns`, and in the tables below.
+// The kinds of columns in a sheet of seats. Each is an index into `Header::columns`, `OPTIONS`, `BASIC` and `USUAL`.
 pub(super) const ROW: usize = 0;
 pub(super) const SEATS: usize = 1;
 pub(super) const FIRST: usize = 2;
@@ -183,7 +183,8 @@ impl Header {
         self.is_full && self.columns[SEATS].is_some() && (self.is_named[SEATS] || !is_among(PLURALS, &folded(self.heading(SEATS))))
     }
 
-    /// Notes about unused columns. Fails if one has the same meaning as a used column, unless an option has chosen between them.
+    /// Returns notes for the user about unused columns. Fails if an unused column's heading means the same as a used column's, unless an
+    /// option such as `--row-column` has chosen between the two.
     pub(super) fn unread_columns(&self) -> Result<Vec<String>, AmbiguousColumns> {
         let unread =
             self.headings.iter().enumerate().filter(|(column, heading)| !heading.is_empty() && self.used().all(|used| used != *column));

@@ -1,7 +1,7 @@
 //! `holdfast plan import`: creates a SKU for each category of a file. An import that was interrupted can be repeated.
 //!
-//! Each SKU has a map of its own, so nothing in the cluster keeps two of them from selling one seat. That is why a file is refused if the sale
-//! has its seats under another name, or with another plan.
+//! Each SKU has its own seat map, so the cluster would let two SKUs sell the same physical seat. A file is therefore refused if another SKU
+//! of the sale already has its seats, or if one of its SKUs already exists with a different plan.
 
 use std::collections::HashSet;
 
@@ -29,7 +29,7 @@ use crate::sku::{self, Terms};
 pub(super) struct ImportArgs {
     #[command(flatten)]
     file: PlanFile,
-    /// The sale of this date or this train, which must exist. The SKUs are named SALE-CATEGORY.
+    /// The existing sale that gets the seats, such as one performance or one train. The SKUs are named SALE-CATEGORY.
     #[arg(long)]
     sale: String,
     /// Make the changes. Without it the command only shows them.
@@ -247,7 +247,7 @@ impl ImportArgs {
     }
 }
 
-/// Warnings about the new SKUs in their top sale, such as seats that could be sold twice.
+/// Checks the new SKUs together with all others under the same top sale. Returns warnings, such as of seats that could be sold twice.
 async fn warnings(client: &Client, sale: &SkuInfo, venue: &Venue, report: &Report<'_>) -> Result<Vec<String>, Failure> {
     let mut survey = Survey::read(client, sale, &[]).await?;
     survey.planned = report.new_seats(venue).collect();

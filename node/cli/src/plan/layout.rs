@@ -18,7 +18,7 @@ const AISLE: f64 = 1.0;
 /// The horizontal and vertical space between sections, for the labels of rows and sections.
 const MARGIN: [f64; 2] = [4.0, 2.8];
 
-/// The picture's target width, as a multiple of the square root of its area.
+/// The picture's target width, as a multiple of the side of a square with the area of all sections. Above 1 favours a wide picture.
 const WIDTH: f64 = 1.2;
 
 /// The layout of one row. For each run of adjacent seats, `parts` has the run's index and its offset from the row's left end.
@@ -33,7 +33,7 @@ struct Section {
     size: [f64; 2],
 }
 
-/// Generates coordinates for the seats of each run. With `is_train`, all sections (coaches) are placed side by side.
+/// Generates coordinates for each run of adjacent seats. With `is_train`, all sections (coaches) are placed side by side.
 pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run) -> &'a str) -> Vec<Vec<Point>> {
     let sections: Vec<Section> = grouped(0..runs.len(), |at| zone(&runs[*at])).into_iter().map(|(_, own)| Section::of(runs, own)).collect();
     let area: f64 = sections.iter().map(|section| section.size[0] * section.size[1]).sum();
@@ -56,7 +56,7 @@ pub(super) fn invent<'a>(runs: &'a [Run], is_train: bool, zone: impl Fn(&'a Run)
     positions
 }
 
-/// The distance of each run's centre from the centre of its row, in seat widths.
+/// Given one row's runs of adjacent seats, returns the distance of each run's centre from the row's centre, in seat widths.
 pub(super) fn off_middle(parts: &[Run]) -> Vec<f64> {
     let (row, mut distances) = (Row::of(parts, (0..parts.len()).collect()), vec![0.0; parts.len()]);
     for (part, first) in row.parts {
@@ -82,7 +82,8 @@ impl Section {
     fn of(runs: &[Run], own: Vec<usize>) -> Self {
         let mut rows = grouped(own.into_iter(), |at| runs[*at].row.as_str());
         let number = |name| rank(str::rsplit(name, '-').next()?);
-        // Sort the rows by name, unless they descend. A sheet may list the best rows first, such as E to H before A to D.
+        // A sheet may list the best rows first, such as E to H before A to D, so sort by name to get the physical sequence. Rows that are
+        // listed in descending sequence are taken to be in physical sequence already.
         if let Some(numbers) = rows.iter().map(|(name, _)| number(name)).collect::<Option<Vec<_>>>()
             && numbers.iter().all(|(kind, _)| *kind == numbers[0].0)
             && !numbers.is_sorted_by(|one, next| one >= next)
@@ -94,7 +95,8 @@ impl Section {
         Self { size: [width + MARGIN[0], laid_rows.len() as f64 * ROW_DISTANCE + MARGIN[1]], laid_rows }
     }
 
-    /// Computes the coordinates of the section's seats. `middle` and `top` are in seat widths.
+    /// Writes the coordinates of the section's seats to `positions`. `middle` is the x of the section's centre line, and `top` the y of its
+    /// first row, both in seat widths.
     fn place(&self, runs: &[Run], [middle, top]: Point, positions: &mut [Vec<Point>]) {
         for (number, row) in self.laid_rows.iter().enumerate() {
             for &(run, first) in &row.parts {
@@ -123,7 +125,8 @@ impl Row {
     }
 }
 
-/// Whether two runs have no aisle between them, and were split only by category or by the limit on row length.
+/// Whether the seats of `next` follow those of `run` without an aisle. Such seats are in separate runs only because their category changes,
+/// or because a plan limits the length of a row.
 fn goes_on(run: &Run, next: &Run) -> bool {
     let ends = run.seats.last().and_then(|seat| rank(&seat.name)).zip(rank(&next.seats[0].name));
     let is_next_number = ends.is_some_and(|((kind, number), (next_kind, next))| kind == next_kind && number.abs_diff(next) <= 2);

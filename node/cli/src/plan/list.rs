@@ -7,7 +7,7 @@ use super::limits::MAX_FILE_SEATS;
 use super::ranges::{self, numbered};
 use super::venue::{Draft, Fault, Seat};
 
-/// The seats of each row, with the rows in the order of their first lines.
+/// The seats of a sheet with one seat per line, grouped by seat row. The rows are in order of first appearance.
 #[derive(Default)]
 pub(super) struct SeatList {
     rows: Vec<(String, Vec<Listed>)>,
@@ -35,7 +35,8 @@ impl SeatList {
     }
 
     pub(super) fn finish(self, draft: &mut Draft) -> Result<(), Fault> {
-        // If every row has only one line, the number in the seat column may be a count of seats. Refuse that as ambiguous.
+        // If each seat row has only one line in the sheet, `12` may mean twelve seats instead of seat 12. `ranges::seats` refuses such a
+        // lone number as ambiguous.
         for Listed { seat, .. } in self.rows.iter().flat_map(|(_, seats)| seats).filter(|_| self.count == self.rows.len()) {
             ranges::seats(&seat.name).map_err(|reason| seat.location.fault(reason))?;
         }
@@ -71,7 +72,8 @@ fn gap(one: &Listed, other: &Listed) -> Option<u32> {
     (prefix == other_prefix).then(|| number.abs_diff(other_number))
 }
 
-/// Whether two seats are adjacent. A difference of 1 always counts, because a row's odd and even halves meet at seats 1 and 2.
+/// Whether two seats are adjacent: their numbers differ by the row's `step`, or by 1. A difference of 1 counts even if `step` is 2, because
+/// a row may be numbered `5 3 1 2 4 6`.
 fn are_neighbours(one: &Listed, other: &Listed, step: u32) -> bool {
     gap(one, other).is_some_and(|gap| gap == 1 || gap == step)
 }
@@ -82,7 +84,7 @@ fn step(seats: &[Listed]) -> u32 {
     if count(2) > count(1) && seats.iter().any(|listed| numbered(&listed.seat.name).is_some()) { 2 } else { 1 }
 }
 
-/// Whether the lines are not in physical sequence: they are sorted as text (1, 10, 2), or not sorted at all.
+/// Whether the sheet seems to list a row's seats out of physical sequence: sorted as text (1, 10, 2), or not sorted at all.
 fn is_unordered(seats: &[Listed]) -> bool {
     let jumps = seats.windows(2).filter(|pair| gap(&pair[0], &pair[1]).is_some_and(|gap| gap > 2)).count();
     seats.is_sorted_by_key(|listed| &listed.seat.name) && jumps > 0 || 2 * jumps >= seats.len()

@@ -2,7 +2,8 @@
 
 use thiserror::Error;
 
-/// The empty cell in line `empty` was treated as merged, but a later line shows that the column has no merged cells.
+/// The empty cell in line `empty` was taken as merged with the cell above it. But a later line repeats the text above it, which shows that
+/// the sheet's author does not merge cells in this column.
 #[derive(Debug, Error)]
 #[error("this line repeats its {what}, so the empty one in line {empty} is no merged cell: fill it in")]
 pub(super) struct NotMerged {
@@ -10,8 +11,8 @@ pub(super) struct NotMerged {
     empty: u64,
 }
 
-/// Tracks the merged cells of one column. If two consecutive lines have the same text, the column has no merged cells, and an empty cell is
-/// an error.
+/// Fills each empty cell of one column from the cell above, assuming that the two were merged in the spreadsheet. If two consecutive lines
+/// spell out the same text, the author evidently does not merge cells, and an empty cell is an error.
 #[derive(Default)]
 pub(super) struct Merged {
     above: String,
@@ -23,12 +24,13 @@ pub(super) struct Merged {
 }
 
 impl Merged {
-    /// Whether an empty cell in the next line would count as merged.
+    /// Whether an empty cell in the next line would be taken as merged with the cell above it, and so get that cell's text.
     pub(super) fn would_fill(&self) -> bool {
         !self.has_repeat && !self.above.is_empty()
     }
 
-    /// The cell's text, or that of the cell above if they are merged. Empty if the value is missing.
+    /// Returns `cell`, or the text of the cell above if `cell` is empty and taken as merged with it. Any other empty cell stays empty.
+    /// `what` names the column in errors.
     pub(super) fn fill(&mut self, what: &'static str, cell: &str, line: u64) -> Result<String, NotMerged> {
         let follows_written = std::mem::replace(&mut self.is_written, !cell.is_empty());
         if cell.is_empty() {

@@ -91,7 +91,7 @@ impl Signs {
         self.written.iter().find(|label| label.kind == LabelKind::Stage)?.at.map(|at| at.map(f64::from))
     }
 
-    /// Assigns generated coordinates to these runs, as if they were the whole venue.
+    /// Generates coordinates for the seats in `runs`, laid out as if the venue had no other seats.
     pub(super) fn place(&self, runs: &mut [Run]) {
         let positions = layout::invent(runs, self.has_coaches, |run| self.zone(run));
         for (seat, at) in runs.iter_mut().flat_map(|run| &mut run.seats).zip(positions.into_iter().flatten()) {
@@ -103,8 +103,8 @@ impl Signs {
         self.zones.get(&run.row).map_or("", String::as_str)
     }
 
-    /// The stage's label, at its position in the file, or else at `usual`. `named` is the value of `--stage`. `None` if no stage is to be
-    /// drawn.
+    /// Builds the stage's label, or returns `None` if no stage is drawn. `usual` is the position to use if the file marks no stage, and
+    /// `named` is the value of `--stage`.
     fn stage(&self, usual: Point, named: Option<&str>) -> Option<PlanLabel> {
         if named.map_or(self.has_coaches, |name| name == NO_STAGE) {
             return None;

@@ -22,10 +22,10 @@ const AISLE: f64 = 1.5;
 /// How aisles are detected.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Aisles {
-    /// Any gap of at least this width is an aisle. All pieces of a row are joined first.
+    /// Any gap of at least this width is an aisle. If the file lists a row in several pieces, they are first joined into one row.
     Wide(f64),
-    /// A gap is an aisle if it is much wider than the row's typical gap. Also recognizes a pair between two single seats (1-2-1), and joins
-    /// adjacent pieces of a row that the file lists separately.
+    /// A gap is an aisle if it is much wider than the row's typical gap. A row of the form seat, aisle, two seats, aisle, seat is
+    /// recognized too, although most of its gaps are aisles. Adjacent pieces of a row that the file lists separately are joined.
     Judged,
     /// Only compares each gap with the row's typical gap, as 0.3.0 did. Needed to reproduce the plans of that release.
     Usual,
@@ -230,7 +230,7 @@ impl Row {
             let seat = Seat { name: json.name("seat", written.seat_number)?, at: Some(at), location: json.location(written.seat_number) };
             seats.push(Placed { seat, at, category });
         }
-        // Some plans repeat the row in the number of each seat.
+        // Some plans repeat the row's name in each seat number, as in `A-1`. Strip it, because a seat's full name adds the row again.
         let prefix = format!("{number}-");
         if seats.iter().all(|placed| placed.seat.name.strip_prefix(&prefix).is_some_and(|rest| rest.starts_with(char::is_alphanumeric))) {
             for placed in &mut seats {
@@ -244,7 +244,7 @@ impl Row {
         Some(distance(self.seats.last()?.at, next.seats.first()?.at))
     }
 
-    /// The minimum width of an aisle in this row. `None` means that the typical gap decides.
+    /// The minimum width of an aisle in this row. `None` if the caller must derive that width from the typical gap between seats.
     fn aisle(&self, aisles: Aisles) -> Option<f64> {
         match (aisles, gaps(self.seats.iter()).take(4).collect::<Vec<_>>().as_slice()) {
             (Aisles::Wide(width), _) => Some(width),
@@ -253,12 +253,13 @@ impl Row {
         }
     }
 
-    /// Splits the row into runs at aisles and changes of category. A row with only two seats, or only wide gaps, is compared with the whole
-    /// plan's `usual` gap.
+    /// Splits the row into runs of adjacent seats, at aisles and changes of category. An aisle is normally a gap much wider than the row's
+    /// median gap. That fails for a row with only two seats or only wide gaps, which uses `usual`, the whole plan's typical gap.
     fn cut(self, usual: f64, aisles: Aisles, draft: &mut Draft) -> Result<(), Fault> {
         let aisle = self.aisle(aisles);
         let least = gaps(self.seats.iter()).fold(f64::INFINITY, f64::min);
-        // Detect rows whose seats all stand apart, such as wheelchair bays. Compared with their own gaps, they would seem adjacent.
+        // Detect a row whose seats all stand apart, such as wheelchair bays. None of its gaps is wider than the others, so its seats would
+        // otherwise be taken as adjacent.
         let stands_apart = self.seats.len() > 2 && aisle.is_none() && usual > 0.0 && least >= AISLE * usual && !draft.is_as_released;
         if stands_apart {
             let (name, width) = (shown(&self.name), AISLE * least);
@@ -282,14 +283,14 @@ impl Row {
     }
 }
 
-/// Puts a row's seats into physical sequence, which the file may not have. Sorts along an axis only if that shortens the path through them,
-/// so round tables stay unchanged.
+/// Puts a row's seats into physical sequence, because the file may list them in any sequence. Sorts by x or y only if that shortens the
+/// walk from seat to seat, so that seats listed around a table keep their sequence.
 fn lined_up(mut seats: Vec<Placed>) -> Vec<Placed> {
     for axis in 0..2 {
         let by_axis = |one: &Placed, other: &Placed| one.at[axis].total_cmp(&other.at[axis]);
         let mut sorted: Vec<&Placed> = seats.iter().collect();
         sorted.sort_by(|one, other| by_axis(one, other));
-        // The factor 0.999 keeps a row as it is if sorting would only reverse it.
+        // Merely reversing a row gives the same length, apart from rounding errors. The factor 0.999 keeps those from counting as shorter.
         if gaps(sorted.into_iter()).sum::<f64>() < 0.999 * gaps(seats.iter()).sum::<f64>() {
             seats.sort_by(by_axis);
         }

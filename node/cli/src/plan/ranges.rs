@@ -89,7 +89,7 @@ pub(super) fn stepped(cell: &str, step: &str) -> Result<Vec<Vec<String>>, RangeE
     Ok(runs)
 }
 
-/// Expands a range of rows such as `1..20` or `A to F`. Any other cell is the name of one row.
+/// Expands a range of rows such as `1..20` or `A to F`, or returns the name of a single row. Refuses `1-20`, which could be either.
 pub(super) fn rows(cell: &str) -> Result<Vec<String>, RangeError> {
     let text = with_hyphens(cell);
     let names = text.split_once('-').map(|(first, last)| range(first, last, None)).transpose()?.flatten();

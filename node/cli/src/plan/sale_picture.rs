@@ -40,8 +40,8 @@ pub(super) async fn wanted<'a>(
     if let Some(other) = existing.iter().find(is_left_out) {
         return Err(NoPicture::LacksSeats { sku: other.sku.clone(), sale: sale.sku.clone() });
     }
-    // Storing a picture would raise the cluster's level, which rules out going back to an older release. An existing import script must not
-    // cause that, so skip the picture.
+    // Below level 11, storing a picture would raise the cluster's level, which rules out going back to an older release. An import must not
+    // do that as a side effect, so skip the picture.
     let level = client.settings().await.ok().and_then(|settings| settings.level).unwrap_or(0);
     if level < Level::L11_CHANGES.0 {
         return Err(NoPicture::LevelTooLow);

@@ -218,7 +218,8 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Whether the line's seats are sold or reserved. Fails if such a status is in an unused column, because the seats would go on sale.
+    /// Whether the line's seats must be blocked, because their status is one such as "sold" or "reserved". Fails if such a status is in a
+    /// column that the import does not use, because ignoring it would put the seats on sale.
     fn is_blocked(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
         let (header, cell) = (self.header, self.header.cell(row, STATUS));
         if self.draft.blocked.is_named(cell) {
@@ -297,7 +298,7 @@ impl Header {
         Ok((ranges::stepped(&seats, step)?, doubts::seats(&seats)?))
     }
 
-    /// Refuses a line whose cells may be shifted against the headings, or were altered by a spreadsheet.
+    /// Refuses a line whose cells may have slipped into the wrong columns, or were altered by a spreadsheet.
     fn check_shape(&self, row: &Row<'_>) -> Result<(), SheetRowError> {
         for column in self.used() {
             let cell = row.cell(column);

@@ -27,7 +27,8 @@ pub(super) struct EmptyStatus {
     heading: String,
 }
 
-/// Whether the seats are sold or kept back, as opposed to not existing.
+/// Returns true if the status in `cell` marks seats that exist but are taken, such as "sold" or "reserved". If the cell only says yes, the
+/// column's `heading` is read as the status.
 pub(super) fn is_kept(heading: &str, cell: &str) -> bool {
     is_among(KEPT, &folded(if is_among(YES, &folded(cell)) { heading } else { cell }))
 }
@@ -37,8 +38,8 @@ pub(super) fn is_heading(heading: &str) -> bool {
     is_among(STATES, &folded(heading)) || is_among(QUESTIONS, &folded(heading))
 }
 
-/// Whether a status means "for sale". A yes under a heading such as `Blocked` means the opposite. `None` for an unknown word, or a yes or
-/// no under an unknown heading.
+/// Whether the status in `cell` means "for sale". A yes or no is read with its `heading`: yes means for sale under `Available`, and not for
+/// sale under `Blocked`. `None` if the word, or the heading of a yes or no, is unknown.
 pub(super) fn is_sold(heading: &str, cell: &str) -> Result<Option<bool>, EmptyStatus> {
     let (column, word) = (folded(heading), folded(cell));
     let is_closed = |text: &str| is_off_sale(text) || is_among(NOT_OPEN, &folded(text));

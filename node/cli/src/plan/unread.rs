@@ -1,5 +1,5 @@
-//! Refuses a line of a sheet if an unused column contradicts the line's seats. Such a column may give an increment of seat numbers, a seat
-//! count, excluded seats or a status.
+//! Checks the columns of a sheet that the import does not otherwise use. Such a column may show that a line means other seats than were
+//! parsed: it may give an increment of seat numbers, a seat count, excluded seats or a status. The line is then refused.
 
 use thiserror::Error;
 
@@ -37,14 +37,15 @@ pub(super) fn is_gone(text: &str) -> bool {
     is_among(OFF_SALE, &folded(text))
 }
 
-/// Checks that a cell of an unused column agrees with its line. The line describes `rows` rows, each with the seats in `runs`.
+/// Fails if `cell`, in a column that the import does not use, contradicts the seats parsed from the same line of the sheet. That line
+/// describes `rows` seat rows, each with the seats in `runs`.
 pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize) -> Result<(), Contradiction> {
     let (column, word, number) =
         (folded(heading), folded(cell), cell.trim_end_matches(".0").parse::<isize>().ok().map(isize::unsigned_abs));
     let number_of = |seat: &String| numbered(seat).map(|(_, number, _)| number);
     let has_parity = |parity: u32| runs.iter().flatten().filter_map(number_of).any(|number| number % 2 == parity);
-    // An increment of 2 is contradicted only if all seats of a run are numbered consecutively. One consecutive pair is normal where odd and
-    // even halves meet, as in `3 1 2 4`.
+    // The cell may claim that seat numbers rise by 2 or more. The parsed seats contradict that only if a whole run of adjacent seats counts
+    // by one. A single consecutive pair proves nothing: it occurs where a row's odd and even halves meet, as in `3 1 2 4`.
     let counts_by_one = |run: &Vec<String>| {
         run.len() > 1 && run.windows(2).all(|pair| number_of(&pair[0]).zip(number_of(&pair[1])).is_some_and(|(a, b)| a.abs_diff(b) == 1))
     };
@@ -56,7 +57,7 @@ pub(super) fn check(heading: &str, cell: &str, runs: &[Vec<String>], rows: usize
     {
         "write them in a column seats, such as 1..9 odd, or name a step with --step-column"
     } else if (is_among(COUNTS, &column) && number.is_some_and(|number| number != count && number != count * rows))
-        // More seats per row than this line lists is fine, because the row may continue on another line.
+        // A column "seats per row" may give more seats than this line lists, because the row may continue on another line.
         || (column == "seatsperrow" && number.is_some_and(|number| number < count))
     {
         "correct the seats or the number"

@@ -20,7 +20,7 @@ use crate::sku::import::cells::shown;
 /// The category name that seats get if the file has no categories.
 pub(super) const NO_CATEGORY: &str = "seats";
 
-/// The category of seats that belong to no plan. It cannot collide, because real names are never empty.
+/// The pseudo-category of seats that are not for sale, and so go into no plan. No real category has an empty name.
 pub(super) const OFF_SALE: &str = "";
 
 pub(super) type Point = [f64; 2];
@@ -60,11 +60,11 @@ pub(super) struct Run {
     pub(super) row: String,
     pub(super) category: String,
     pub(super) seats: Vec<Seat>,
-    /// Whether the next run is adjacent, and was split off only because of the limit on row length.
+    /// Whether the next `Run` continues these seats without an aisle, and was split off only because a plan limits the length of a row.
     pub(super) is_cut: bool,
 }
 
-/// How runs are ranked from best to worst, if `--focus` is not given.
+/// How runs of adjacent seats are sorted from best to worst, if `--focus` is not given.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Ranking {
     /// In the sequence of the file.
@@ -72,7 +72,7 @@ pub(super) enum Ranking {
     File,
     /// Within each row, the runs nearest to the middle come first.
     Middle,
-    /// By their distance from the stage.
+    /// The seats nearest to the stage come first.
     Stage,
 }
 
@@ -80,7 +80,7 @@ pub(super) enum Ranking {
 #[derive(Debug, Default)]
 pub(super) struct Draft {
     runs: Vec<Run>,
-    /// Where each seat is in the file, by full name. It spans all categories, so that two SKUs cannot sell one seat.
+    /// Where each seat is in the file, by full name. Finds duplicates, even across categories, where two SKUs would sell the same seat.
     places: HashMap<String, FileLocation>,
     /// The first spelling of each zone and category, by its [`plain`] name.
     spellings: HashMap<(&'static str, String), String>,
@@ -97,7 +97,7 @@ pub(super) struct Draft {
 /// The seating plans of a valid file.
 #[derive(Debug, Serialize)]
 pub(super) struct Venue {
-    /// The categories, ordered by their best row.
+    /// The seat categories. The category that has the best row comes first.
     pub(super) categories: Vec<Category>,
     /// The seats of all categories in one plan, for drawing. `None` if there are too many.
     #[serde(skip)]
@@ -246,7 +246,7 @@ impl Draft {
         }
         let category = if self.match_off_sale(category) { OFF_SALE } else { category };
         let mut seats = seats.into_iter();
-        // Use an odd number of parts, so that the best seats in the middle stay together.
+        // An even number of parts would cut the row in the middle, between its best seats. So `| odd` rounds up to an odd number.
         let odd = usize::from(self.ranking != Ranking::File && seats.len() > 0);
         for parts in (1..=seats.len().div_ceil(MAX_ROW_SEATS) | odd).rev() {
             let length = seats.len().div_ceil(parts);
@@ -256,8 +256,8 @@ impl Draft {
         Ok(())
     }
 
-    /// Removes the seats that are not for sale. Fails if a value of `--off-sale` matches nothing, because a typo would put those seats on
-    /// sale.
+    /// Removes the seats that are not for sale. Fails if a value of `--off-sale` matches no seat: it is probably a typo, and the seats that
+    /// the user meant would go on sale.
     fn leave_out_unsold(&mut self) -> Result<(), Fault> {
         if let Some((name, _)) = self.off_sale.iter().find(|(_, is_found)| !is_found) {
             return Err(format!("no seat has the category or status {} of --off-sale", shown(name)).into());
@@ -274,7 +274,7 @@ impl Draft {
     pub(super) fn finish(mut self, focus: Option<Point>, stage: Option<&str>) -> Result<Venue, Fault> {
         let picture = self.signs.picture(&self.runs, focus, stage).and_then(|plan| Category::new("picture", plan).ok());
         if self.ranking == Ranking::Middle && !self.signs.has_coaches {
-            // Add coordinates only if there is a picture, which proves that they fit within a plan's limits.
+            // Generated coordinates might exceed a plan's limits. They are known to fit only if the whole venue's picture could be built.
             self.runs = best::middle_first(self.runs, |runs| self.signs.place(if picture.is_some() { runs } else { &mut [] }));
         }
         let needs_stage = self.ranking == Ranking::Stage;
@@ -286,7 +286,7 @@ impl Draft {
             (Some(_), Some(seat)) => {
                 return Err(seat.location.fault("these seats have no positions: leave out --focus, and put the best rows first"));
             }
-            // Non-negative floats sort like their bit patterns.
+            // `f64` is not `Ord`, so sort by the distance's bits. For non-negative floats, that gives the same ordering.
             (Some(focus), None) => self.runs.sort_by_cached_key(|run| run.distance_from(focus).to_bits()),
             (None, _) => {}
         }
@@ -312,7 +312,8 @@ impl Draft {
 }
 
 impl Run {
-    /// The mean distance of the run's seats from `focus`. The centroid would be wrong for a curved row: it is nearer than any seat.
+    /// The mean distance of these seats from `focus`. Measuring from their centroid would favour a row that curves around `focus`, because
+    /// its centroid is nearer than any of its seats.
     fn distance_from(&self, focus: Point) -> f64 {
         self.seats.iter().filter_map(|seat| seat.at).map(|at| distance(at, focus)).sum::<f64>() / self.seats.len() as f64
     }

@@ -135,7 +135,7 @@ pub(crate) async fn run(args: SaleArgs) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Reads a sale. Fails if the name is that of goods.
+/// Reads the sale `name` from the cluster. Fails if that SKU is not a sale.
 pub(crate) async fn find(client: &Client, name: &str) -> Result<SkuInfo, Failure> {
     let sku = client.sku_info(name).await?;
     match (sku.kind, &sku.sale) {

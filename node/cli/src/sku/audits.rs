@@ -12,7 +12,8 @@ use super::list::all;
 use crate::failure::Failure;
 use crate::limits::AUDITS_AT_ONCE;
 
-/// Audits every SKU, in the order of creation. If there are no SKUs, it needs no quorum.
+/// Audits every SKU, in the order of creation. Audits need a quorum, but listing SKUs does not. So in a cluster without SKUs, this succeeds
+/// even without a quorum.
 pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
     let mut few = SkuQuery::default();
     few.limit = Some(AUDITS_AT_ONCE);
@@ -77,7 +78,7 @@ mod tests {
     use super::*;
     use crate::fake_node::client_of;
 
-    /// The SKU that is listed, and removed before it is audited by name.
+    /// The number of a SKU that the fake node lists, but does not know when asked for its audit, as if it had been removed in between.
     const REMOVED: usize = 7;
 
     /// Builds JSON that parses both as a SKU and as its audit.

@@ -29,7 +29,7 @@ pub(super) struct CreateArgs {
     pub(super) endpoints: Endpoints,
 }
 
-// The settings that an import gives to all its new SKUs alike.
+// The options for a new SKU's settings that `sku create` shares with the imports. An import applies them to every SKU that it creates.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(crate) struct Terms {
     /// Most units that one buyer may order. Default: `none`, no limit.
@@ -40,7 +40,7 @@ pub(crate) struct Terms {
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ttl_ms: Option<u64>,
     /// Longest hold that a single order may ask for, as with `holdfast buy --hold-ttl-ms`: milliseconds, or a time such as 3d. Default: the
-    /// hold of the SKU.
+    /// SKU's usual hold time.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     max_hold_ttl_ms: Option<u64>,
     /// Start of the sale, for example 2026-11-20T12:00:00Z. Default: now.

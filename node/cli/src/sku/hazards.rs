@@ -15,7 +15,8 @@ use crate::limits::WARNED_SKUS;
 use crate::output::{self, counted, word};
 use crate::sku;
 
-/// A top sale with everything under it, and what a command changes there.
+/// The input of the checks for seats sold twice and tickets without a seat: a top sale, all SKUs under it, and which SKUs the current
+/// command changes or creates.
 pub(crate) struct Survey {
     /// All SKUs of the sale, starting with the top sale itself.
     skus: Vec<SkuInfo>,
@@ -41,7 +42,7 @@ pub(crate) fn way_to_add_seats(sale: &str) -> String {
     )
 }
 
-/// Prints the warnings about SKUs of one sale. The command has done its work, so this never fails.
+/// Prints warnings about the `changed` SKUs of one sale. Returns no error, because the command has already made its change.
 pub(crate) async fn warn(endpoints: &Endpoints, changed: &[SkuInfo]) {
     let mut warnings = Vec::new();
     for sku in changed.iter().filter(|sku| is_limitless(sku) && !sku.unlimited && sku.stock < MAX_STOCK) {
@@ -107,8 +108,8 @@ impl Survey {
         std::iter::successors(Some(sku), |sku| self.skus.iter().find(|sale| Some(&sale.sku) == sku.sale.as_ref())).take(MAX_PATH)
     }
 
-    /// Whether these goods can be sold without a seat or a limit of their own. An inner sale with a capacity and no seats is standing room,
-    /// and counts as a limit. A capacity shared with seated goods does not.
+    /// Whether `goods` would sell tickets that have neither a seat nor standing room. Standing room is a limited stock of the goods, or of
+    /// a sale above them. The capacity of the top sale, or of a sale that also contains seated SKUs, does not count as standing room.
     fn lacks_chairs(&self, goods: &SkuInfo) -> bool {
         let is_shared = |sale: &SkuInfo| {
             sale.sale.is_none() || self.seated().map(|sku| &sku.sale).chain([&self.planned_in]).flatten().any(|name| *name == sale.sku)
@@ -149,7 +150,8 @@ impl Survey {
         )))
     }
 
-    /// Warns if a retired SKU has sold units. Its tickets are still valid, but it has no seat map to compare.
+    /// Warns if a retired SKU of the sale has sold units. Those tickets are still valid, but the SKU's seat map is gone, so there is no way
+    /// to check here whether another SKU sells the same seats again.
     async fn retired_seats(&self, client: &Client) -> Result<Option<String>, Failure> {
         let top = &self.skus[0];
         let listed: u64 = self.skus.iter().filter(|sku| sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();
@@ -169,9 +171,9 @@ impl Survey {
 /// Finds the seats that several SKUs sell.
 #[derive(Default)]
 struct Sellers<'a> {
-    /// The first SKU with each seat.
+    /// For each seat name, the first SKU that was found to sell the seat.
     first: HashMap<String, &'a str>,
-    /// The SKUs that repeat a seat, each with a sentence about it.
+    /// The SKUs that sell a seat which an earlier SKU sells too, each with the text of its warning.
     repeats: Vec<(&'a str, String)>,
 }
 

@@ -77,7 +77,8 @@ fn drawn(plan: &Plan, map: &SeatMap) -> Vec<String> {
         rows[at].push((part.clone(), signs.by_ref().take(part.seats.len()).collect()));
     }
     let line = |mut parts: Vec<(PlanRow, String)>| {
-        // A plan lists a row's best parts first. Sort them by position instead, along the direction of the longest part.
+        // A plan splits a row into parts at its aisles, and lists the best part first. To draw them in physical sequence, sort them by
+        // their position along the row. The longest part gives the row's direction.
         let longest = parts.iter().map(|(part, _)| &part.at).max_by_key(|at| at.len());
         let ends = longest.and_then(|at| at.first().zip(at.last()));
         let way = ends.map_or([0; 2], |(first, last)| [0, 1].map(|axis| i128::from(last[axis]) - i128::from(first[axis])));

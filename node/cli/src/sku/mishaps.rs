@@ -58,7 +58,8 @@ impl PostponeArgs {
     }
 }
 
-/// Notes that the draw's time has not moved. Errors are ignored, because the sale is already postponed.
+/// If the postponed sale has a pending draw, warns that the draw keeps its time. A failure to read the draw is ignored, because the sale is
+/// already postponed.
 async fn note_draw(client: &Client, sku: &SkuInfo) {
     let board = client.board(&sku.sku).await.ok().filter(|board| board.order == LineOrder::Draw && !board.ended);
     if let Some(draw) = board.and_then(|board| board.draw).filter(|draw| draw.drawn.is_none()) {

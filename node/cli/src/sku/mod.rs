@@ -75,7 +75,7 @@ pub(crate) enum SkuCommand {
     Pause(OneSku),
     /// End a pause. Each hold and offer gets back the time that it had left.
     Resume(OneSku),
-    /// Put a sale off: its opening, closing and presales move together. Its line keeps every place, and a draw its time.
+    /// Put a sale off: its opening, closing and presales move together. Its line keeps every place, and the time of a draw does not move.
     Postpone(PostponeArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.

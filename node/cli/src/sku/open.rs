@@ -5,7 +5,8 @@ use holdfast_client::{Client, ClientError};
 
 use crate::output::{self, word};
 
-/// Warns if opening this SKU ends its call-off. It cannot ask for confirmation, because scripts reopen a SKU after `order cancel --sku`.
+/// Warns if opening this SKU ends its call-off. It does not ask for confirmation, because a prompt would break scripts that run `sku open`
+/// after `order cancel --sku`.
 pub(super) async fn warn_of_call_off(client: &Client, name: &str) -> Result<(), ClientError> {
     let sku = match client.sku_info(name).await {
         // Ignore the refusal here: the request to open the SKU will report it.

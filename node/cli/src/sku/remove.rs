@@ -24,8 +24,8 @@ impl RemoveSkuArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let before = client.sku_info(&self.sku).await.ok();
         if let Err(error) = client.remove_sku(&self.sku).await {
-            // `waiting` is set only if the waiting line is the sole obstacle. So the line is not ended if orders would still prevent the
-            // removal.
+            // The refusal has `waiting` only if buyers in the SKU's line are the sole obstacle. So the code below never ends a line when
+            // orders would prevent the removal anyway.
             let in_use = error.problem().filter(|problem| problem.kind() == Some(ProblemType::SkuInUse));
             match in_use.and_then(|problem| problem.waiting) {
                 None => return Err(error.into()),

@@ -15,7 +15,7 @@ use crate::seats::left_plans;
 
 #[derive(Debug, Args)]
 pub(crate) struct RetireArgs {
-    /// Its name.
+    /// Name of the SKU or the sale.
     pub(crate) name: String,
     /// Retire it. This cannot be undone.
     #[arg(long)]
@@ -35,7 +35,8 @@ impl RetireArgs {
 
     /// Retires the SKUs in `under`, and then their sale. `under` must be in order of creation.
     pub(crate) async fn run_for_sale(&self, client: &Client, sale: SkuInfo, mut under: Vec<SkuInfo>) -> Result<(), Failure> {
-        // Retire goods first, then sales from newest to oldest. A sale is always newer than its parent, but goods may be older.
+        // A sale can be retired only when it is empty. So retire all goods first, then the sales from newest to oldest: an inner sale is
+        // always newer than its parent. Age alone would not do, because goods may be older than their sale.
         under.reverse();
         under.sort_by_key(|sku| sku.kind == SkuKind::Sale);
         let waiting = running_line(client, &sale).await?;
@@ -89,7 +90,7 @@ async fn running_line(client: &Client, sale: &SkuInfo) -> Result<Option<u32>, Fa
 async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<Retirement>, Failure> {
     let (progress, mut plan) = (Progress::of_items("checking", Some(skus.len() as u64)), Vec::new());
     let will_pass = |rule: &str| rule == "has-skus" || (has_line && rule == "line-runs");
-    // Check the top sale first, so that the error suggests closing it, which covers all its SKUs.
+    // Check the outermost sale first. If it is still open, the error then suggests closing that sale, instead of one SKU after another.
     for sku in skus.iter().rev() {
         plan.push(match client.retire_sku(&sku.sku, &RetireSku::dry_run()).await {
             Err(error) if error.problem().and_then(|problem| problem.rule.as_deref()).is_some_and(will_pass) => foreseen(sku),
@@ -101,7 +102,7 @@ async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<R
     Ok(plan)
 }
 
-/// Predicts the result for a SKU that can be retired only after this command's earlier steps.
+/// Predicts the result of retiring a SKU whose dry run was refused only because the line has not ended yet, or the sale is not empty yet.
 fn foreseen(sku: &SkuInfo) -> Retirement {
     let mut retired = Retirement::default();
     (retired.sku, retired.kind, retired.sale, retired.index) = (sku.sku.clone(), sku.kind, sku.sale.clone(), sku.index);

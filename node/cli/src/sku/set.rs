@@ -22,7 +22,7 @@ pub(super) struct SetArgs {
     /// How long new orders are held: milliseconds, or a time such as 10m. 0 confirms orders at once.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ttl_ms: Option<u64>,
-    /// Longest hold that a single order may ask for: milliseconds, a time such as 3d, or `none` for the hold of the SKU.
+    /// Longest hold that a single order may ask for: milliseconds, a time such as 3d, or `none` for the SKU's usual hold time.
     #[arg(long, value_name = "MS", value_parser = |text: &str| or_none(text, read_millis))]
     max_hold_ttl_ms: Option<OrNone<u64>>,
     /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. The flag alone means
@@ -42,7 +42,8 @@ pub(crate) struct Rules {
     /// Display title. An empty text removes it.
     #[arg(long)]
     title: Option<String>,
-    /// All units that may ever be sold, including those that are held or sold already. For a sale or a SKU in one also `none`: no limit.
+    /// All units that may ever be sold, including those that are held or sold already. A sale, or a SKU in a sale, also takes `none` for no
+    /// limit.
     #[arg(long, value_name = "UNITS", value_parser = read_stock)]
     stock: Option<OrNone<u64>>,
     /// With --stock: refuse the change unless this is the stock now, or `none` for no limit. Selling never changes a stock.

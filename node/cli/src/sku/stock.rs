@@ -1,4 +1,4 @@
-//! Sets a SKU's stock by compare-and-set. Below level 11 it sends the difference as an adjustment instead.
+//! Sets a SKU's stock by compare-and-set. A cluster below level 11 lacks that call, and is sent the difference as an adjustment instead.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,7 +13,8 @@ use crate::limits::MAX_EQUAL_UPDATES;
 /// How a command sets stocks.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Setter {
-    /// Whether to send the new stock instead of a difference. That raises the cluster to level 11.
+    /// Whether to send the new stock as a compare-and-set, instead of a difference. Such a request needs level 11, and raises a cluster at
+    /// a lower level to 11.
     sends_stock: bool,
     close_if_short: bool,
     /// Whether `--if-stock` was given. The change then fails if the current stock differs from that value, even if it already equals the
@@ -37,7 +38,8 @@ impl Setter {
         let mut adjustment = NewAdjustment::set(to, reason);
         (adjustment.if_stock, adjustment.close_if_short) = (Some(from), self.close_if_short);
         let mut problem = match client.adjust(sku, &IdempotencyKey::random(), &adjustment).await {
-            // Return `to` unless the SKU was closed, because the response may already show a later change of the stock.
+            // The response may already show somebody's later change of the stock, so return `to`. But if `close_if_short` has closed the
+            // SKU, the stock may have stayed above `to`, and only the response has that number.
             Ok(set) => return Ok(if self.close_if_short && set.stopped { set.stock.max(to) } else { to }),
             Err(ClientError::Refused(problem)) => problem,
             Err(error) => return Err(error.into()),
@@ -72,10 +74,10 @@ fn changed(from: u64, now: u64) -> Failure {
     Failure::Failed(format!("its stock has changed from {from} to {now} meanwhile"))
 }
 
-/// Emulates compare-and-set with an idempotency key derived from the SKU and `from`, but not `to`. So only one of two concurrent changes
-/// takes effect. Otherwise both differences would be added.
+/// Changes the stock by sending the difference `to - from`. Two concurrent commands must not both add their difference. So the idempotency
+/// key is derived from the SKU and `from`, but not `to`: both commands use the same key, and only one takes effect.
 ///
-/// If the stock has had the value `from` before, an older adjustment has used that key. A counter in the key is then increased.
+/// If the stock has had the value `from` before, an older adjustment may have used that key. A counter in the key is then increased.
 async fn adjust(client: &Client, sku: &str, from: u64, to: u64, reason: &str) -> Result<(), Failure> {
     let adjustment = AdjustStock { delta: to.cast_signed() - from.cast_signed(), reason: reason.into(), reference: None };
     // Hash the name, because it may have characters that an idempotency key cannot.

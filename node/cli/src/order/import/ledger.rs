@@ -14,9 +14,9 @@ use crate::sku::import::cells::shown;
 /// Whether the cluster's stock includes the units of the imported orders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Stock {
-    /// It includes the orders of the file.
+    /// The stock still includes the units of the file's orders.
     Total,
-    /// It is what was left after them.
+    /// The stock is what was left after the file's orders were sold.
     Left,
 }
 
@@ -98,7 +98,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// How the simulated orders change each SKU. `after` has the real SKUs once the import is done.
+    /// Returns how the import changes each SKU. After a real import, `after` has the SKUs as read from the cluster again. In a preview it
+    /// is `None`, and the new figures come from the simulation.
     pub(super) fn balances(&self, after: Option<&[SkuInfo]>) -> Vec<Balance> {
         let after: HashMap<&String, &SkuInfo> = after.unwrap_or_default().iter().map(|sku| (&sku.sku, sku)).collect();
         let balance = |(name, change): (&String, &Change)| {

@@ -14,7 +14,8 @@ pub(super) const REPEATS_AT_ONCE: usize = 16;
 pub(super) const REPEAT_PAUSE: Duration = Duration::from_millis(200);
 /// An import gives up when no order has succeeded for this long.
 pub(super) const PATIENCE: Duration = Duration::from_mins(1);
-/// How many of the file's orders are compared with orders in the cluster, to detect a wrong `--source`.
+/// How many of the file's orders are looked up in the cluster to detect a wrong `--source`. With a wrong source, orders that were already
+/// imported seem new, or new orders seem already imported.
 pub(super) const COMPARED_ORDERS: usize = 8;
 /// How many orders are sampled to check that the payment column contains ids.
 pub(super) const SAMPLED_PAYMENTS: usize = 100;

@@ -46,7 +46,8 @@ use crate::progress::Progress;
 use crate::sku;
 use crate::spreadsheet::Target;
 
-/// The default `--source` for Holdfast's own exports. One name is enough, because order ids are unique across clusters.
+/// The default `--source` for Holdfast's own exports. A source keeps equal order ids of different shops apart. Holdfast's order ids are
+/// unique across clusters, so all its exports can share one source.
 const OWN_SOURCE: &str = "holdfast";
 const NO_SOURCE: &str = "name the shop that the file comes from, as in --source old-shop, and use that name for all its files: the cluster \
                          knows an imported order by that name and its id";
@@ -57,12 +58,12 @@ const NO_STOCK: &str = "say what the stock in Holdfast stands for: --stock left 
 pub(super) struct ImportArgs {
     /// The CSV or .xlsx file, or - for standard input.
     file: PathBuf,
-    /// Your name for the shop that the file comes from. Use the same one for all its files: each id is imported once per name. Required,
+    /// Your name for the shop that the file comes from. Use the same name for all its files, so that no order is imported twice. Required,
     /// except for an export of Holdfast.
     #[arg(long, value_name = "NAME", value_parser = read_source)]
     source: Option<String>,
-    /// Required. `left`: the stock in Holdfast is what was left after these orders, so each order adds its own units. `total`: the stock
-    /// includes them, so they take their units from it.
+    /// Required. `left`: the stock in Holdfast is what was left after these orders, so the import raises it by their units. `total`: the
+    /// stock still includes their units, so it stays as it is.
     #[arg(long, value_name = "MEANING", hide_possible_values = true)]
     stock: Option<Stock>,
     /// Enter the orders. Without it the command only shows them.

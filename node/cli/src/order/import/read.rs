@@ -1,7 +1,7 @@
-//! Turns a sheet's rows into orders in two passes. The first finds the date format, the chains of replacements, and orders with scattered
-//! rows.
+//! Turns a sheet's rows into orders in two passes. The first pass finds the date format, the chains of replacements, and the orders whose
+//! rows are not adjacent. The second pass builds the orders.
 //!
-//! An order's rows are usually adjacent. If they are not, they are kept in memory until the last one is read.
+//! If an order's rows are not adjacent, they are kept in memory until its last row is read.
 
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -32,7 +32,7 @@ pub(super) struct Orders {
 struct Survey {
     /// For each order whose rows are not adjacent, by id: the line number of its last row.
     scattered: HashMap<String, u64>,
-    /// Maps the id of each replaced order to the id of its own predecessor, and to its payment id.
+    /// For each order that another order replaces, by id: the id of the order that it had replaced in turn, and its own payment id.
     replaced: HashMap<String, (Option<String>, Option<String>)>,
 }
 
@@ -92,7 +92,8 @@ impl Survey {
                 survey.replaced.insert(id.clone(), (links.0.unwrap_or_default(), links.1.unwrap_or_default()));
             }
             let is_next = id != previous;
-            // A hash collision is harmless: it only makes an order count as scattered.
+            // An id that reappears after other ids belongs to an order with scattered rows. `seen` has only hashes of ids, but a collision
+            // is harmless: an order that is wrongly taken as scattered is still read correctly.
             if (is_next && !seen.insert(reader.hasher.hash_one(&id))) || survey.scattered.contains_key(&id) {
                 survey.scattered.insert(id.clone(), row.line);
             } else if is_next && payments.len() < SAMPLED_PAYMENTS && !reader.cell(row, Part::Payment).is_empty() {
@@ -105,7 +106,7 @@ impl Survey {
         check_payments(&payments, reader.header).map(|()| survey)
     }
 
-    /// Adds the entry's chain of predecessors, as far as the file has them.
+    /// Extends `entry.earlier`, the orders that this order replaces directly or indirectly, as far back as the file has them.
     fn with_chain(&self, mut entry: Entry) -> Entry {
         while entry.earlier.len() < MAX_CHAIN_ORDERS
             && let Some(last) = entry.earlier.last_mut()
@@ -119,8 +120,8 @@ impl Survey {
     }
 }
 
-/// The order id of a row; `None` for a row such as a total. An item without an id fails the whole file, because it may belong to the order
-/// above.
+/// Returns a row's order id, or `None` for a row of no order, such as a total. Any other row without an id fails the whole file: it may
+/// belong to the order above, which would then be imported incomplete.
 fn id_of(reader: &Reader<'_>, row: &Row<'_>) -> Result<Option<String>, String> {
     let is_blank = |part| Some(reader.cell(row, part)).is_some_and(|cell| cell.is_empty() || sums::is_label(cell));
     let is_sum = || is_blank(Part::Id) || row.cells.iter().skip(1).all(String::is_empty) && reader.header.column(Part::Id) == Some(0);
@@ -147,7 +148,8 @@ fn is_amount(text: &str) -> bool {
     text.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.bytes().take_while(u8::is_ascii_digit).count() == 2 && text.len() < 12)
 }
 
-/// Refuses a row whose cells may be shifted against the headings. May return a remark about an accepted row.
+/// Refuses a row whose cells may have slipped into the wrong columns. Returns a remark for the user if the row is accepted although its
+/// quotation marks are suspicious.
 fn check_shape(row: &Row<'_>, header: &Header) -> Result<Option<String>, String> {
     let is_heading = |part| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(header.heading(part)));
     if [Part::Id, Part::Buyer, Part::Sku].into_iter().all(is_heading) {

@@ -36,7 +36,8 @@ pub(super) enum SheetError {
     LargeWorkbook,
     #[error("several sheets have orders: choose one with --sheet. They are {}", shown_list(.names, "; "))]
     SeveralSheets { names: Vec<String> },
-    /// An error that fails the whole file, because it may hide rows of another order, or because an option is missing.
+    /// An error in one line that fails the whole file: for example, skipping it could leave an order incomplete, or the file needs an
+    /// option such as `--time-zone`.
     #[error("line {line}: {fault}")]
     Line { line: u64, fault: String },
 }

@@ -55,8 +55,8 @@ pub(crate) enum DecimalMark {
 }
 
 impl DecimalMark {
-    /// Detects a column's decimal mark if every number has three decimals, and one is unambiguous, such as `0.000` or `1500.000`. Other
-    /// columns may be typed by hand, so nothing is inferred from them.
+    /// Infers the decimal mark of a column that a program has formatted with three decimals throughout. That needs one number in which the
+    /// mark cannot separate thousands, such as `0.000` or `1500.000`. `None` for any other column, which may be typed by hand.
     pub(super) fn of_column<'a>(cells: impl Iterator<Item = &'a str> + Clone) -> Option<Self> {
         let numbers = cells.map(|cell| unguarded(cell).trim_start_matches('-')).filter(|cell| is_number(cell));
         [Self::Point, Self::Comma].into_iter().find(|mark| {

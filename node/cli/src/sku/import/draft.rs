@@ -17,20 +17,21 @@ pub(super) struct Draft {
     pub(super) entry: Entry,
     /// The cell with the units.
     pub(super) units: String,
-    /// The event's name, which distinguishes rows of an event series with the same name and start time.
+    /// The event's name, in a ticket shop's export of an event series. It is appended to the SKU name if two rows would get the same name.
     pub(super) event: String,
     /// The product that the row is a variant of.
     product: String,
 }
 
-/// The drafts of a sheet, while it is read.
+/// Collects a `Draft` for each row while a sheet is read, and tracks what a product's row passes on to the rows of its variants.
 pub(super) struct Drafts<'a> {
     header: &'a Header,
     hints: &'a Hints,
     all: Vec<Draft>,
     /// Title of the product that the current row belongs to.
     title: String,
-    /// The product that `title` belongs to. In a sorted file, a variant may follow the rows of another product.
+    /// The product that `title` belongs to. It keeps a variant from getting the wrong title if the user has sorted the file, so that the
+    /// variant follows another product's rows.
     titled: String,
     /// For each product that is not for sale, the reason. Only one of a product's rows has its status, and in a sorted file that row may
     /// come after the variants.
@@ -57,7 +58,7 @@ impl<'a> Drafts<'a> {
         }
     }
 
-    /// Adds an entry that no other row can change.
+    /// Adds an entry whose action is already decided, such as a wrong row, so that its units need not be parsed later.
     pub(super) fn add_settled(&mut self, entry: Entry) {
         self.push(Draft { entry, units: String::new(), event: String::new(), product: String::new() });
     }
@@ -127,7 +128,8 @@ impl<'a> Drafts<'a> {
         if let Some(reason) = self.reason(row, Effect::Repeats).filter(|_| units.is_empty()).or_else(|| self.reason_without_units(row)) {
             return entry.with(Action::Skipped, reason);
         }
-        // Ignore "sold out" on a product without units: it is imported, and may get stock later.
+        // A product that is marked "sold out" although it has units was taken off sale on purpose. If it has no units, ignore the mark and
+        // import it: it may get stock later.
         let has_units = cells::units(units, None).map_or(true, |units| units > 0);
         if let Some(reason) = self.reason(row, Effect::OffSale).or_else(|| self.reason(row, Effect::SoldOut).filter(|_| has_units)) {
             entry.keep_off_sale(reason);

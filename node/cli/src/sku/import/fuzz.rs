@@ -33,7 +33,8 @@ pub(super) const PARTS: [(&str, &str); 6] = [
 
 /// Checks that a sheet is either refused, or gives entries in line order whose new SKUs are valid and distinct.
 ///
-/// Mutations would break a ZIP archive's checksums. So input that begins with `<` is split at NULs, and packed as the files of a workbook.
+/// The fuzzer cannot mutate a workbook directly, because that breaks the checksums of its ZIP archive. So input that begins with `<` is
+/// taken as XML files separated by NULs, and packed into a workbook here.
 pub fn sheet(bytes: &[u8]) {
     let packed = bytes.starts_with(b"<").then(|| workbook(bytes.split(|byte| *byte == 0)));
     let list = Hints { form: Some(Form::default()), ..Hints::default() };

@@ -11,7 +11,7 @@ use super::limits::MAX_COLUMNS;
 use super::plan::WITHOUT_SKUS;
 use super::source::{Effect, Headings, Rule, Source};
 
-/// The header, and the positions of the columns that [`Layout`](super::source::Layout) explains.
+/// A sheet's header row, and the positions of the columns in use. [`Layout`](super::source::Layout) explains what each column means.
 #[derive(Clone, Debug)]
 pub(super) struct Header {
     pub(super) line: u64,
@@ -36,7 +36,7 @@ pub(super) struct Header {
     pub(super) rules: Vec<PlacedRule>,
 }
 
-/// A rule, with the positions of its columns in this sheet.
+/// A `Rule` that keeps rows from being imported, with the positions in this sheet of the columns that it tests.
 #[derive(Clone, Debug)]
 pub(super) struct PlacedRule {
     pub(super) rule: &'static Rule,
@@ -54,7 +54,7 @@ pub(crate) struct Mismatch {
     pub(crate) reason: String,
 }
 
-/// A heading that contains one of these [`folded`] words looks like a SKU setting.
+/// Words, [`folded`], by which a heading seems to name a SKU setting. The import does not read such a column, and tells the user so.
 const SETTINGS: [&str; 8] = ["opensat", "closesat", "opening", "closing", "limit", "holdtime", "holdttl", "presale"];
 /// A sheet with two of these headings, [`folded`], looks like a shop's export.
 const OF_SHOPS: &str = "published visible visibility active enabled parent parentid parentsku variant variantid variation1type handle slug \
@@ -80,7 +80,8 @@ impl Header {
         })
     }
 
-    /// The headings of unused columns. A shop's export has dozens, so there only those that look like settings are listed.
+    /// Returns the headings of unused columns, to report to the user. A shop's export has dozens, so for an export it returns only headings
+    /// that look like SKU settings, such as an opening time.
     pub(super) fn unread(&self) -> Vec<String> {
         let single = [Some(self.sku), Some(self.stock), self.title, self.date, self.event, self.location, self.product, self.backorders];
         let of_rules = self.rules.iter().flat_map(|rule| [Some(rule.column), rule.unless]);

@@ -32,7 +32,8 @@ pub(super) struct Hints {
     /// Encoding of a CSV file without a byte-order mark, such as windows-1251 or gbk. Default: detected.
     #[arg(long, value_name = "NAME", value_parser = encoding::named)]
     pub(super) encoding: Option<&'static Encoding>,
-    /// How to read 1.200 and 1,200: the decimal mark is a point or a comma. Default: such numbers are refused, unless their column shows it.
+    /// How to read 1.200 and 1,200: the decimal mark is a point or a comma. Default: such numbers are refused, unless the other numbers of
+    /// their column reveal the mark.
     #[arg(long, value_name = "MARK", hide_possible_values = true)]
     pub(super) decimal_mark: Option<DecimalMark>,
     /// Name a variant of Shopify that has no SKU by its handle and options, like tour-shirt-M. Default: it is skipped.
@@ -41,7 +42,8 @@ pub(super) struct Hints {
     /// Also import what the shop marks as not for sale, such as drafts.
     #[arg(long)]
     pub(super) include_off_sale: bool,
-    /// Set only for the console, where the file may also be a plain list.
+    /// The fields of the console's upload form, or `None` on the command line. If set, the file may also be a plain list of items without
+    /// known headings.
     #[arg(skip)]
     pub(super) form: Option<Form>,
 }

@@ -58,7 +58,7 @@ impl<'a> Target<'a> {
         remarks.into_iter().flatten().collect()
     }
 
-    /// Says whether new SKUs are on sale at once.
+    /// Returns a sentence for the user that says whether the sale is open, and so whether new SKUs go on sale at once.
     pub(crate) fn hours(&self) -> String {
         let when = match self.sale.state {
             SaleState::Open => "is open",

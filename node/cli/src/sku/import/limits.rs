@@ -12,7 +12,8 @@ pub(crate) const MAX_SHEET_ROWS: usize = 1_000_000;
 pub(super) const MAX_COLUMNS: usize = 16_384;
 /// Most bytes that are kept of a cell. Names, numbers and titles are much shorter; descriptions are not used.
 pub(super) const MAX_CELL_BYTES: usize = 8 << 10;
-/// Most bytes of all names, titles and notes of an import. An export may give one long title to a million short rows.
+/// Most bytes of all names, titles and notes of an import. The file's size does not bound them, because a product's title is copied to each
+/// of its variants.
 pub(super) const MAX_PLAN_TEXT_BYTES: usize = 128 << 20;
 /// The header must be among this many first rows.
 pub(crate) const HEADER_WITHIN_ROWS: usize = 20;

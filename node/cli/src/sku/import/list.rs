@@ -83,7 +83,8 @@ pub(super) fn header(rows: &[Row<'_>], separator: Option<u8>, hints: &Hints) -> 
     Some(with_columns(Row { line, cells: headings, ..Row::default() }, usual, hints).map(|header| Header { separator, ..header }))
 }
 
-/// Builds the header. Options override the detected headings, and an empty option means that there is no such column.
+/// Builds the header from the detected headings `sku`, `title` and `units`. Options such as `--sku-column` override them. An option with an
+/// empty value means that the list has no such column.
 fn with_columns(row: Row<'_>, [sku, title, units]: [Option<String>; 3], hints: &Hints) -> Result<Header, ColumnsError> {
     let chosen = |named: &Option<String>, usual| named.clone().or(usual).filter(|heading| !heading.is_empty());
     let (sku, title) = (chosen(&hints.sku_column, sku), chosen(&hints.title_column, title));

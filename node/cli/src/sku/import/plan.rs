@@ -60,7 +60,7 @@ pub(super) struct Entry {
     /// The row is wrong in a way that hides or shifts other rows, so skipping it does not help.
     #[serde(skip)]
     pub(super) spoils_other_rows: bool,
-    /// The row is wrong for the reason in its note, unless an earlier import has created its SKU.
+    /// Whether the row seems to stand for several variants, as its `note` explains. It is then refused, unless its SKU already exists.
     #[serde(skip)]
     pub(super) is_doubtful: bool,
     /// The SKU's original name, if an event's name was appended to distinguish it from another row.

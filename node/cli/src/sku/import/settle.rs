@@ -1,4 +1,4 @@
-//! Decides what depends on several rows: the notation of the numbers, sums, and names that are repeated.
+//! Finishes a sheet's entries with the steps that need all rows: detecting the decimal mark, rows of totals, and duplicate SKU names.
 
 use std::collections::HashMap;
 

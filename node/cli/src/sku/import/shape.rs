@@ -1,4 +1,4 @@
-//! Refuses a row whose cells may be shifted against the headings.
+//! Refuses a row whose cells may have slipped into the wrong columns, for example because of an unquoted comma.
 
 use super::cells;
 use super::file::Row;
@@ -6,7 +6,8 @@ use super::header::Header;
 use super::limits::MAX_COLUMNS;
 use super::plan::{Action, Entry};
 
-/// Checks a row's shape. Returns an optional remark, or the error entry for a malformed row.
+/// Checks that a row's cells line up with the headings. If not, the error is the entry that reports the row as wrong. A row that passes may
+/// come with a remark for the user.
 pub(super) fn check(row: &Row<'_>, header: &Header) -> Result<Option<String>, Box<Entry>> {
     let wrong =
         |reason: String, spoils_other_rows| Box::new(Entry { spoils_other_rows, ..Entry::new(row.line).with(Action::Wrong, reason) });
@@ -28,12 +29,12 @@ fn split_units(row: &Row<'_>, header: &Header) -> Option<String> {
         .then(|| format!("if you mean {units},{next} units, leave out the comma"))
 }
 
-/// Whether a line has a cell for each heading, and a number where the units are.
+/// Whether a line of text could be a row by itself: it has a cell for each heading, and a number in the units column.
 fn is_row(line: &str, separator: char, header: &Header) -> bool {
     let cells: Vec<&str> = line.split(separator).take(MAX_COLUMNS).collect();
     let Some(surplus) = cells.len().checked_sub(header.width) else { return false };
-    // Also look for the units column by counting from the line's end, because earlier cells may contain separators. Ignore numbers after a
-    // space, as in `38, 39, 40`.
+    // Separators inside earlier cells move the units `surplus` cells to the right, so try both positions. A number after a space does not
+    // count: it is probably part of a text such as `38, 39, 40`.
     [header.stock, header.stock + surplus].iter().any(|at| !cells[*at].starts_with(' ') && cells::is_number(cells[*at].trim_matches('"')))
 }
 
@@ -44,7 +45,8 @@ fn shifted(row: &Row<'_>, header: &Header) -> Option<String> {
     let separator = char::from(written.separator);
     let surplus = row.cells.get(header.headings.len()..).unwrap_or_default();
     let next_has_no_heading = header.headings.get(header.stock + 1).is_some_and(String::is_empty);
-    // An unquoted `1,200` becomes two cells. Suspect that even if the surplus cell at the end is empty.
+    // An unquoted `1,200` becomes two cells, and pushes the row's last cell beyond the headings. So if three digits follow the units, even
+    // an empty surplus cell is an error.
     let next = row.cell(header.stock + 1);
     let may_be_split = next.len() == 3 && cells::is_digits(next);
     if row.is_too_wide

@@ -71,7 +71,8 @@ pub(super) fn read_finding(bytes: &[u8], hints: &Hints, found: &mut Found) -> Re
 fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<ImportPlan, SheetError> {
     let decoded = encoding::decode(bytes, hints.encoding)?;
     let mut candidates = SEPARATORS.map(|separator| text::rows(&decoded.text, separator).take(HEADER_WITHIN_ROWS).peekable());
-    // Merge the candidate rows of all separators by line number. Do it lazily, because one row may be as large as the file.
+    // The separator is not known yet, so the header search tries each line with every separator before it moves to the next line. Rows are
+    // parsed lazily, because one row may be as large as the file.
     let by_line = std::iter::from_fn(|| {
         let lines = candidates.iter_mut().filter_map(|rows| Some((rows.peek()?.line, rows)));
         lines.min_by_key(|(line, _)| *line)?.1.next()
@@ -155,7 +156,8 @@ fn plan<'a>(
             drafts.text_bytes += location.len();
         }
         match hints.location.as_deref().filter(|_| header.location.is_some()) {
-            // The location may be a merged cell, which has text only in its first row. So report the row instead of ignoring it.
+            // A row with an empty location may still belong to the wanted location, because a merged cell has text only in its first row.
+            // So report the row instead of ignoring it.
             Some(_) if location.is_empty() && !row.cell(header.sku).is_empty() => {
                 let action = if header.source.is_shop() { Action::Skipped } else { Action::Wrong };
                 drafts.add_settled(Entry::new(row.line).with(action, "the row has no location"));

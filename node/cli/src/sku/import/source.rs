@@ -34,16 +34,18 @@ pub(super) struct Layout {
     /// Set if each location has its own stock column. The heading is this prefix and the location's name.
     pub(super) stock_at: Option<&'static str>,
     pub(super) title: Headings,
-    /// Columns that tell the variants of a product apart. The product's title may be missing from all but its first row.
+    /// The columns, such as size or colour, that tell the variants of a product apart. In an export with such columns, the product's title
+    /// may be only in its first row.
     pub(super) options: Headings,
-    /// The date column, which distinguishes equal names in an event series.
+    /// The column with each event's date in an event series. The date tells apart rows that have the same name.
     pub(super) date: Headings,
     /// The column with the name of each event in a series.
     pub(super) event: Headings,
     pub(super) location: Headings,
     /// The column that names the product that a variant belongs to.
     pub(super) product: Headings,
-    /// The columns that link a product's row to its variants. A row is a variant if its `product` cell matches a name in these columns.
+    /// The columns of a parent product's row that link it to its variants. Another row is one of those variants if its `product` cell
+    /// matches a name in these columns.
     pub(super) variants: Headings,
     /// The column that says whether the shop accepts orders beyond its stock.
     pub(super) backorders: Headings,
@@ -54,7 +56,7 @@ pub(super) struct Layout {
 #[derive(Debug)]
 pub(super) struct Rule {
     pub(super) column: Headings,
-    /// Whether each location has its own such column, whose heading is `column` followed by the location's name.
+    /// Whether the export has this rule's column once for each location, headed by `column` followed by the location's name.
     pub(super) is_by_location: bool,
     /// The values to match, normalized by [`flag`].
     values: &'static [&'static str],
@@ -71,7 +73,7 @@ pub(super) enum Effect {
     Uncounted,
     /// The product is not for sale, and neither are its variants.
     OffSale,
-    /// The row's units are not for sale.
+    /// The shop marks the row as sold out. If the row has units nevertheless, they are not for sale.
     SoldOut,
     /// The row only adds texts, such as translations, to the product of an earlier row.
     Repeats,
@@ -256,7 +258,7 @@ impl Source {
         matches!(self, Self::ShopifyProducts | Self::ShopifyInventory)
     }
 
-    /// Whether rows with equal SKUs are the same article.
+    /// Whether this program's export may list one article several times, so that rows with the same SKU describe the same stock.
     pub(super) fn repeats_articles(self) -> bool {
         !matches!(self, Self::Own | Self::Pretix)
     }
@@ -266,11 +268,12 @@ impl Source {
         if self == Self::Square { "Regular" } else { "Default Title" }
     }
 
-    /// The names in a cell of [`Layout::variants`].
+    /// Parses a parent product's cell in a column of [`Layout::variants`]. Returns the values that its variants may have in their `product`
+    /// column.
     pub(super) fn products_in(self, cell: &str) -> Vec<String> {
         match self {
             _ if cell.is_empty() => Vec::new(),
-            // A variation refers to a parent without a SKU as `id:123`.
+            // The cell may be the parent's numeric id. If the parent has no SKU, its variants refer to it as `id:123`.
             Self::Woocommerce if is_digits(&flag(cell)) => vec![cell.to_owned(), format!("id:{}", flag(cell))],
             // The cell looks like `sku=tee-s,size=S|sku=tee-m,size=M`.
             Self::MagentoProducts => cell.split(['|', ',']).filter_map(|pair| pair.strip_prefix("sku=")).map(str::to_owned).collect(),

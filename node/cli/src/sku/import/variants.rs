@@ -8,12 +8,12 @@ use super::plan::{Action, Entry};
 const LIST: &str = "this may be a list of variants: give each a row with its own units";
 const PARENT: &str = "this may be the total of its variants: delete the row, or its units are on sale twice";
 
-/// Adds a note to each row that seems to stand for several variants. With `is_strict`, a row detected by its SKU name, rather than its
-/// title, is later refused unless that SKU already exists.
+/// Adds a note to each row that seems to stand for several variants, judging by SKU names or by titles. With `is_strict`, a row that the
+/// SKU names give away is also marked `is_doubtful`, so that it is refused unless its SKU already exists.
 pub(super) fn find(entries: &mut [Entry], is_strict: bool) {
     let counted = || entries.iter().enumerate().filter(|(_, entry)| entry.action == Action::New);
     let positions: HashMap<&str, usize> = counted().map(|(at, entry)| (entry.sku.as_str(), at)).collect();
-    // For each row, the count and total units of the rows whose SKU names have its name as a prefix.
+    // Maps the index of a possible parent row, such as `tee`, to the count and total units of its variants, such as `tee-s` and `tee-m`.
     let mut variants = HashMap::<usize, (u64, u64)>::new();
     for (_, entry) in counted() {
         for parent in entry.sku.match_indices(['-', '_', '/', '.', ' ']).filter_map(|(end, _)| positions.get(&entry.sku[..end])) {

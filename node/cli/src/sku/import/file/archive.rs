@@ -48,7 +48,8 @@ fn settings(part: impl Read) -> Result<Vec<u8>, WorkbookError> {
     if bytes.len() as u64 > MAX_SETTINGS_BYTES { Err(WorkbookError::TooManyStyles) } else { Ok(bytes) }
 }
 
-/// Limits the memory for styles. calamine copies the font name and number format into each style.
+/// Refuses a workbook whose cell styles would need too much memory. Even a small file can, because the library calamine copies the font
+/// name and number format into each style.
 fn check_styles(xml: &[u8]) -> Result<(), WorkbookError> {
     let mut reader = quick_xml::Reader::from_reader(xml);
     reader.config_mut().check_end_names = false;

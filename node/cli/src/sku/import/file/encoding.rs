@@ -13,7 +13,8 @@ use super::super::cells::shown;
 use super::super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
 
 const WAY_OUT: &str = "name its encoding with --encoding, or save the sheet as .xlsx or as \"CSV UTF-8\"";
-/// Symbols that are common in Western names, and whose bytes are not letters in similar encodings.
+/// Symbols that are common in Western product names, and so do not suggest a wrongly guessed encoding. Their bytes in Windows-1252 are not
+/// letters in similar encodings.
 const WESTERN_SIGNS: &str = "€–—’×°®™©·½²\u{a0}";
 
 /// The value of `--encoding` names no encoding.
@@ -43,7 +44,7 @@ pub(crate) struct Decoded {
     pub(crate) guess: Option<Guess>,
 }
 
-/// An encoding that only the statistics of the text suggest.
+/// An encoding that was guessed from the statistics of a file's bytes, and so may be wrong.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Guess {
     encoding: &'static Encoding,
@@ -126,8 +127,9 @@ impl Guess {
         self.encoding
     }
 
-    /// Refuses a name that a wrong guess may have garbled. With little evidence, only Western names in Windows-1252 pass. Returns a note if
-    /// the bytes also form a word in a similar encoding, as with `crème` and `crčme`.
+    /// Refuses a name that may be garbled because the encoding was guessed wrongly. If the guess rests on little text, a non-ASCII name
+    /// passes only if it looks Western European in Windows-1252. Returns a note for the user if a similar encoding would give another
+    /// plausible word, such as `crčme` for `crème`.
     pub(crate) fn check(self, line: u64, name: &str) -> Result<Option<String>, EncodingError> {
         if name.is_ascii() || (self.has_much_text && !looks_garbled(name)) {
             return Ok(None);

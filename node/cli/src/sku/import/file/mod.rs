@@ -64,7 +64,7 @@ impl Row<'_> {
         column.into().and_then(|column| self.cells.get(column)).map_or("", String::as_str)
     }
 
-    /// Whether the cell was truncated: see [`kept`].
+    /// Whether the cell was too long and has been truncated. [`kept`] marks such a cell with a final NUL.
     pub(crate) fn is_cut(&self, column: usize) -> bool {
         self.cell(column).ends_with('\0')
     }
@@ -78,7 +78,8 @@ impl Row<'_> {
     }
 }
 
-/// Appends a NUL to a truncated cell, so that it cannot parse as a name or a number.
+/// Returns the text to store for a cell of `length` bytes that begins with `start`. If the cell was truncated, a NUL is appended, so that
+/// the text cannot parse as a name or a number.
 fn kept(start: &str, length: usize) -> String {
     [start, if length > MAX_CELL_BYTES { "\0" } else { "" }].concat()
 }

@@ -1,7 +1,8 @@
 //! Distinguishes multi-line cells from rows that stray quotation marks have merged. The CSV parser accepts both.
 //!
-//! Two stray marks can make valid CSV, and the lines of a note can look like rows. So a well-formed cell in an unused column is accepted
-//! with a remark. The console has the same rules, in `sheet/read.js`.
+//! That is not always possible: two stray marks can make valid CSV, and the lines of a real multi-line cell can look like rows. In doubt, a
+//! correctly quoted cell in a column that the import does not use is accepted with a remark. The console has the same rules, in
+//! `sheet/read.js`.
 
 use thiserror::Error;
 
@@ -24,7 +25,7 @@ pub(crate) enum QuotesError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Quotes {
     Sound,
-    /// The cell spans several lines, and both of its quotation marks could be ditto marks.
+    /// The cell spans several lines, but its opening and closing `"` may really be two separate cells that mean "same as above".
     Ditto,
     /// The cell spans several lines, and text follows its closing quotation mark.
     Stray,
@@ -33,7 +34,7 @@ pub(super) enum Quotes {
 }
 
 impl Quotes {
-    /// Classifies the quoting of a raw cell, which includes preceding empty lines and its separator.
+    /// Classifies the quoting of a cell. `cell` is raw text from the file, with any empty lines before the cell and the separator after it.
     pub(super) fn of(cell: &str, separator: char) -> Self {
         let Some(rest) = cell.trim_start_matches('\n').strip_prefix('"') else { return Self::Sound };
         let mut marks = rest.match_indices('"').map(|(at, _)| at).peekable();

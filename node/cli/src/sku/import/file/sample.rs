@@ -55,7 +55,7 @@ pub(crate) fn numbered(count: usize) -> Vec<String> {
     (1..=count).map(|number| format!("Column {number}")).collect()
 }
 
-/// Guesses the separator: the one that splits the most of the first rows.
+/// Guesses the cell separator: tries each candidate on the first rows, and takes the one that splits the most rows into several cells.
 pub(crate) fn separator(text: &str) -> u8 {
     let split = |separator: &u8| text::rows(text, *separator).take(HEADER_WITHIN_ROWS).filter(|row| row.cells.len() > 1).count();
     SEPARATORS.into_iter().rev().max_by_key(split).unwrap_or(b',')

@@ -27,7 +27,8 @@ struct Reader<'a> {
     text: &'a str,
     separator: u8,
     at: usize,
-    /// The first half holds the start of a cell. The second half is scratch space for the rest, which is discarded.
+    /// The parser's output for one cell. The first half holds the bytes that are kept. The rest of an overlong cell goes into the second
+    /// half, and is discarded.
     buffer: Vec<u8>,
 }
 
@@ -64,7 +65,7 @@ impl<'a> Reader<'a> {
             match result {
                 ReadFieldResult::Field { record_end } => break record_end,
                 ReadFieldResult::End => return None,
-                // Loop again. An empty input then tells the parser that the text has ended.
+                // The cell is not complete, so call the parser again. If the text is used up, the empty input tells it to end the cell.
                 ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => {}
             }
         };

@@ -116,10 +116,11 @@ impl<'a> Workbook<'a> {
 struct Reader<'a, 'b> {
     cells: XlsxCellReader<'b, Cursor<&'a [u8]>>,
     uncalculated: HashSet<Position>,
-    /// The row of the `last` cell.
+    /// The row that is being assembled. It contains the cell that was read most recently, whose position is `last`.
     row: Row<'static>,
     last: Option<Position>,
-    /// The size of the rows so far as CSV. It is limited, because shared strings and sparse rows let a small file expand hugely.
+    /// How many bytes the rows read so far would take as CSV. This is limited, because a small workbook can expand hugely: many cells can
+    /// refer to one long string, and empty cells take no space in the file.
     bytes: u64,
     has_ended: bool,
 }
@@ -196,7 +197,7 @@ fn number(number: f64, format: &str) -> (String, Option<Doubt>) {
     let number = format!("{number:.14e}").parse().unwrap_or(number);
     let digits = number.to_string();
     if number.abs() >= FIRST_ROUNDED || !digits.trim_start_matches('-').bytes().all(|digit| digit.is_ascii_digit()) {
-        // Append a fourth decimal, so that 1.234 is not later parsed as 1234.
+        // Write 1.234 as `1.2340`, so that the point is not later taken for a thousands separator.
         let has_three_decimals = digits.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3);
         return (if has_three_decimals { digits + "0" } else { digits }, Some(Doubt::NumberAsName));
     }
