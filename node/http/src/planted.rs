@@ -16,7 +16,8 @@ pub(crate) enum Planted {
     RefusalCountedAsAccepted,
     /// A buyer with a token gets into a presale by naming it in the body.
     PresaleFromBody,
-    /// A cancel with `any_age` notes the log index after reading the order, instead of before.
+    /// A cancel with `any_age` notes the applied log index after reading the order, instead of before. It can then miss a concurrent
+    /// cancel, and return the units twice.
     IndexAfterRead,
     /// The response to a new order shows the requested seats instead of the assigned ones.
     AnswerFromRequest,
@@ -24,11 +25,11 @@ pub(crate) enum Planted {
     IgnoreIfUnits,
     /// A confirm looks for its payment only in its own order, and not in the rest of the chain.
     NoticeIgnoresChain,
-    /// A replaced order never keeps a late payment.
+    /// A payment id that arrives after its order was replaced is never recorded.
     ReplacedDropsPayment,
-    /// A late payment of a replaced order calls for no refund, although the last order of the chain was cancelled.
+    /// The shop is not told to refund a payment that arrives after its order was replaced and the last replacement was cancelled.
     KeepAfterCancel,
-    /// A dropped order counts as one that never existed.
+    /// An order in dropped history gets `unknown-order`, as if it had never existed.
     DroppedIsUnknown,
 }
 

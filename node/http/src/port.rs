@@ -41,8 +41,8 @@ pub trait Port: Send + Sync + 'static {
     /// Waits for a bounded time until this node has applied `index`. Returns whether it has.
     fn await_applied(&self, index: LogIndex) -> impl Future<Output = bool> + Send;
 
-    /// Waits briefly for a commit notification that the leader may have delayed. Call it before a local read, which would otherwise often
-    /// miss a write just made at another node. This is best effort.
+    /// Waits briefly for the leader to announce its latest commits, which it may do with a delay. Call it before reading this node's state,
+    /// which would otherwise often lack a write just made at another node. It does not guarantee that the state is current.
     fn await_notice(&self) -> impl Future<Output = ()> + Send;
 
     /// Waits for a bounded time for a read index that shows that this node's state is fresh. Returns whether one came.
@@ -75,13 +75,14 @@ pub trait Port: Send + Sync + 'static {
     /// Whether a majority has confirmed this node's state within [`READY_READ_INDEX_AGE`](crate::limits::READY_READ_INDEX_AGE).
     fn has_recent_read_index(&self) -> bool;
 
-    /// The version of the access policy that this node has applied. Once the node has reached a read index, this version is as current.
+    /// The version of the access policy that this node has applied. It includes every change of the policy up to any read index that this
+    /// node has reached.
     fn policy_version(&self) -> u64;
 
     /// Watches the version of the access policy.
     fn policy_changes(&self) -> watch::Receiver<u64>;
 
-    /// The counts of the rate limits.
+    /// The counters that track how much of each rate limit is used.
     fn meter(&self) -> &Meter;
 
     /// Whether the node is overloaded, and must shed this kind of work.
@@ -136,7 +137,7 @@ pub trait Port: Send + Sync + 'static {
     /// Time from the admission of a request to its deadline.
     fn request_ttl(&self) -> Millis;
 
-    /// Watches the applied index: wakes the event streams.
+    /// Returns a channel with this node's applied log index. Event streams wait on it for new entries.
     fn applied(&self) -> watch::Receiver<LogIndex>;
 
     /// Cancelled when the node drains: event streams end, and new ones are refused.
@@ -159,7 +160,7 @@ pub enum AssignedSeats {
     NoSeats,
     /// The order got these seats.
     Seats(Seats),
-    /// The node has not seen the entry's events, because it got a snapshot instead.
+    /// The seats must be read from the order log, because this node installed a snapshot instead of applying the order's entry.
     Unread,
 }
 
@@ -268,7 +269,7 @@ impl From<Unavailable> for RaiseError {
 /// The cluster as one node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterView {
-    /// Hash of the first members: identifies the cluster.
+    /// The cluster's id, which is a hash of its founding members.
     pub cluster_id: u128,
     /// The leader, if it answered just now and a majority has confirmed this node's state lately.
     pub leader: Option<NodeId>,
@@ -290,7 +291,7 @@ pub struct ClusterView {
     pub alarms: usize,
     /// How this node's digest compares with those of the other members.
     pub comparisons: Vec<(NodeId, Comparison)>,
-    /// Whether the members have room for more orders.
+    /// Whether the members have enough disk space for more orders.
     pub space: holdfast_api::Space,
     /// Whether this node's files may have texts of erased buyers.
     pub cleanliness: Cleanliness,

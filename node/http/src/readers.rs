@@ -23,8 +23,8 @@ use crate::reply::Reply;
 /// Schedules the reads of one listener. Each listener has its own, so that a crowd of buyers does not delay operators.
 pub(crate) struct Readers {
     first_steps: Semaphore,
-    /// Permits for every poll of a read after the first. They are separate from `first_steps`, because a started read may hold a permit for
-    /// costly work that others wait for. It must not queue behind new reads.
+    /// Permits for polling the future of a read that has already started. New reads use `first_steps` instead. A started read must not
+    /// queue behind new reads, because it may hold a resource that other requests wait for.
     later_steps: Semaphore,
     sending: Budget,
     bytes_per_second: f64,
@@ -53,15 +53,16 @@ impl Readers {
         }
     }
 
-    /// Runs `read`, and holds a permit during each poll, but not while it waits. Limiting only the first poll would not be enough: all
-    /// reads that wait for the same entry or read index wake at once.
+    /// Runs the future `read`, taking a permit for each poll, so that only a few reads run before orders get their turn. Limiting only the
+    /// first poll would not be enough: all reads that wait for the same entry or read index wake at once.
     pub(crate) async fn in_turns<F: Future>(&self, read: F) -> F::Output {
         let (mut read, woken) = (pin!(read), Arc::<Woken>::default());
         let (waker, mut steps) = (Waker::from(Arc::clone(&woken)), &self.first_steps);
         loop {
             let turn = steps.acquire().await;
             let step = read.as_mut().poll(&mut Context::from_waker(&waker));
-            // Tokio runs other tasks and polls the sockets before it resumes this one. It does not promise that, so a test checks it.
+            // Yield while holding the permit, so that Tokio runs other tasks and polls the sockets before another read gets it. Tokio does
+            // not promise that behaviour, so a test checks it.
             tokio::task::yield_now().await;
             drop(turn);
             match step {

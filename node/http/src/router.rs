@@ -1,6 +1,7 @@
 //! All endpoints together: the routers, and the documents that describe them.
 //!
-//! A router's state is the gate, whose reference to the node is private. Handlers reach the node through their `Caller`.
+//! The axum state of each router is the `Gate`, which keeps its reference to the node private. So a handler can reach the node only through
+//! the `Caller` that the gate gives it.
 
 use std::sync::{Arc, OnceLock};
 

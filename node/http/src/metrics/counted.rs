@@ -1,7 +1,7 @@
 //! The counters for the console's charts.
 //!
-//! The recorder's handles cannot be read, so the numbers come from its rendered page. That keeps a second set of atomics off the path of
-//! an order, and the console cannot disagree with Prometheus.
+//! The Prometheus recorder's counters are write-only, so this module parses the numbers from the text that the recorder renders for
+//! `/metrics`. An order thus need not increment a second set of counters, and the console cannot disagree with Prometheus.
 
 use std::time::Duration;
 

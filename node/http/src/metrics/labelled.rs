@@ -18,7 +18,8 @@ pub struct Labelled {
 }
 
 impl Labelled {
-    /// Exports each of `values` as 0 from the start, because Prometheus does not count the first sample of a series as an increase.
+    /// Creates the counters of `metric`, and exports each label value in `values` as 0 from the start. Prometheus does not count the first
+    /// sample of a series as an increase, so a series that began above 0 would lose those counts.
     pub fn new(recorder: Arc<PrometheusRecorder>, metric: &'static Metric, values: &[&'static str]) -> Self {
         let labelled = Self { recorder, metric, known: RwLock::new(HashMap::new()) };
         for value in values {
@@ -35,7 +36,7 @@ impl Labelled {
         self.register(value).increment(count);
     }
 
-    /// The counter of `value`, so that a hot path can keep it.
+    /// Returns the counter for the label value `value`, and creates it if needed. A hot path can keep the result to avoid further look-ups.
     pub fn register(&self, value: &'static str) -> Counter {
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         let create = || with_local_recorder(&*self.recorder, || counter!(self.metric.name, self.metric.labels => value));

@@ -33,7 +33,8 @@ impl ListenerMetrics {
         }
     }
 
-    /// Starts exporting the request memory and the TLS status of `config`. Only the first call has an effect.
+    /// Connects these metrics to the listeners' `config`, from which each scrape then reads the memory used by requests and the TLS status.
+    /// Only the first call has an effect.
     pub fn follow(&self, config: &ListenConfig) {
         self.sources.get_or_init(|| (config.memory.clone(), config.tls.clone()));
     }

@@ -45,51 +45,51 @@ const SECONDS_BUCKETS: &[f64] = &[0.0005, 0.001, 0.002, 0.004, 0.008, 0.015, 0.0
 
 /// The metric handles of one node.
 pub struct Metrics {
-    /// [`c::ORDERS`].
+    /// Answered order requests, by outcome. See [`c::ORDERS`].
     pub orders: Labelled,
     /// The outcome `accepted` of [`c::ORDERS`], without a look-up on the hot path.
     pub orders_accepted: Counter,
-    /// [`c::TRANSITIONS`].
+    /// Answered confirms, releases, cancels and extensions, by outcome. See [`c::TRANSITIONS`].
     pub transitions: Labelled,
-    /// [`c::JOINS`].
+    /// Answered requests to join a waiting line, by outcome. See [`c::JOINS`].
     pub joins: Labelled,
-    /// [`c::PLACE_POLLS`].
+    /// Open requests that wait for a buyer's turn in a waiting line. See [`c::PLACE_POLLS`].
     pub place_polls: Gauge,
-    /// [`c::PROBLEMS`].
+    /// Error responses, by problem type. See [`c::PROBLEMS`].
     pub problems: Labelled,
-    /// [`c::ACCESS_REFUSALS`].
+    /// Requests refused for their API key or token, by reason. See [`c::ACCESS_REFUSALS`].
     pub access_refusals: Labelled,
-    /// [`c::LIMIT_REFUSALS`].
+    /// Requests refused by a limit or by load shedding, by rule. See [`c::LIMIT_REFUSALS`].
     pub limit_refusals: Labelled,
-    /// [`c::UNREADABLE_FORWARDED`].
+    /// Requests from a trusted proxy whose `X-Forwarded-For` has no valid address. See [`c::UNREADABLE_FORWARDED`].
     pub unreadable_forwarded: Counter,
-    /// [`c::DELAY_SECONDS`].
+    /// How long a new order would have to queue. See [`c::DELAY_SECONDS`].
     pub delay_seconds: Gauge,
-    /// [`c::EVENT_STREAMS`].
+    /// Open event streams. See [`c::EVENT_STREAMS`].
     pub event_streams: Gauge,
-    /// Request memory and TLS.
+    /// The listeners' metrics: the memory used by requests, and the status of TLS.
     pub listeners: ListenerMetrics,
-    /// [`c::BATCH_REQUESTS`].
+    /// Requests per batch that this node proposed. See [`c::BATCH_REQUESTS`].
     pub batch_requests: Histogram,
-    /// [`c::REQUEST_SECONDS`].
+    /// Response times of writes under `/v1/orders`. See [`c::REQUEST_SECONDS`].
     pub request_seconds: Times,
-    /// [`c::COMMIT_SECONDS`].
+    /// Time from proposing a batch until this node has applied it. See [`c::COMMIT_SECONDS`].
     pub commit_seconds: Histogram,
-    /// [`c::GROUP_BATCHES`].
+    /// How many batches the leader appended to the log together. See [`c::GROUP_BATCHES`].
     pub group_batches: Histogram,
-    /// [`c::WAITING_REQUESTS`].
+    /// Order requests that have no answer yet. See [`c::WAITING_REQUESTS`].
     pub waiting_requests: Gauge,
-    /// [`c::BAD_LINKS`].
+    /// Links to other members that are slow, lossy or one-way. See [`c::BAD_LINKS`].
     pub bad_links: Gauge,
-    /// [`c::OTHER_CLUSTER`].
+    /// 1 if this node recently met another cluster with the same name and secret. See [`c::OTHER_CLUSTER`].
     pub other_cluster: Gauge,
-    /// [`c::REPROPOSALS`].
+    /// Batches that had to be proposed again. See [`c::REPROPOSALS`].
     pub reproposals: Counter,
-    /// [`c::REFILLS`].
+    /// Refills that this node requested. See [`c::REFILLS`].
     pub refills: Counter,
-    /// [`c::PROBES`].
+    /// Read indexes that this node requested. See [`c::PROBES`].
     pub probes: Counter,
-    /// [`c::SESSIONS`].
+    /// Sessions that this node opened. See [`c::SESSIONS`].
     pub sessions: Counter,
     handle: PrometheusHandle,
 }
@@ -158,7 +158,7 @@ impl Metrics {
 
 fn recorder() -> PrometheusRecorder {
     let buckets = |builder: PrometheusBuilder, metric: &c::Metric, values: &[f64]| {
-        // Setting buckets fails only if the list is empty. The exporter then falls back to a summary.
+        // `set_buckets_for_metric` consumes the builder, so an error needs a new builder. It fails only for an empty list of buckets.
         let fallback = PrometheusBuilder::new();
         builder.set_buckets_for_metric(Matcher::Full(metric.name.to_owned()), values).unwrap_or(fallback)
     };

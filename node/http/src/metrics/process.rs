@@ -16,7 +16,7 @@ pub struct ProcessUse {
 }
 
 impl ProcessUse {
-    /// Blocks for some milliseconds if many connections are open.
+    /// Measures the current use. This lists all open file descriptors, which blocks for some milliseconds if there are many connections.
     pub(crate) fn measure() -> Self {
         Self {
             resident_bytes: resident_bytes(),

@@ -6,8 +6,8 @@ use holdfast_raft::{APPLY_TIME, CONSENSUS_TIME};
 use holdfast_storage::{CpuTime, LOG_TIME, ORDER_LOG_TIME};
 use rustix::time::{ClockId, clock_gettime};
 
-/// Time under the Desk's lock for admitting single requests. It has its own counter, because times are sampled: among these many short
-/// calls, the samples would miss the Desk's rare long calls.
+/// Processor time spent under the Desk's lock to admit single requests. A `CpuTime` measures only a sample of its calls. If these many
+/// short calls shared `DESK_TIME`, the sample would miss the Desk's rare long calls.
 pub static ADMIT_TIME: CpuTime = CpuTime::zero();
 /// Time under the Desk's lock for admitting the requests of batch calls.
 pub static ADMIT_MANY_TIME: CpuTime = CpuTime::zero();

@@ -20,89 +20,89 @@ pub const MAX_SKU_SERIES: usize = 200;
 #[derive(Clone, Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "each is a metric of its own")]
 pub struct Scrape {
-    /// See [`c::NODE_ID`].
+    /// This node's member id. See [`c::NODE_ID`].
     pub node: u64,
-    /// See [`c::READY`].
+    /// Whether this node can take orders. See [`c::READY`].
     pub ready: bool,
-    /// See [`MAX_SKU_SERIES`].
+    /// The numbers of the newest [`MAX_SKU_SERIES`] SKUs, and of the sales above them.
     pub skus: Vec<SkuNumbers>,
-    /// See [`c::STRANDED`].
+    /// Units in the slices of unreachable nodes. See [`c::STRANDED`].
     pub stranded: u64,
-    /// See [`c::EXPIRY_LAG`].
+    /// How long the oldest expired hold has waited for its units to go back on sale. See [`c::EXPIRY_LAG`].
     pub expiry_lag: Millis,
-    /// See [`c::LONGEST_PAUSE`].
+    /// The longest time for which a SKU is now paused. See [`c::LONGEST_PAUSE`].
     pub longest_pause: Millis,
-    /// See [`c::REMEMBERED`].
+    /// The number of idempotency keys that the cluster remembers. See [`c::REMEMBERED`].
     pub remembered: u64,
-    /// See [`c::REMEMBERED_ORDERS`].
+    /// The number of orders that count towards `max_orders`. See [`c::REMEMBERED_ORDERS`].
     pub remembered_orders: u64,
     /// The cluster's settings.
     pub params: Params,
-    /// See [`c::CAPACITY_USED`].
+    /// How full each of the cluster's capacities is. See [`c::CAPACITY_USED`].
     pub capacities: Vec<CapacityUse>,
-    /// See [`c::SKUS`].
+    /// The number of SKUs ever created. See [`c::SKUS`].
     pub sku_count: u32,
-    /// See [`c::ERASED_ORDERS`].
+    /// The number of orders whose buyer was erased. See [`c::ERASED_ORDERS`].
     pub erased_orders: usize,
-    /// See [`c::UNSCRUBBED`].
+    /// For each kind of file, the age of the oldest erasure whose texts may still be on disk. See [`c::UNSCRUBBED`].
     pub unscrubbed: Vec<(&'static str, Millis)>,
-    /// See [`c::LAST_BACKUP`].
+    /// The Unix time of the last recorded backup, or 0. See [`c::LAST_BACKUP`].
     pub last_backup_ms: u64,
-    /// See [`c::LEVEL`].
+    /// The cluster's level. See [`c::LEVEL`].
     pub level: u16,
-    /// See [`c::PLACES`].
+    /// The number of places in all waiting lines. See [`c::PLACES`].
     pub places: u64,
-    /// See [`c::PLANS`].
+    /// The number of seating plans in memory. See [`c::PLANS`].
     pub plans: u64,
-    /// See [`c::SEAT_MAPS`].
+    /// The number of seat maps in memory. See [`c::SEAT_MAPS`].
     pub maps: u64,
-    /// See [`c::TIME_ERROR`].
+    /// The largest possible error of this node's estimate of cluster time. See [`c::TIME_ERROR`].
     pub time_error: Millis,
-    /// See [`c::CLOCK_OFFSET`].
+    /// Each member's id, and its wall clock minus the time on which most voters agree. See [`c::CLOCK_OFFSET`].
     pub clock_offsets_ms: Vec<(u64, i64)>,
-    /// See [`c::TIME_OFFSET`].
+    /// Cluster time minus the time on which most voters agree. See [`c::TIME_OFFSET`].
     pub time_offset_ms: i64,
-    /// See [`c::CLOCKS_DISAGREE`].
+    /// Whether the voters' clocks differ so much that no majority agrees. See [`c::CLOCKS_DISAGREE`].
     pub clocks_disagree: bool,
-    /// See [`c::IS_LEADER`].
+    /// Whether this node believes that it is the leader. See [`c::IS_LEADER`].
     pub is_leader: bool,
-    /// See [`c::HAS_LEADER`].
+    /// Whether this node knows a leader. See [`c::HAS_LEADER`].
     pub has_leader: bool,
-    /// See [`c::TERM`].
+    /// The current Raft term. See [`c::TERM`].
     pub term: u64,
-    /// See [`c::COMMITTED`].
+    /// The highest log index known to be committed. See [`c::COMMITTED`].
     pub committed: LogIndex,
-    /// See [`c::APPLIED`].
+    /// The highest log index that this node has applied. See [`c::APPLIED`].
     pub applied: LogIndex,
-    /// See [`c::MEMBER_LAG`].
+    /// How many log entries each member is behind. See [`c::MEMBER_LAG`].
     pub lags: Vec<(NodeId, u64)>,
-    /// See [`c::MEMBER_LAG_TIME`].
+    /// The age of the oldest log entry that each member lacks. See [`c::MEMBER_LAG_TIME`].
     pub lag_times: Vec<(NodeId, Millis)>,
-    /// See [`c::ROUND_TRIP`].
+    /// The round-trip time from the leader to each member. See [`c::ROUND_TRIP`].
     pub round_trips: Vec<(NodeId, Duration)>,
-    /// See [`c::SYNC`].
+    /// The median duration of recent disk syncs of the Raft log, if any. See [`c::SYNC`].
     pub sync: Option<Duration>,
-    /// See [`c::MEMBER_VOTES`].
+    /// Each member's state, and whether it votes. See [`c::MEMBER_VOTES`].
     pub members: Vec<MemberVote>,
-    /// See [`c::HISTORY_MISSING`].
+    /// The number of log entries whose history this node still has to fetch. See [`c::HISTORY_MISSING`].
     pub history_missing: u64,
-    /// See [`c::HISTORY_LOST`].
+    /// The number of log entries whose history an operator has accepted as lost. See [`c::HISTORY_LOST`].
     pub history_lost: u64,
-    /// See [`c::SET_ASIDE`].
+    /// The number of damaged order logs and snapshots kept in the data directory. See [`c::SET_ASIDE`].
     pub set_aside: usize,
-    /// See [`c::ALARMS`].
+    /// The number of alarms that have no metric of their own. See [`c::ALARMS`].
     pub alarms: usize,
-    /// See [`c::DIGEST_AGREED`].
+    /// How this node's digest compares with each member's digest. See [`c::DIGEST_AGREED`].
     pub comparisons: Vec<(NodeId, Comparison)>,
-    /// See [`c::MONITOR_DUE`].
+    /// By when each backup and webhook sender must report. See [`c::MONITOR_DUE`].
     pub monitors: Vec<Monitor>,
-    /// See [`c::DISK_USED`].
+    /// The size of the data directory in bytes. See [`c::DISK_USED`].
     pub disk_used: u64,
-    /// See [`c::DISK_FREE`].
+    /// Free bytes on the file system of the data directory. See [`c::DISK_FREE`].
     pub disk_free: u64,
-    /// Whether the members have room for more orders.
+    /// Whether the members have enough disk space for more orders.
     pub space: holdfast_api::Space,
-    /// See [`c::MEMORY_FREE`].
+    /// Bytes of memory that the node may still take, if known. See [`c::MEMORY_FREE`].
     pub memory_free: Option<u64>,
     /// The memory and file descriptors in use.
     pub process: ProcessUse,
@@ -126,27 +126,27 @@ pub struct SkuNumbers {
     pub sku: Box<str>,
     /// Whether it is a sale.
     pub is_sale: bool,
-    /// See [`c::STOCK`]; `None` if the stock is unlimited.
+    /// The total stock, or `None` if it is unlimited. See [`c::STOCK`].
     pub stock: Option<u64>,
-    /// See [`c::SALE_AVAILABLE`]; `None` if the number is unlimited.
+    /// Units that buyers can still get in a sale, or `None` if they are unlimited. See [`c::SALE_AVAILABLE`].
     pub offered: Option<u64>,
-    /// See [`c::POOL`].
+    /// Units in no node's slice. See [`c::POOL`].
     pub pool: u64,
-    /// See [`c::SLICES`].
+    /// Units in the slices of all nodes. See [`c::SLICES`].
     pub slices: u64,
-    /// See [`c::OWN_SLICE`].
+    /// Units in this node's slice. See [`c::OWN_SLICE`].
     pub own_slice: u64,
-    /// See [`c::HELD`].
+    /// Units in held orders. See [`c::HELD`].
     pub held: u64,
-    /// See [`c::CONFIRMED`].
+    /// Units in confirmed orders. See [`c::CONFIRMED`].
     pub confirmed: u64,
-    /// See [`c::LINE_WAITING`]; `None` if the SKU has no waiting line.
+    /// How many buyers wait in the SKU's line, or `None` if it has no waiting line. See [`c::LINE_WAITING`].
     pub waiting: Option<u32>,
-    /// See [`c::LINE_AWAITS_NUMBER`].
+    /// Whether the SKU's draw is due, and waits for an operator to enter the deciding number. See [`c::LINE_AWAITS_NUMBER`].
     pub awaits_number: bool,
-    /// See [`c::FREE_SEATS`]; `None` if the SKU has no seating plan.
+    /// The number of free seats, or `None` if the SKU has no seating plan. See [`c::FREE_SEATS`].
     pub free_seats: Option<u64>,
-    /// See [`c::BLOCKED_SEATS`].
+    /// The number of blocked seats. See [`c::BLOCKED_SEATS`].
     pub blocked_seats: u32,
 }
 

@@ -85,7 +85,8 @@ fn numbers_carry_their_labels_and_units() {
     assert!(!page.contains("\nholdfast_memory_free_bytes"), "an unknown number must not read as 0");
 }
 
-/// Prometheus does not count the first sample of a series as an increase. In a flash sale, that sample could include most orders.
+/// Counters must be exported as 0 at first, because Prometheus does not count the first sample of a series as an increase. In a flash sale,
+/// a series that appeared only with its first count could lose most orders that way.
 #[test]
 fn every_counter_and_every_label_value_that_the_catalogue_names_exists_before_its_first_count() {
     let page = Metrics::new().render(&Scrape::default());

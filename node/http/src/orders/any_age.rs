@@ -5,8 +5,9 @@
 //!
 //! 1. Note the applied index, `read_at`, and wait until the order log has reached it.
 //! 2. Read status and lines. They include every cancel up to `read_at`, because [`find`](super::find) refuses if a gap in history may hide
-//!    one, also an accepted gap.
-//! 3. Propose both with `read_at`. Apply refuses with `OrderChanged` if the order's slot has seen a later cancel, and the step begins again.
+//!    a cancel, even if an operator has accepted that gap as lost.
+//! 3. Propose the cancel with that status, those lines and `read_at`. Apply refuses with `OrderChanged` if the order's cancel slot has a
+//!    later index, and this node starts again at step 1.
 //!
 //! The index must be noted before the read. A later index could cover a cancel that the read has missed, and the units would be returned
 //! twice.
@@ -19,7 +20,8 @@ use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// Reads the order. Also returns an `OrderOption::Forgotten`, which gives apply the order's status and the log index of this read.
+/// Reads an order for a request with `any_age`. Also returns an `OrderOption::Forgotten` to attach to that request. The option carries the
+/// order's status, which the state may have forgotten, and the log index up to which the read is complete.
 pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<(Found, OrderOption), Reply> {
     if !caller.port.await_applied(order.index).await {
         return Err(find::behind());

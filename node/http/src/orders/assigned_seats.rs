@@ -22,7 +22,7 @@ pub(super) async fn seats<P: Port>(
         AssignedSeats::Seats(_) if planted::is(Planted::AnswerFromRequest) => Ok(Some(preferred(asked))),
         AssignedSeats::NoSeats => Ok(None),
         AssignedSeats::Seats(seats) => Ok(Some(seats)),
-        // Boxed to keep the future of every waiting order small.
+        // Boxed, because this rarely needed future would otherwise enlarge the future of every order request.
         AssignedSeats::Unread => Box::pin(read(caller, order)).await,
     }
 }
@@ -31,7 +31,8 @@ async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Sea
     if caller.port.inventory().plans().next().is_none() {
         return Ok(None);
     }
-    // Report a failed read as an unknown outcome. The order exists, and `stale` would say that the request had no effect.
+    // If the seats cannot be read, answer `outcome-unknown`. The order was already created, so the read's own error, such as `stale`, would
+    // wrongly tell the caller that the request had no effect.
     let unknown = |_| problem::of_answer(&Answer::OutcomeUnknown).unwrap_or_else(Reply::internal);
     Ok(Some(find_whole(caller, order).await.map_err(unknown)?.accepted_seats().into()))
 }

@@ -75,7 +75,8 @@ fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: 
     admitted
 }
 
-/// Submits the admitted orders. Returns their answers, and the remaining rate limit after each order that was charged.
+/// Submits the admitted orders, and returns their answers. For each order that counted against a rate limit, also returns how much of that
+/// limit is left.
 async fn submit<P: Port>(app: &App<P>, mut requests: Vec<BuyerRequest>, admitted: Vec<Admitted<'_>>) -> (Vec<Answered>, Vec<Allowance>) {
     let mut ways = admitted.iter();
     requests.retain(|_| matches!(ways.next(), Some(Admitted::ToDesk(_))));

@@ -1,7 +1,7 @@
 //! Parses and checks the body of `POST /v1/orders/batch`.
 //!
-//! Each order is parsed by itself, so that a faulty one gets its own problem. The body is parsed again, after a read index, if this
-//! node does not know a SKU.
+//! Each order is parsed by itself, so that a faulty one gets its own problem. An unknown SKU may just have been created at another node. In
+//! that case this node catches up to a read index, and parses the body again.
 
 use std::borrow::Cow;
 
@@ -16,7 +16,8 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::deadline::Deadline;
 
-/// A request for the Desk or a refusal for each order of a batch, in sequence. It omits the refusals that are in [`Postponed`].
+/// The parsed orders of a batch, in the sequence of its body. Each is either ready for the Desk or refused. Orders whose refusal is
+/// recorded in [`Postponed`] have no item here.
 pub(super) type Drafts = Vec<Result<Prepared, Reply>>;
 
 /// Parses and checks the body. Before it refuses an order with `unknown-sku`, it waits for a read index and checks again. One read index

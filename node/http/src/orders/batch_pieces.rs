@@ -67,8 +67,8 @@ pub(super) fn cut(body: &[u8]) -> Result<(Form, Vec<&[u8]>), Reply> {
     Err(Reply::malformed_at("/orders", format!("A batch must have 1 to {MAX_BATCH_ORDERS} orders, and this one has {count}.")))
 }
 
-/// Returns whether the body begins with `"joined":true`, and the raw array in `{"orders":[…]}`. `None` if the body has another layout.
-/// Parsing only that array saves the extra passes of [`json::parse`] over the body.
+/// The fast way to find the orders in a body of the form `{"orders":[…]}` or `{"joined":true,"orders":[…]}`. Returns whether `joined` is
+/// present, and the unparsed array. `None` for any other body, which needs the slower [`json::parse`].
 fn plain_list(body: &[u8]) -> Option<(bool, &[u8])> {
     let fields = after(body, &["{"])?;
     let joined = after(fields, &["\"joined\"", ":", "true", ","]);
@@ -119,7 +119,8 @@ pub(super) fn check(
     Ok(Checked { key, buyer: order.buyer, asked: order.lines, lines, terms })
 }
 
-/// Writes the JSON pointer of the order at `index` into `room`. It avoids an allocation, because only errors need the pointer.
+/// Writes the JSON pointer `/orders/{index}` into `room`, and returns it. The pointer is built for every order of an explicit batch but
+/// used only in errors, so it is not worth a heap allocation.
 fn pointer(index: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
     let mut free = &mut room[..];
     free.put_slice(ORDERS_POINTER.as_bytes());

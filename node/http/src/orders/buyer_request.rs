@@ -9,7 +9,7 @@ use crate::app::App;
 use crate::port::Port;
 use crate::reply::Reply;
 
-/// The caller id in every request to the Desk. The state scopes idempotency keys by this id.
+/// The state keeps idempotency keys separately for each caller id and buyer. Every request has this empty caller id, whoever sent it.
 pub(super) const ANONYMOUS: &str = "";
 
 /// Builds the request, with the hashes of its idempotency key, buyer and content.

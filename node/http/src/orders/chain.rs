@@ -14,7 +14,8 @@ use crate::reply::Reply;
 /// The predecessors or the successors of an order in its chain, nearest first.
 pub(super) struct Side {
     pub(super) orders: Vec<Found>,
-    /// False if some of the orders are in lost or dropped history, or if a chain from before level 12 exceeds the length limit.
+    /// Whether `orders` reaches the end of the chain. It does not if an order is in lost or dropped history, or if the chain is longer than
+    /// `MAX_CHAIN_ORDERS`, which was possible before cluster level 12.
     pub(super) is_whole: bool,
 }
 

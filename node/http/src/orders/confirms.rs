@@ -1,7 +1,7 @@
 //! `POST /v1/orders/confirms`: many independent confirms in one request.
 //!
 //! Nearly all confirms are for orders that are still held, and those go to the Desk together. The others are handled concurrently as single
-//! confirms. That includes a confirm whose order has changed since it was read: [`transition::take`] reads the order again.
+//! confirms. If a held order changes before its confirm is applied, that confirm is also repeated singly, by [`transition::take`].
 
 use axum::extract::Request;
 use axum::response::Response;

@@ -1,7 +1,7 @@
 //! `POST /v1/orders`: the hot path.
 //!
-//! The parse borrows from the body, no lock is held across an await, and `order_json.rs` writes the answer by hand. Other calls use serde
-//! for both. Tests check both ways against the same contract.
+//! For speed, parsing borrows from the body, no lock is held across an await, and `order_json.rs` writes the response without serde. Tests
+//! check that the hand-written parser and writer agree with serde, which other endpoints use.
 //!
 //! The checks run in a fixed order, and the first failure decides the response: content type, body length, idempotency key, `Apply-Before`,
 //! JSON syntax, field values, known SKU, known seats and stops, the caller's permission, shedding and rate limits. The Desk and apply check
@@ -38,7 +38,7 @@ pub(crate) async fn at_api<P: Port>(caller: Caller<P>, request: Request) -> Resp
     serve(&caller, Listener::Both, request).await
 }
 
-/// Creates an order, without the router's extractors.
+/// Creates an order for either listener, counts the outcome, and builds the response. It can also be called without the axum router.
 pub(crate) async fn serve<P: Port>(caller: &Caller<P>, listener: Listener, request: Request) -> Response {
     let outcome = run(caller, listener, request).await;
     count(caller, outcome.as_ref().map(|(_, origin)| *origin));
@@ -125,7 +125,7 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
     caller.ensure_level(prepared.submitted.request.level()).await?;
     let terms = prepared.content.terms();
     let (answered, pass) = match prepared.content.admit(caller, limited, &prepared.submitted)? {
-        // Boxed to keep the future of every waiting order small.
+        // Boxed, because this rarely needed future would otherwise enlarge the future of every order request.
         Admitted::ToDesk(pass) if terms.options.is_change() => (Box::pin(replace::submit(caller, prepared.submitted, terms)).await?, pass),
         Admitted::ToDesk(pass) => (caller.port.submit(prepared.submitted).await, pass),
         Admitted::Answered(answer) => ((*answer).into(), None),

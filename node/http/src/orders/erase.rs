@@ -28,7 +28,7 @@ const NEEDS_GAP: &str = "An erasure needs history that this node lacks. Repeat t
 /// The orders and places that were found for a buyer.
 struct Traces {
     erasure: Erasure,
-    /// The predicted result of `erasure`, which a dry run reports.
+    /// How many orders and places `erasure` would erase. A dry run reports these numbers.
     judged: UpkeepDone,
     gaps: Vec<HistoryGap>,
     later: Vec<OrderRef>,
@@ -64,12 +64,13 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<api::Erasu
         return Ok(answer);
     }
     carry_out(caller, commands(caller, state, buyer.clone(), erasure).await?, &mut answer).await?;
-    // A waiting line may have created an order for the buyer just before the erasure.
+    // If the buyer got a new order after the search, such as an offer from a waiting line, that order was not erased. Report that.
     let is_outdated = caller.port.inventory().buyer_latest(&buyer).is_some_and(|latest| latest.index > index);
     if is_outdated { Err(unfinished("The buyer has got a new order meanwhile.")) } else { Ok(answer) }
 }
 
-/// Finds the buyer's orders and places, and validates their erasure together. If the buyer is still active, nothing is erased.
+/// Finds the buyer's orders and places in waiting lines, and checks that all of them can be erased now. If any cannot, for example because
+/// an order's idempotency key is still remembered, the whole erasure is refused.
 fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::io::Result<Result<Traces, Reply>> {
     let lacks = MissingHistory::of(caller);
     let chain = BuyerChain { hash: state.buyer_hash(buyer), name: buyer.to_owned(), head: state.buyer_latest(buyer) };
@@ -86,8 +87,8 @@ fn search<P: Port>(caller: &Caller<P>, state: &Inventory, buyer: &str) -> std::i
     Ok(judged.map(|judged| Traces { erasure, judged, gaps, later }))
 }
 
-/// Finds other buyers' orders that have replaced this buyer's, and may have a copy of their reference or metadata. Unreadable orders are
-/// included.
+/// Finds orders of other buyers that have replaced the orders `own` of `buyer`. Returns those with a reference or metadata, which may have
+/// been copied from `buyer`'s order, and those that cannot be read.
 fn later_orders<P: Port>(caller: &Caller<P>, buyer: &str, own: &[OrderRef]) -> std::io::Result<Vec<OrderRef>> {
     let (log, mut later) = (caller.port.orders(), Vec::new());
     for order in own {
@@ -116,7 +117,8 @@ async fn commands<P: Port>(
 ) -> Result<Vec<OperatorCommand>, Reply> {
     let mut pieces = erasure.pieces();
     if pieces.is_empty() {
-        // Log an empty erasure, which makes the nodes clean their disks. Files may still have the buyer's name from an ended waiting line.
+        // The buyer has no order or place, but files may still contain the name from a waiting line that has ended. So propose an empty
+        // erasure, which makes the nodes clean their disks.
         pieces.push(Erasure::default());
     }
     let caller = caller.clone();
@@ -124,8 +126,8 @@ async fn commands<P: Port>(
     blocking(move || pieces.into_iter().map(|piece| state.erasing(&buyer, piece, &read)).collect()).await
 }
 
-/// Makes a `BuyerActive` refusal name the order whose idempotency key expires last, instead of the oldest. That order decides when a retry
-/// can succeed.
+/// A buyer cannot be erased while the state remembers an idempotency key of their orders. The refusal, `BuyerActive`, names the oldest such
+/// order. This function names the order whose key expires last instead, because only then can a retry succeed.
 fn longest(state: &Inventory, erasure: &Erasure, refusal: UpkeepRefusal) -> UpkeepRefusal {
     let UpkeepRefusal::BuyerActive { order } = refusal else { return refusal };
     let has_key = |order: &OrderRef| {
@@ -139,7 +141,7 @@ fn longest(state: &Inventory, erasure: &Erasure, refusal: UpkeepRefusal) -> Upke
 
 async fn carry_out<P: Port>(caller: &Caller<P>, pieces: Vec<OperatorCommand>, answer: &mut api::Erasure) -> Result<(), Reply> {
     for (number, piece) in pieces.into_iter().enumerate() {
-        // After a partial erasure, replace the problem, which would wrongly say that the request had no effect.
+        // If a part of the erasure may already be applied, report it as unfinished. The original problem could claim "no effect".
         let done = caller.upkeep(piece).await.map_err(|reply| {
             let is_partial = number > 0 || reply.kind == ProblemType::OutcomeUnknown;
             if is_partial { unfinished(&format!("The erasure was broken off ({}).", reply.kind)) } else { reply }

@@ -14,14 +14,15 @@ use crate::port::Port;
 use crate::reply::status_word;
 use crate::skus::presales;
 
-/// Returns the stored status if it is enough to derive the order's facts. `None` means that the order's events must be read. `now` is the
-/// order's current status.
+/// Returns the stored status and its time, if they alone tell when the order was paid or ended. `None` if the order's events must be read
+/// instead: it was cancelled or partly returned, or the stored status differs from `now`, the current status.
 pub(super) fn sufficient_status(stored: &StoredOrder, now: Status) -> Option<StatusAt> {
     let is_plain = stored.status.status == now && now != Status::Cancelled && stored.order.lines == stored.accepted_lines;
     is_plain.then_some(stored.status)
 }
 
-/// The facts of an order that has `status` at `index`.
+/// Works out when an order was paid and ended, its partial returns, and its presale. `status` is the order's status at the log index
+/// `index`, and later events are ignored.
 pub(super) fn of<P: Port>(
     app: &App<P>,
     id: String,
@@ -62,7 +63,7 @@ pub(super) fn of<P: Port>(
 fn note(facts: &mut OrderFacts, status: Status, at: Time) {
     match status {
         Status::Held { .. } => {}
-        // Clear the end time: a late confirm follows an expiry.
+        // An expired order can still be confirmed late. It then no longer counts as ended, so clear `ended_at`.
         Status::Confirmed => (facts.paid_at, facts.ended_at) = (Some(at), None),
         Status::Released | Status::Expired | Status::Cancelled => facts.ended_at = Some(at),
     }

@@ -1,7 +1,8 @@
 //! Finds an order: in the replicated state if that still has its content, otherwise in the order log.
 //!
 //! An order that the state has forgotten can still be cancelled. The state then records only the log index of the cancel, in the order's
-//! cancel slot. So a read of the order log is current if the order log had reached that index before the read.
+//! cancel slot. The order log may lag behind the state. So a forgotten order that was read from the order log is known to be up to date
+//! only if the order log had already reached the index in that slot.
 
 use std::sync::Arc;
 
@@ -117,7 +118,7 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
     }
     let known = known(&caller.port.inventory(), order);
     match (known.status, known.content) {
-        // `retired` is empty, because the order is held, and a SKU with holds cannot be retired.
+        // The state has an order's content only during its hold. A SKU with holds cannot be retired, so `retired` is empty.
         (Some(status), Some((order, seats))) => Ok(Found {
             order,
             seats,
@@ -128,7 +129,7 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
             history: None,
             hold_notes: known.hold_notes,
         }),
-        // Boxed to keep the future of every waiting confirm small.
+        // Boxed, because the future that reads the order log would otherwise enlarge the future of every confirm request.
         (status, _) => Box::pin(in_log(caller, order, status)).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
     }
 }
@@ -140,7 +141,7 @@ pub(super) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     if found.hold_notes.is_some() || found.history.is_some() {
         return Ok(found);
     }
-    // Boxed to keep the future of every waiting confirm small.
+    // Boxed, because the future that reads the order log would otherwise enlarge the future of every confirm request.
     Ok(Box::pin(find_whole(caller, order)).await.unwrap_or(found))
 }
 
@@ -176,7 +177,7 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
     (holds, missing)
 }
 
-/// Finds an order with its options and the lines that were accepted.
+/// Like [`find`], but also reads what only the order log has: all of the order's options, and its lines before any partial return.
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
     // Below this level, orders have neither options nor partial returns, so `found` is already complete.
@@ -196,8 +197,8 @@ pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> 
     Err(behind())
 }
 
-/// Whether the state knows of a payment or a replacement of `order` that the options `stored` in the order log still lack. Returns false if
-/// that event may be lost in an accepted gap, because it would never arrive.
+/// Whether a reader must wait for the order log to catch up. That is so if the state knows of a payment or a replacement of `order` that is
+/// missing in `stored`, the options read from the order log. Returns false if the event may be in history that is lost for good.
 pub(crate) fn awaits_options(inventory: &Inventory, order: OrderRef, stored: &OrderOptions, lacks: &MissingHistory) -> bool {
     let (place, end) = needed(order, None);
     let lacks_payment = stored.payment().is_none() && inventory.has_payment(order) && !inventory.erased().contains(order);
@@ -222,7 +223,8 @@ pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut sta
                 retired_skus(&inventory, &stored.order.lines),
             )
         };
-        // The state has forgotten the order meanwhile. Read again without a known status, which also checks later history for gaps.
+        // If the state forgot the order during the read, the status must come from the order log. Read again with `status` as `None`, which
+        // also checks that no later gap in history can hide a change of status.
         if is_current.is_none() && status.take().is_some() {
             continue;
         }
@@ -238,8 +240,8 @@ pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut sta
     Err(incomplete(caller, order, None))
 }
 
-/// The index of the last entry in the order log. Call this before listing the gaps: installing a snapshot in between would otherwise move
-/// the index past a gap that is not listed.
+/// The index of the last entry in the order log. Call this before reading the list of gaps. Installing a snapshot advances the index and
+/// creates a gap, so an index read afterwards could lie beyond a gap that the list lacks.
 pub(super) fn logged<P: Port>(app: &App<P>) -> LogIndex {
     app.port.orders().appended_index().unwrap_or(LogIndex(0))
 }
@@ -262,7 +264,8 @@ async fn stored<P: Port>(caller: &Caller<P>, order: OrderRef, known: Option<Stat
     let skip_check = planted::is(Planted::ToldOverMissingPages);
     let read = move || {
         let log = reader.port.orders();
-        // Checked before the read: a page that arrives in between then still counts as missing, which is safe.
+        // Check for gaps before reading. A gap could be filled just after the read, and a later check would then trust an incomplete
+        // result.
         let is_complete = skip_check || is_complete(&log.missing(), order, known);
         Ok::<_, std::io::Error>(if is_complete { Ok(log.order(order)?) } else { Err(incomplete(&reader, order, known)) })
     };
@@ -291,7 +294,8 @@ pub(super) fn is_complete(missing: &[Missing], order: OrderRef, known: Option<St
     !missing.iter().any(|range| range.meets(place, end))
 }
 
-/// Whether the order is dropped, or an accepted gap in history may have the order or a later change of it.
+/// Whether the order's history may be gone for good: it was dropped, or the order or a later change of it may be in a gap that an operator
+/// has accepted as lost.
 pub(crate) fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let (place, end) = needed(order, None);
     app.is_dropped(order.index) || MissingHistory::of(app).lost_in(place, end).is_some()
@@ -302,8 +306,8 @@ fn needed(order: OrderRef, known: Option<Status>) -> (LogPosition, LogPosition) 
     ((order.index, order.position), end)
 }
 
-/// The problem for an order whose history is incomplete on this node. It is `stale` even if an operator has accepted the gap, because the
-/// order may still exist. Only the message differs then.
+/// The problem for an order whose history is incomplete on this node. Its type is always `stale`, not `unknown-order`, because the order
+/// may exist. If an operator has accepted the gap as lost, the message says so.
 fn incomplete<P: Port>(app: &App<P>, order: OrderRef, known: Option<Status>) -> Reply {
     let (lacks, (place, end)) = (MissingHistory::of(app), needed(order, known));
     lacks.lost_in(place, end).map_or_else(behind, |range| {

@@ -18,7 +18,8 @@ pub fn metadata(bytes: &[u8]) {
     let read = serde_json::from_str::<MetadataText>(text);
     match parse_metadata(text) {
         Ok(tree) => assert_eq!(read.expect("an object").0.ok(), kept(&tree)),
-        // The node may accept more than the reference parser: it checks neither the depth nor the numbers of values that it skips.
+        // The node may accept text that `parse_metadata` refuses, because it does not fully check a value that a duplicate key overwrites.
+        // The text that the node stores must be valid even then.
         Err(_) => assert!(read.ok().and_then(|read| read.0.ok()).is_none_or(|text| parse_metadata(&text).is_ok())),
     }
 }
@@ -32,8 +33,9 @@ pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     assert_eq!(order.entered.as_deref(), contract.entered.as_ref());
 }
 
-/// Checks that both parsers of confirms agree, and that a batch splits into the same orders as with the API's type. Validating an order
-/// twice must give the same result, and any problem must be short.
+/// Checks the parsers of batches. As a batch of confirms, `body` must give the same result with the fast parser and with serde. As a batch
+/// of orders, it must give the same orders as the API's `NewOrders`. Validating an order twice must give the same result, and any problem
+/// must be short.
 pub fn order_batch(body: &[u8]) {
     super::confirms_body::assert_agrees(body);
     let contract = serde_json::from_slice::<NewOrders<'_>>(body).ok().map(|batch| batch.orders);

@@ -1,5 +1,5 @@
-//! `GET /v1/orders/{id}/history`: the events of one order. Lost history sets `complete` to false, and history that is still to be fetched
-//! gives `stale`.
+//! `GET /v1/orders/{id}/history`: the events of one order. If some may be lost for good, the response has `"complete":false`. If this node
+//! may still have to fetch some from its peers, it answers with the problem `stale`.
 
 use std::io;
 use std::sync::Arc;
@@ -68,7 +68,8 @@ fn read<P: Port>(app: &App<P>, order: OrderRef, id: &str) -> io::Result<Option<O
     Ok(Some(history))
 }
 
-/// Finds the author of an event in the audit entry that follows it. Skips the event's annotation, which an erasure may have emptied.
+/// Returns who caused an event of the order `id`. `after` are the events that follow in the same log entry. The first of them is the audit
+/// record, if there is one, not counting `Annotated` and `Noted` events, which only carry the order's options.
 fn author<'a>(mut after: impl Iterator<Item = &'a Event>, id: &str) -> Option<String> {
     match &after.find(|event| !matches!(event.kind, EventKind::Annotated { .. } | EventKind::Noted { .. }))?.kind {
         EventKind::Acted(audit_entry) if *audit_entry.action.on == *id => Some(audit_entry.who.to_string()),
@@ -76,8 +77,8 @@ fn author<'a>(mut after: impl Iterator<Item = &'a Event>, id: &str) -> Option<St
     }
 }
 
-/// Sums the units written off for the order `id`: the negative adjustments with that reference. Operators' adjustments cannot be among
-/// them, because they have their own log entries.
+/// Sums the units that an event of the order `id` wrote off. Write-offs are among `after`, the following events of the same log entry, as
+/// negative adjustments with `id` as their reference. An operator's adjustment cannot be mistaken for one, because it has its own entry.
 fn written_off<'a>(after: impl Iterator<Item = &'a Event>, id: &str) -> Option<u64> {
     let units = after.filter_map(|event| match &event.kind {
         EventKind::Adjusted { delta: delta @ ..0, reference, .. } if reference.as_deref() == Some(id) => Some(delta.unsigned_abs()),
@@ -86,7 +87,8 @@ fn written_off<'a>(after: impl Iterator<Item = &'a Event>, id: &str) -> Option<u
     units.reduce(u64::saturating_add)
 }
 
-/// The house seats of an order: those that were unblocked since the previous order of the same log entry.
+/// The names of the house seats that an order bought. Selling a house seat unblocks it just before the order is accepted. So this searches
+/// `before`, the earlier events of the order's log entry, for seats unblocked since the previous order.
 fn house_seats<P: Port>(app: &App<P>, before: &[Event]) -> Vec<String> {
     let own = before.rsplit(|event| matches!(event.kind, EventKind::Accepted { .. })).next().unwrap_or_default();
     let names = own.iter().filter_map(|event| match &event.kind {

@@ -1,8 +1,8 @@
 //! `GET /v1/orders`: lists orders, newest first.
 //!
-//! A page is complete as of the request, or the response is `stale`. So the order log must have caught up with the state, and no relevant
-//! history may be missing. Accepted gaps are the exception: the response names them, and lists separately the orders whose status may have
-//! changed in them.
+//! The node answers `stale` rather than return an incomplete page. So the order log must have caught up with the state, and no relevant
+//! history may be missing. The exception is a gap that an operator has accepted as lost. The response names such gaps, and lists separately
+//! the orders whose status may have changed in them.
 
 mod answer;
 pub(crate) mod refunds;
@@ -137,7 +137,8 @@ pub(crate) async fn live_orders<P: Port>(
     Ok((orders.collect::<Result<_, _>>()?, page.next.is_some() || !page.gaps.is_empty()))
 }
 
-/// The SKU and all SKUs under it, including retired ones, sorted by id. Orders name only goods, so a sale without goods matches no order.
+/// The ids by which to filter the orders of `sku`, sorted: `sku` itself and, for a sale, all SKUs under it, including retired SKUs. A
+/// sale's own id would not be enough, because stored order lines name only goods.
 fn with_goods<P: Port>(app: &App<P>, sku: SkuId) -> Vec<SkuId> {
     let inventory = app.port.inventory();
     let mut skus = [inventory.skus_under(sku), inventory.retired_under(sku), vec![sku]].concat();
@@ -154,7 +155,7 @@ async fn current_page<P: Port>(
     buyer: Option<&str>,
     wanted: Option<&'static str>,
 ) -> Result<(CurrentPage, Stamp), Reply> {
-    // The state points at the buyer's newest order, so the order log must catch up with the state first.
+    // The search of a buyer's orders starts at the newest order that the state knows. Wait until the order log has that order too.
     let (query, index, stamp) = with_head(caller, query, buyer);
     if !caller.port.await_applied(index).await {
         return Err(find::behind());
@@ -250,7 +251,8 @@ struct Row {
     options: OrderOptions,
     status: Status,
     index: LogIndex,
-    /// See [`facts::sufficient_status`].
+    /// The stored status and its time, if the order's events need not be read to tell when it was paid or ended. See
+    /// [`facts::sufficient_status`].
     sufficient: Option<StatusAt>,
 }
 
@@ -285,7 +287,7 @@ struct CurrentPage {
 }
 
 /// Updates a page from the order log with the newer statuses of the state. `None` if a status may depend on history that is still to be
-/// fetched. Capture `logged` and `lacks` before reading the page.
+/// fetched. `logged` is the order log's last index and `lacks` its gaps, both taken before the page was read.
 ///
 /// `is_last` marks the last attempt to read the page. If an order's lines then still differ from the state, and an accepted gap may hide a
 /// partial return, the order is listed as unknown.
@@ -337,7 +339,7 @@ async fn query<P: Port>(app: &App<P>, asked: &OrderSearch) -> Result<Query, Repl
     };
     let statuses = match asked.status {
         None => Vec::new(),
-        // Include `held`: the order log records an expiry only when the periodic sweep has processed it.
+        // Also search for `held`: the order log still shows an expired hold as held until the periodic sweep has recorded the expiry.
         Some(OrderStatus::Expired) => vec![OrderStatus::Expired.word(), OrderStatus::Held.word()],
         Some(status) => vec![status.word()],
     };

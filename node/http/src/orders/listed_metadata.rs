@@ -1,7 +1,8 @@
 //! Decides which metadata a list shows.
 //!
 //! The client of release 0.2.0 parses lists with `serde_json`, which allows only 127 levels of nesting and treats one key specially. One
-//! unparsable order would fail the whole page. So such metadata is listed only if the caller asks for it.
+//! unparsable order would fail the whole page. So a list omits metadata that this client cannot parse, unless the caller asks for all
+//! metadata.
 
 use holdfast_api::limits::MAX_METADATA_DEPTH;
 use http::HeaderMap;
@@ -12,7 +13,7 @@ const HEADER: &str = "holdfast-metadata";
 /// A JSON key that `serde_json` treats specially: if an object begins with it, its string value is parsed as JSON and replaces the object.
 const PRIVATE_KEY: &str = "$serde_json::private::RawValue";
 
-/// The metadata that a caller gets in a list.
+/// Which orders' metadata a list shows: all metadata, or only metadata that the client of release 0.2.0 can parse.
 #[derive(Clone, Copy)]
 pub(super) enum Listed {
     All,
@@ -29,8 +30,8 @@ impl Listed {
     }
 }
 
-/// A quick check without parsing: if true, old clients can read the metadata. Stored text is canonical, so escapes cannot hide the special
-/// key.
+/// Whether the metadata certainly has neither deep nesting nor `PRIVATE_KEY`, so that old clients can parse it. A text search is enough to
+/// find that key, because stored metadata has no unnecessary JSON escapes.
 fn is_plain(metadata: &str) -> bool {
     metadata.bytes().filter(|byte| matches!(byte, b'[' | b'{')).count() <= MAX_METADATA_DEPTH && !metadata.contains(PRIVATE_KEY)
 }

@@ -3,8 +3,9 @@
 //! It builds no `Value` tree, which can take a hundred times the memory of its text. Values that exceed a limit are skipped.
 //!
 //! Canonical text has no spaces, sorted keys, and one spelling of each number and character. It must stay exactly what `serde_json` writes
-//! for a `Value`, because it is part of the request's fingerprint. Otherwise a node of another release would not recognize a retry. The
-//! last of duplicate keys wins, so an oversized value is an error only once its object has ended.
+//! for a `Value`, because it is part of the request's fingerprint. Otherwise a node of another release would not recognize a retry.
+//!
+//! An oversized value becomes an error only at the end of its object, because a later field with the same name could still overwrite it.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -154,7 +155,7 @@ impl<'de> Visitor<'de> for Room {
         Ok(if value.len() > self.bytes { Err(Excess::Bytes) } else { self.scalar(value) })
     }
 
-    // The parser skips an `IgnoredAny` without recursion, however deep it is.
+    // An array that is nested too deeply is skipped as `IgnoredAny`. The parser does that without recursion, so the stack cannot overflow.
     fn visit_seq<A: SeqAccess<'de>>(self, list: A) -> Result<Text, A::Error> {
         if self.levels == 0 { IgnoredAny.visit_seq(list).map(|_| Err(Excess::Depth)) } else { self.items(list) }
     }

@@ -1,7 +1,7 @@
 //! The body of `release` and `cancel`: `{"lines":[…]}` returns a part of the order.
 //!
-//! The handler checks only that a named seat was once assigned to the order line. Apply checks whether the line still has it, because the
-//! request may be a retry of the return that removed it.
+//! The handler checks only that a named seat was once assigned to the order line. It must not require that the line still has the seat,
+//! because the request may be a retry of a return that has succeeded. That check is left to apply, which recognizes retries.
 
 use axum::body::Body;
 use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
@@ -118,7 +118,8 @@ impl PartLines {
         Ok(())
     }
 
-    /// The seats that the order keeps after this return. `before` is reliable once the return is accepted, because apply has verified it.
+    /// The seats that the order keeps after this return. `before` are its seats as this node read them before the return. They are not
+    /// outdated, because apply would then have refused the return.
     pub(super) fn kept_seats(&self, before: &[Seated]) -> Vec<Seated> {
         let kept = |before: &Seated| {
             let mut kept = before.clone();
@@ -133,7 +134,8 @@ impl PartLines {
     }
 }
 
-/// Returns `order` without the `returned` units. Do not call it if all units were returned, because an ended order keeps its last lines.
+/// Returns `order` without the `returned` units. Do not call it if all units were returned: the result would have no lines, but a released
+/// or cancelled order still shows the lines that it had last.
 pub(super) fn rest(order: &Order, returned: &[Line]) -> Order {
     let returned = |line: &Line| returned.iter().find(|returned| returned.sku == line.sku).map_or(0, |returned| returned.units);
     let kept = order.lines.iter().map(|line| Line { units: line.units.saturating_sub(returned(line)), ..*line });

@@ -1,7 +1,7 @@
 //! The payment that a confirm names, and which refusals of a confirm call for a refund.
 //!
-//! A shop refunds only if the problem has `refund_required`. So every refusal that proves that the payment bought nothing must set it. An
-//! invalid request or API key proves nothing, because the order may be confirmed.
+//! A shop refunds only if the problem has `refund_required`. So every refusal that proves that the payment bought nothing must set it. A
+//! refusal for an invalid request or API key must not set it, because an earlier request may have confirmed the order.
 //!
 //! A payment stays with its order when that is replaced. A repeated confirm with that payment may name any order of the chain, and changes
 //! nothing.
@@ -56,11 +56,13 @@ pub(super) enum Notice {
     Own,
     /// Another order of the chain already has this payment id, so the order being confirmed must not record it.
     Repeated,
-    /// The order was replaced, and the field is the last order of its chain. The payment is recorded only if that last order is confirmed.
+    /// The payment arrives after its order was replaced. The value is the newest order of the chain, which must be confirmed for the
+    /// payment to be recorded.
     Late(OrderRef),
 }
 
-/// Whether a confirm must search the order's chain for its payment. Never for a held order, whose predecessors were not paid.
+/// Whether a confirm must check if another order in the chain of replacements already has `payment`. A held order needs no check, because
+/// it can only have replaced unpaid orders.
 pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -> bool {
     let at = found.order.at;
     match found.status {
@@ -70,7 +72,7 @@ pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -
     }
 }
 
-/// Whether the order was replaced, and the state could still keep a payment for it.
+/// Whether a confirm can still record a payment id for `order` although it was replaced. That needs level 12, and no earlier payment id.
 pub(super) fn takes_late_payment<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let inventory = app.port.inventory();
     inventory.level() >= Level::L12_CHAINS
@@ -109,8 +111,8 @@ pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, pa
     }
 }
 
-/// Decides whether to refund the payment of a refused confirm. `None` leaves the refusal unchanged. The node has applied the refusing
-/// entry, so its view of the chain is recent enough.
+/// Decides whether to refund the payment of a refused confirm. `None` leaves the refusal unchanged. This node need not catch up before it
+/// reads the order's chain, because it has already applied the log entry that refused the confirm.
 async fn payment_verdict<P: Port>(
     caller: &Caller<P>,
     order: OrderRef,
@@ -135,8 +137,8 @@ async fn payment_verdict<P: Port>(
     Ok(of_chain(caller, &Chain::read(caller, order).await?, payment).or(own))
 }
 
-/// Decides from the other orders of the chain whether to refund a payment that `chain.own` lacks. `None` if they do not affect the
-/// decision.
+/// Decides whether to refund `payment`, which a refused confirm named for the order `chain.own`, but which that order has not recorded.
+/// Looks at the other orders in the chain of replacements, and returns `None` if they do not affect the decision.
 fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdict> {
     let own = &chain.own;
     let has_none = own.options().payment().is_none() && !own.order.is_erased() || takes_late_payment(app, own.order.at);
@@ -176,7 +178,7 @@ fn of_cancelled(paid: Paid, names_payment: bool) -> Verdict {
         Paid { is_replaced: true, is_erased: false, .. } => {
             (false, "The order was confirmed, and replaced since. Its payment counts for the new order.")
         }
-        // The cancel has its own refund, so a repeated confirm must not cause a second one.
+        // The shop already refunds this payment because of the cancel. A repeated confirm must not make it refund twice.
         Paid { has_same_id: Some(true), .. } => {
             (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel.")
         }

@@ -118,7 +118,7 @@ impl Content {
                 let seats = assigned_seats::seats(caller, at, assigned, &self.terms().options).await?;
                 return Ok(Settled::New(Created { at, status, index, stamp, seats }));
             }
-            // Boxed to keep the future of every waiting order small.
+            // Boxed, because these rarely needed futures would otherwise enlarge the future of every order request.
             Answer::Replayed { order } => Some(Box::pin(find_whole(caller, order)).await?),
             Answer::Refused { refusal: Refusal::KeyReused, .. } => {
                 Box::pin(self.purchase.find(caller, text(&self.buyer), &self.lines)).await?

@@ -1,7 +1,8 @@
 //! Generates the problems of a batch lazily, while the response is sent.
 //!
-//! A problem can be a hundred times larger than an invalid order such as `0`. So after the first few refusals, a batch stores only where
-//! each refused order is in the body. The response is then streamed, and validates these orders again to produce their problems.
+//! An invalid order can be as short as the JSON text `0`, and its problem a hundred times larger. To bound memory, after the first few
+//! refusals, a batch stores only where each refused order is in the body. The response is then streamed, and validates these orders again
+//! to produce their problems.
 
 use std::convert::Infallible;
 use std::ops::Range;
@@ -20,7 +21,7 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::order_body::OrderBounds;
 
-/// The postponed refusals of one batch, in the order of its body.
+/// The refused orders of one batch whose problems are generated only while the response is sent, to save memory. Sorted by position.
 pub(super) struct Postponed {
     body: Bytes,
     pub(super) form: Form,
@@ -35,7 +36,8 @@ struct Refusal {
     /// The order's byte range in the body.
     piece: Range<usize>,
     kind: ProblemKind,
-    /// The SKU ids that were found when the order was refused. Generating its problem later reuses them, because the state may change.
+    /// The SKU ids that validating the order found. To generate its problem, the order is validated again later with these ids, so that the
+    /// result is the same even if SKUs have changed meanwhile.
     skus: Box<[SkuId]>,
 }
 
@@ -61,7 +63,8 @@ impl Postponed {
         self.refusals.iter().map(|refusal| (refusal.index, self.with_read_index(Reply::new(refusal.kind, ""))))
     }
 
-    /// Adds the read index to an `unknown-sku` problem, or replaces the problem with `stale` if no read index came.
+    /// Completes an `unknown-sku` problem with the read index at which the SKU did not exist. If this node got no read index, it may just
+    /// be behind, so the problem becomes `stale`.
     pub(super) fn with_read_index(&self, reply: Reply) -> Reply {
         match &self.read_index {
             Some(Ok(read_index)) => read_index.confirm(reply),

@@ -1,6 +1,6 @@
 //! The presale of an order: from the body of a shop's request, or from a buyer's token.
 //!
-//! Naming a presale never raises the cluster's level. Below level 7 no presales exist, so the name is dropped.
+//! Naming a presale never raises the cluster's level. Below level 7 no presales exist, so the order is handled as if it named none.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ pub(super) fn named_as_limit<P: Port>(app: &App<P>, refusal: Refusal, stamp: Sta
     })
 }
 
-/// Where an order's presale came from, and whether it was dropped because of the cluster's level.
+/// Whether an order's presale was named in the request's body rather than in a token, and whether it was left out of the order because the
+/// cluster's level does not support presales yet.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Entitlement {
     is_from_body: bool,

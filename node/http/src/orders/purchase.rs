@@ -4,9 +4,9 @@
 //! is stated explicitly. So before a node returns that refusal, it compares the request with the key's existing order. The fingerprint
 //! itself cannot change, because it is replicated state.
 //!
-//! Seats are compared only by fingerprint, because naming the assigned seats is not the same request as asking for the best available. The
-//! fingerprint contains seat numbers, so names are resolved with the seating plan of the existing order's SKU. That SKU may have been
-//! retired, and its name reused with another plan.
+//! Seat preferences are compared by fingerprint, not with the order's seats: a request that names those seats is no retry of a request for
+//! the best available seats. The fingerprint contains seat numbers, so names are resolved with the seating plan of the existing order's
+//! SKU. That SKU may have been retired, and its name reused with another plan.
 
 use std::borrow::Cow;
 
@@ -29,8 +29,8 @@ pub(super) struct Purchase {
     pub(super) terms: Terms,
     /// The order lines as the request wrote them. Empty if no line has a seat preference.
     asked: Box<[NewLine<'static>]>,
-    /// The seats that the request names, or the problem if they do not fit the current SKUs. The problem is deferred, because the request
-    /// may be the retry of an order that was accepted before the SKUs changed.
+    /// The seats that the request names, or the problem if its seat preferences are invalid for the current SKUs. That problem is kept
+    /// instead of returned at once, because the request may be the retry of an order that was accepted before the SKUs changed.
     pub(super) named: Result<NamedSeats, Box<Reply>>,
 }
 
@@ -53,8 +53,10 @@ impl Purchase {
         Ok((Self { key: submitted.key, terms, asked, named }, submitted))
     }
 
-    /// Admits or refuses the order. If its seat preferences are invalid, it must not reach the Desk, because it would get arbitrary seats.
-    /// It is answered with `KeyReused` instead, which starts the check for an equivalent earlier order.
+    /// Applies load shedding and rate limits to the order.
+    ///
+    /// A request with invalid seat preferences gets this far only if its idempotency key already has an order. It must not reach the Desk,
+    /// where it could get arbitrary seats. It gets the answer `KeyReused` instead, after which `find` checks whether it is a retry.
     pub(super) fn admit<'a, P: Port>(
         &self,
         caller: &'a Caller<P>,
@@ -80,7 +82,8 @@ impl Purchase {
         {
             return Ok(None);
         }
-        // The original terms are not stored. So compare fingerprints, with the lines in their original sequence.
+        // Only a fingerprint of the original request is stored, and it depends on the sequence of the order lines. So compute this
+        // request's fingerprint with the existing order's lines, and compare the two.
         let hashes = &caller.id_codec()?.hashes;
         let is_first = |terms: &Terms| terms.fingerprint(hashes, buyer, accepted) == owned.fingerprint;
         let terms = self.terms.preferring(preferred.seat_preferences().to_vec());
@@ -96,15 +99,16 @@ fn owned(line: &NewLine<'_>) -> NewLine<'static> {
     owned
 }
 
-/// The two equivalent forms of these terms: with the default hold time omitted, and stated. Empty unless both the request and the order use
-/// the default.
+/// Returns both ways in which the original request could have asked for the default hold time: `terms` without a hold time, and `terms`
+/// with the default stated. Empty unless both `terms` and the existing order `found` use the default.
 fn spelled_otherwise<P: Port>(app: &App<P>, terms: &Terms, found: &Found) -> Vec<Terms> {
     let usual = app.port.inventory().usual_hold(found.accepted_lines());
     let is_usual = !terms.confirm && terms.hold_ttl().is_none_or(|asked| asked == usual) && found.accepted_hold() == Some(usual);
     if is_usual { [None, Some(usual)].map(|hold| terms.held_for(hold)).into() } else { Vec::new() }
 }
 
-/// The order lines by SKU name, sorted. Ids would differ if the SKU was retired and its name reused.
+/// Converts order lines to sorted pairs of SKU name and units, to compare a retry with its order. Comparing SKU ids would fail if a SKU was
+/// retired in between and its name reused.
 fn by_name<P: Port>(app: &App<P>, lines: &[Line]) -> Vec<(String, u32)> {
     let names = app.names.covering(lines, &[], || app.port.inventory());
     let mut lines: Vec<_> = lines.iter().map(|line| (names.name(line.sku).to_owned(), line.units)).collect();

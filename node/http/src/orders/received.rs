@@ -25,15 +25,16 @@ macro_rules! received_orders {
             pub(super) house: bool,
         }
 
-        /// One order of a batch. The fields that a batch refuses are read too, so that the problem can give the reason.
+        /// One order of a batch. It also has the fields that only single orders may use, such as `replaces`, so that they get a helpful
+        /// problem instead of "unknown field".
         #[derive(Deserialize)]
         #[serde(deny_unknown_fields)]
         pub(super) struct ReceivedKeyed<'a> {
             #[serde(borrow)]
             idempotency_key: Cow<'a, str>,
             $($(#[$($attribute)*])* $field: $type,)*
-            // The next three fields are declared separately in both structs, because their "unknown field" errors list them in different
-            // sequences.
+            // The next three fields are not among the macro's common fields, because `ReceivedOrder` declares them in another sequence.
+            // Callers see that sequence in serde's "unknown field" error.
             #[serde(default)]
             house: bool,
             #[serde(default)]

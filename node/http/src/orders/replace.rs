@@ -4,7 +4,7 @@
 //! because a retry finds that order already replaced, and must still get the new order.
 //!
 //! The node checks what apply cannot: `if_units`, the names of retired SKUs, and the length of the chain. Apply refuses the request if the
-//! old order has changed since the read, so these checks are still valid then.
+//! old order has changed since the read, so the node's checks cannot be outdated when the replacement takes effect.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
@@ -63,7 +63,8 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
     let lines = if let Request::Order(order) = signed.bare() { &order.lines[..] } else { &[] };
     for _ in 0..if at_any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
         let mut options = signed.options().clone();
-        // Do not read the old order for a retry. It is not needed, and its history may be lost by now.
+        // Read the old order only if the idempotency key is new. A retry just gets the existing replacement, and must succeed even if the
+        // old order's history is lost by now.
         if submitted.key.is_none_or(|key| caller.port.inventory().find_key(key).is_none()) {
             options.extend(about_old(caller, old, lines, terms).await?);
         }
@@ -83,10 +84,12 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
     Err(find::behind())
 }
 
-/// Reads and checks the order that `lines` are to replace. Returns the options that describe the old order to apply.
+/// Reads the old order `order`, and checks that a new order with `lines` may replace it. Returns options for the new order's request that
+/// carry the old order's data, because applying an entry cannot read the order log.
 async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
     let mut old = read_old(caller, order, terms.any_age).await?;
-    // An order never gains units. If this node sees more than the caller did, it must catch up.
+    // `if_units` is how many units the caller saw in the old order. Orders only lose units, so if this node sees more, it may have missed a
+    // partial return. Catch up and read again.
     if terms.if_units.is_some_and(|seen| units(&old.0) > seen.into()) {
         caller.port.linearize().await.map_err(problem::of_unavailable)?;
         old = read_old(caller, order, terms.any_age).await?;
@@ -108,8 +111,8 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line],
             let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. End this order, and place a new one.");
             return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
         }
-        // If the chain's first order is lost, assume that the maximum hold time is used up. The new hold then gets only what the old one
-        // has left.
+        // The maximum hold time counts from the creation of the chain's first order. If that order is lost, use time 0, so that the maximum
+        // counts as used up. The new hold then gets only the time that the old hold has left.
         let began = if is_whole { earlier.last().unwrap_or(&found).order.created } else { Stamp(0) };
         options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(began)));
     }

@@ -44,7 +44,8 @@ impl Results {
         put_problem(app, reply, &mut self.body);
     }
 
-    /// Records the offset for a problem that is generated later, while the response is streamed. Never call this for the first result.
+    /// Leaves a place in the response for a problem that is generated later, while the response is streamed. Never call this for the first
+    /// result: the body would still end in `[`, so the next result would get no comma.
     pub(super) fn hole(&mut self, outline: &Reply) {
         self.begin(outline.stamp);
         self.holes.push(self.body.len());

@@ -14,7 +14,7 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::text::{folded, normalized};
 
-/// The words that the shop page adds to the name of a seat, in its languages.
+/// Words such as "row" that the shop page shows around a seat's name, in English and German. A search for a seat ignores them.
 const SEAT_WORDS: [&str; 10] = ["section", "coach", "row", "seat", "seats", "block", "wagen", "reihe", "platz", "platze"];
 const CHINESE_SEAT_WORDS: [&str; 5] = ["座位", "号车厢", "区", "排", "座"];
 
@@ -22,7 +22,8 @@ const CHINESE_SEAT_WORDS: [&str; 5] = ["座位", "号车厢", "区", "排", "座
 #[derive(Clone)]
 pub(super) struct Needle {
     folded: String,
-    /// The search text for matching seats: without the Chinese words for seats, and with only the first of several seats.
+    /// The search text as it is compared with seat names. `CHINESE_SEAT_WORDS` are removed, and a list such as "seats 3, 4" is cut after
+    /// its first seat.
     seat: String,
 }
 
@@ -86,8 +87,8 @@ impl Needle {
         may_be && app.id_codec().is_ok_and(|id_codec| id_codec.order_id(stored.order.at).ends_with(&self.folded))
     }
 
-    /// Whether the search matches the payment of an order that this one has replaced. With `of_one_buyer` it stops at another buyer's
-    /// order, so as not to reveal that payment.
+    /// Whether the search text matches the payment id of an earlier order in the chain of `stored`. `of_one_buyer` means that the list is
+    /// limited to one buyer. The search then stops at an order of another buyer, so as not to reveal that buyer's payment id.
     fn is_earlier_payment<P: Port>(&self, app: &App<P>, stored: &StoredOrder, of_one_buyer: bool, reads: &mut usize) -> io::Result<bool> {
         let mut next = stored.options.replaces().filter(|_| stored.accepted_status == Status::Confirmed);
         for _ in 0..MAX_CHAIN_ORDERS {

@@ -16,7 +16,7 @@ use crate::request::text::normalized;
 /// One order line of a party. A party is all lines of an order that use the same seat map.
 struct Share {
     map: SkuId,
-    /// What must be equal for all lines of a party: the journey, `apart`, and whether the line names its seats.
+    /// What must be equal for all order lines of a party: the journey, whether the seats may be apart, and whether the line names seats.
     requests: (Journey, bool, bool),
     seats: usize,
 }
@@ -37,7 +37,8 @@ pub(super) fn read<P: Port>(app: &App<P>, asked: &[NewLine<'_>], lines: &[Line],
     Ok(reader.named)
 }
 
-/// Returns `stale` instead of `reply` if the name cache gave a removed SKU, whose seating plan may differ.
+/// Returns `stale` instead of the problem `reply` if `sku` was removed and its name reused. The request was then checked against the old
+/// SKU's seating plan, because the cache of SKU names was outdated.
 fn unless_replaced<P: Port>(app: &App<P>, sku: SkuId, reply: Reply) -> Reply {
     if app.names.is_replaced(sku, || app.port.inventory()) { replaced() } else { reply }
 }

@@ -46,8 +46,8 @@ impl Step {
         }
     }
 
-    /// The outcome of this step on a forgotten order with this last status: a no-op, or the refusal that the state would have given. Only a
-    /// cancel with `any_age` can change such an order.
+    /// Decides this step for an order that the state has forgotten, from its `status` in the order log. `Ok` means that the order already
+    /// has the status that the step asks for. Anything else is refused, because only a cancel with `any_age` can change such an order.
     pub(super) fn on_forgotten(self, status: Status) -> Result<(), Refusal> {
         match (self, status) {
             (Self::Confirm, Status::Confirmed) | (Self::Release, Status::Released) | (Self::Cancel, Status::Cancelled) => Ok(()),

@@ -58,7 +58,8 @@ pub(crate) struct StepBody {
     pub(super) part: Option<Returned>,
     pub(super) any_age: bool,
     pub(super) options: OrderOptions,
-    /// Whether to omit the order's payment from the response. Clients reject a response with a payment that they did not send.
+    /// Whether to omit the order's payment id from the response. It is set if a confirm names the payment of another order in the chain,
+    /// because clients reject a response whose payment id differs from the id that they sent.
     pub(super) hides_payment: bool,
 }
 
@@ -66,7 +67,7 @@ pub(crate) struct StepBody {
 static REPEATED: StepBody = StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
 
 impl StepBody {
-    /// Parses the body of a confirm. An empty body gives the default, which suits any step.
+    /// Parses the body of a confirm. An empty body gives `StepBody::default()`, which is also valid for a release, cancel or extension.
     pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
         Ok(Self { options: payment::parse(body)?, ..Self::default() })
     }
@@ -179,7 +180,8 @@ pub(super) async fn prepare<'s, P: Port>(
     Ok((BuyerRequest::new(request, &caller.id_codec()?.hashes), found, returned, body))
 }
 
-/// Reads the order of a step. Also returns the body to use, which may be [`REPEATED`], and the options for the Desk's request.
+/// Reads the order that a step acts on. Also returns the step's body, and the options for the Desk's request. The returned body is `body`,
+/// or [`REPEATED`] if another order of the chain already has the payment id in `body`.
 async fn read<'s, P: Port>(
     caller: &Caller<P>,
     order: OrderRef,
@@ -209,8 +211,8 @@ async fn read<'s, P: Port>(
     Ok((found, body, options))
 }
 
-/// Masks the options of a step on an erased order. Fails with `stale` if this node has not applied the erasure yet, which is possible if it
-/// fetched the masked history from a peer.
+/// Removes the payment id from the options of a step on an erased order. Fails with `stale` if this node has not applied the erasure yet.
+/// The order can look erased before that, if this node fetched its history from a peer that is further ahead.
 fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Result<OrderOptions, Reply> {
     let inventory = app.port.inventory();
     inventory.erased().contains(order).then(|| inventory.masked_options(order, options)).ok_or_else(find::behind)
@@ -225,7 +227,8 @@ pub(super) async fn settled<P: Port>(
     returned: Option<PartLines>,
     body: &StepBody,
 ) -> Result<Stepped, Reply> {
-    // Mask the order if its buyer was erased since the read. Apply does not detect that for a forgotten order.
+    // If the buyer was erased after `found` was read, remove their name from the response. Only `any_age` needs this: apply refuses an
+    // outdated copy of a remembered order, but cannot check a forgotten order for that.
     if body.any_age {
         mask_order(Arc::make_mut(&mut found.order), caller.port.inventory().erased());
     }
@@ -261,7 +264,8 @@ pub(super) async fn settled<P: Port>(
             });
         }
         Answer::Replayed { order } => {
-            // The partial return has already read the whole order, so the history for this read is present.
+            // This is the retry of a partial return, so show the order as it is now. This node has the order's history, because `prepare`
+            // has just read it.
             let whole = Box::pin(find::find_whole(caller, order)).await?;
             options = shown_options(&whole, body);
             let Found { order, seats, retired, status, index, stamp, .. } = whole;
@@ -272,7 +276,8 @@ pub(super) async fn settled<P: Port>(
             return Err(create::refused(caller, &answer).because(capacity_problems::of_return(of_buyer, by_token)));
         }
         Answer::Refused { refusal: Refusal::UnknownOrder, index, stamp } if !body.any_age => {
-            // Read again: this node may have been behind when it found the order.
+            // The state has forgotten the order, so its status in the order log decides. Read it again, because this node may have been
+            // behind at the first read.
             let found = Box::pin(find::find_whole(caller, found.order.at)).await?;
             options = shown_options(&found, body);
             options.extend(link(&found)?);
@@ -298,7 +303,8 @@ pub(super) async fn settled<P: Port>(
         other => other,
     };
     let answer = match answer {
-        // An erasure hides the idempotency keys of partial cancels, so this may be a retry of the cancel that ended the order.
+        // After an erasure, the state no longer recognizes the retry of a partial cancel. This request may itself have cancelled the last
+        // units in an earlier attempt, so refuse it as "erased" rather than as "already cancelled".
         Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, index, stamp }
             if step == Step::Cancel && returned.is_some() && caller.port.inventory().erased().contains(at) =>
         {
@@ -316,7 +322,8 @@ fn shown_options(found: &Found, body: &StepBody) -> OrderOptions {
     notes.chain(body.options.iter().cloned()).filter(|option| !found.order.is_erased() || option.is_link()).collect()
 }
 
-/// A payment that was recorded after the order was read. The response to a cancel must show it, so that the shop refunds it.
+/// Returns the order's payment id if it was recorded only after `found` was read. The response to a cancel must show that payment, so that
+/// the shop refunds it.
 async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, body: &StepBody) -> Result<Option<OrderOption>, Reply> {
     let at = found.order.at;
     let is_shown = body.options.payment().or(found.options().payment()).is_some();
@@ -325,12 +332,13 @@ async fn late_payment<P: Port>(caller: &Caller<P>, found: &Found, body: &StepBod
     }
     match find::find_whole(caller, at).await {
         Ok(whole) => Ok(whole.notes().find(|note| matches!(note, OrderOption::Payment(_)))),
-        // The step has been applied, so no error may say that it had no effect.
+        // The step has been applied, so answer `outcome-unknown`. The read's own error would claim that the request had no effect.
         Err(_) => Err(problem::of_unavailable(Unavailable::Unknown)),
     }
 }
 
-/// Whether a release or cancel found the order ended, possibly by a replacement. For a forgotten order only the order log can tell.
+/// Whether a release or cancel may have had no effect because the order was replaced. For a forgotten order the state cannot rule that out,
+/// so the caller must look in the order log.
 fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> bool {
     let has_ended = match answer {
         Answer::Transitioned { step, .. } => !step.changed,

@@ -1,4 +1,5 @@
-//! The problems for a full capacity. Each names the capacity in `rule`, and a remedy in its text.
+//! The problems for reaching one of the cluster's capacities, such as its maximum number of orders. Each problem names the capacity in its
+//! field `rule`, and a remedy in its text.
 
 use holdfast_api::ProblemType;
 use holdfast_inventory::MAX_PARTS_OF_BUYER;
@@ -7,7 +8,8 @@ use holdfast_node_access::PolicyRefusal;
 use super::Reply;
 use crate::capacities::{self, Capacity};
 
-/// The problem for a full capacity. The caller chooses its type, because released endpoints use different ones.
+/// The problem for reaching the limit of `capacity`. Its type `kind` is a parameter, because endpoints report this with different types,
+/// which must stay for compatibility.
 pub(crate) fn full(kind: ProblemType, capacity: &Capacity) -> Reply {
     let Capacity { name, counts, way_out, .. } = capacity;
     named(

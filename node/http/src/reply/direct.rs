@@ -1,7 +1,8 @@
-//! Marks responses that can report "no effect", so that a client can detect whether they came through a proxy.
+//! Adds headers from which a client can detect whether a response came through a proxy.
 //!
-//! A proxy may have sent the same request to another node before. It passes `Holdfast-Delivery` on, but drops `Keep-Alive` or `Connection`
-//! (RFC 9110, section 7.6.1). The listener adds `Connection`, because it knows whether the connection stays open.
+//! A client can trust that a failed request had no effect only without a proxy, which may have tried another node first. A proxy passes
+//! `Holdfast-Delivery` on, but drops `Keep-Alive` or `Connection` (RFC 9110, section 7.6.1). The listener adds `Connection`, because it
+//! knows whether the connection stays open.
 
 use holdfast_api::headers::{HOLDFAST_DELIVERY, KEEP_ALIVE};
 use http::{HeaderMap, HeaderValue};

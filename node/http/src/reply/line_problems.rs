@@ -13,7 +13,7 @@ pub(crate) fn no_line(name: &str) -> Reply {
     about(ProblemType::NoLine, name, format!("{name} has no line, or its line has ended."))
 }
 
-/// The problem `no-line`, with the log position of `inventory`.
+/// The problem `no-line` for a SKU without a waiting line. It carries the log index and cluster time of `inventory`.
 pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId) -> Reply {
     let name = |sku| inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
     let reply = match inventory.path(sku).last().filter(|top| **top != sku) {

@@ -115,7 +115,8 @@ impl Reply {
         self
     }
 
-    /// Sets the retry time if a retry may help, unless a rate limit has set the exact one. `jitter` is a random number.
+    /// Sets `retry_after_ms` if a retry may help, with a random extra wait derived from `jitter`. A problem from a rate limit keeps its
+    /// own, exact time.
     #[must_use]
     pub(crate) fn with_retry_after(mut self, jitter: u16) -> Self {
         if let Some(least) = least_wait_ms(self.kind).filter(|_| self.allowance.is_none()) {
@@ -206,7 +207,7 @@ pub(crate) fn no_such_sku(name: &str) -> String {
     format!("There is no SKU \"{name}\". {hint}.")
 }
 
-/// Shortest time before a retry, in milliseconds. Jitter at most doubles it.
+/// The shortest wait before a retry after this type of problem, in milliseconds. Jitter at most doubles it. `None` if no wait is advised.
 fn least_wait_ms(kind: ProblemKind) -> Option<u64> {
     match kind.released()? {
         ProblemType::Refilling => Some(100),

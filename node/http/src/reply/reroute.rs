@@ -1,8 +1,8 @@
 //! Makes nginx send a write to another node, if this one is drained, stops, starts, or has been unready for a while.
 //!
-//! nginx decides by status code whether to retry, and 503 can also mean `outcome-unknown`. So a request with `Holdfast-Reroute` gets 403
-//! instead. A 403 always means "no effect", and nginx does not count it as a failure of the node. The response has no body, because nginx
-//! would close the connection instead of reading it.
+//! nginx decides by status code whether to retry. It must not retry a write after a 503, which can also mean that the write may have taken
+//! effect. So a request with the header `Holdfast-Reroute` gets 403 instead of 503. A 403 always means "no effect", and nginx does not
+//! count it as a failure of the node. The response has no body, because nginx would close the connection instead of reading it.
 
 use axum::response::{IntoResponse as _, Response};
 use holdfast_api::headers::HOLDFAST_REROUTE;

@@ -55,7 +55,7 @@ pub(crate) fn not_a_sale(name: &str) -> Reply {
     broken("not-a-sale", name, format!("{name} is not a sale. Name a SKU that was created as one."))
 }
 
-/// The problem for a hold setting on a sale. `pointer` locates the setting in the request.
+/// The problem for a setting such as `hold_ttl_ms` on a sale: only goods have settings for holds. `pointer` locates it in the request.
 pub(crate) fn hold_of_sale(pointer: &str, name: &str) -> Reply {
     malformed(pointer, name, format!("{name} is a sale, which has no hold times and no late_confirm. Set them on its goods."))
 }

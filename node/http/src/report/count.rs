@@ -16,14 +16,16 @@ use crate::skus::presales;
 /// Reads the next chunk of history, and adds its events to the report. Even after an error, `job.next` is the first uncounted event.
 pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
     let log = app.port.orders();
-    // Capture the gaps before reading, so that a range that a snapshot has just skipped is not mistaken for the end of history.
+    // A read of events stops at a gap, such as one left by installing a snapshot. List the gaps first, to tell that from the end of
+    // history.
     let missing = log.missing();
     let events = log.events(job.next, REPORT_READ_BYTES)?;
     let end = (LogIndex(job.goal.0.0 + 1), 0);
     let (count, mut events) = (events.len(), events.into_iter().peekable());
     while let Some((index, stamp, event)) = events.next() {
         job.next = (index, event.position).min(end);
-        // Leave the last event for the next read, because its annotation may be on the next page.
+        // Stop at the report's end. Also leave the chunk's last event for the next read: an order's options are in the event that follows
+        // it, which this chunk may lack.
         if job.next == end || events.peek().is_none() && count > 1 {
             return Ok(());
         }
@@ -32,7 +34,7 @@ pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
     }
     job.next = match missing.iter().find(|range| range.through >= job.next.0) {
         Some(range) if job.subject.lost.contains(range) => range.end(),
-        // Stop at the new gap. The next request sees it, and answers `stale`.
+        // This gap is not known to be lost for good, so stop before it. The next request for the report sees the gap and answers `stale`.
         Some(range) => range.from.max(job.next),
         None => end,
     }
@@ -60,7 +62,7 @@ impl Job {
                 let presale = self.recent.presales.remove(&order.at);
                 self.change(stamp, (&order, presale.as_deref()), status, false, annotation);
             }
-            // The order was not held, so this is a cancel or a late confirm.
+            // The arms above handle orders that were still held. This order's hold had ended, so the event is a cancel or a late confirm.
             EventKind::Changed { order, status, .. } => {
                 if let Some(stored) = app.port.orders().order_at(order, place)? {
                     self.change(stamp, (&stored.order, stored.options.presale()), status, true, annotation);

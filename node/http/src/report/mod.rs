@@ -81,7 +81,7 @@ fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>, begin: LogInde
     Subject { sku, skus, paths, is_unstocked, presales: presales::hours_to_guess_by(inventory, sku).cloned(), lost, begin }
 }
 
-/// Finds or creates the job for `subject`, and moves it to the end of `jobs`.
+/// Finds or creates the job that computes the report of `subject`. Moves it to the end of `jobs`, because `work` continues the last job.
 fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
     let earlier = jobs.iter().position(|job| job.subject.sku == subject.sku).map(|at| jobs.remove(at));
     let mut job = earlier.filter(|job| job.subject == subject).unwrap_or_else(|| {
@@ -98,8 +98,8 @@ fn take_up(jobs: &mut Vec<Job>, subject: Subject, now: (LogIndex, Stamp)) {
     jobs.push(job);
 }
 
-/// Continues computing the last report in `jobs`, for a limited time. The lock guard moves into each blocking read, so that a cancelled
-/// request leaves the job consistent.
+/// Continues computing the last report in `jobs`, for a limited time. Each read on a blocking thread owns the lock on `jobs`, so the job
+/// stays locked until that read ends, even if the HTTP request is cancelled.
 async fn work<T: Port>(caller: &Caller<T>, mut jobs: OwnedMutexGuard<Vec<Job>>) -> Result<OwnedMutexGuard<Vec<Job>>, Reply> {
     let (began, mut seen) = (Instant::now(), jobs.last().map_or(LogIndex(0), |job| job.goal.0));
     loop {

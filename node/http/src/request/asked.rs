@@ -1,6 +1,7 @@
 //! Refuses what a call would ignore: a body that it does not take, parameters in the URL that it does not know, and `If-Match`.
 //!
-//! Otherwise `cancel` with one unit in its body would cancel the whole order. Calls that take parameters check them in `params.rs`.
+//! Ignoring input is dangerous: a caller who tries to limit a cancel to one unit in an unsupported way would cancel the whole order. Calls
+//! that take parameters check them in `params.rs`.
 
 use std::fmt;
 

@@ -84,7 +84,7 @@ async fn gather(mut body: Limited<Body>) -> Result<Bytes, axum::BoxError> {
     Ok(bytes.into())
 }
 
-/// Whether `E` is the error or one of its sources: the body wraps errors of the listener.
+/// Whether `error` or any of its sources has the type `E`. The sources matter, because axum's `Body` wraps the listener's errors.
 fn is_caused_by<E: std::error::Error + 'static>(error: &(dyn std::error::Error + 'static)) -> bool {
     std::iter::successors(Some(error), |error| error.source()).any(<dyn std::error::Error>::is::<E>)
 }

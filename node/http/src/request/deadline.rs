@@ -56,7 +56,7 @@ fn parse(value: &[u8], latest: Stamp) -> Result<Stamp, Reply> {
             "Apply-Before must be a whole number: milliseconds of cluster time, as /v1/time returns it.",
         )
     })?;
-    // A number that overflows is later than `latest`.
+    // Parsing the digits fails only on overflow. Such a deadline is later than `latest`, so it is capped like any other.
     Ok(digits.parse().map_or(latest, |ms| latest.min(Stamp(ms))))
 }
 

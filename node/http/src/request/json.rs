@@ -9,7 +9,8 @@ use super::shape::{self, Excess};
 use crate::limits::{MAX_BODY_ENTRIES, MAX_BODY_TEXT_BYTES, MAX_POINTED_BYTES, REASON_END_BYTES};
 use crate::reply::Reply;
 
-/// Parses a body. The path of a faulty field is searched only after an error, because tracking it costs more than the parse.
+/// Parses a JSON body. After an error it parses the body again to locate the faulty field, because tracking the current field would more
+/// than double the cost of every valid body.
 pub(crate) fn parse<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Reply> {
     parse_at("", body)
 }
@@ -25,8 +26,8 @@ pub(crate) fn parse_long<'a, T: Deserialize<'a>>(body: &'a [u8], most_entries: u
 }
 
 fn parse_within<'a, T: Deserialize<'a>>(at: &str, part: &'a [u8], most_entries: usize) -> Result<T, Reply> {
-    // Check a long body's shape before parsing it. Serde accepts a short array for a struct, which can then take fifteen times its text in
-    // memory.
+    // Serde accepts an array in place of an object, and the struct built from a short array can take fifteen times as much memory as its
+    // text. So refuse such arrays before parsing if the body is long, and afterwards otherwise.
     let is_long = part.len() > MAX_BODY_TEXT_BYTES;
     if is_long {
         require_objects(at, part).map_err(|list| fault_in::<T>(at, &part[..MAX_BODY_TEXT_BYTES]).unwrap_or(list))?;
@@ -46,7 +47,7 @@ fn require_objects(at: &str, part: &[u8]) -> Result<(), Reply> {
     if shape::holds_objects(part) { Ok(()) } else { Err(Reply::malformed_at(at, detail())) }
 }
 
-/// Parses the beginning of a body, and returns any error other than the early end.
+/// Parses the truncated `beginning` of a body, and returns the problem for an error in it. The truncation itself is not an error.
 #[cold]
 fn fault_in<'a, T: Deserialize<'a>>(at: &str, beginning: &'a [u8]) -> Option<Reply> {
     let error = serde_json::from_slice::<T>(beginning).err().filter(|error| !error.is_eof())?;
@@ -58,7 +59,8 @@ fn subject(pointer: &str) -> &str {
     if pointer.is_empty() { "The body" } else { pointer }
 }
 
-/// The problem for a body that exceeds a limit. Parses up to that point, to find the field or an earlier error.
+/// The problem for a body with too long a string or too many entries. Parses the body up to the offset in `excess` to find the field there.
+/// If that reveals an earlier error, reports that error instead.
 #[cold]
 fn too_much<'a, T: Deserialize<'a>>(at: &str, body: &'a [u8], excess: Excess, most_entries: usize) -> Reply {
     let (Excess::Text(end) | Excess::Entries(end)) = excess;

@@ -16,7 +16,7 @@ pub(crate) struct Ends<'a> {
 }
 
 impl Ends<'_> {
-    /// `"from"` if the request has that field, otherwise `"to"` if it has that.
+    /// The name of the field that a problem about the stops points at: `from` if it is set, otherwise `to`. `None` if neither is set.
     pub(crate) fn first_field(self) -> Option<&'static str> {
         self.from.map(|_| "from").or(self.to.map(|_| "to"))
     }
@@ -60,7 +60,7 @@ impl NamedSeats {
         Ok(seats)
     }
 
-    /// The JSON pointer at which the request names this seat of the SKU `map`.
+    /// The JSON pointer at which the request names `seat`, if it does. `map` is the SKU that owns the seat map.
     pub(crate) fn pointer(&self, map: SkuId, seat: Seat) -> Option<&str> {
         self.0.iter().find(|named| (named.0, named.1) == (map, seat)).map(|named| &*named.2)
     }

@@ -10,8 +10,8 @@ pub(crate) fn normalized(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
-/// Folds text for searching: lower case, no accents, and `ss` for `ß`. Characters are folded one by one, so that a Greek sigma matches at
-/// any position.
+/// Folds text for searching: lower case, no accents, and `ss` for `ß`. Each character is lowered by itself, because `str::to_lowercase`
+/// would turn a Greek sigma into a different letter at the end of a word.
 pub(crate) fn folded(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();

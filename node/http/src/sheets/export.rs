@@ -45,7 +45,7 @@ pub(crate) async fn report<P: Port>(caller: Caller<P>, query: QueryOf<ReportExpo
 async fn of_report<P: Port>(caller: &Caller<P>, query: ReportExportQuery) -> Result<Response, Reply> {
     let ReportExportQuery { sku, separator, cursor, .. } = query;
     let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The sale is missing. Add ?sku=… to the URL."))?;
-    // The cursor is only the percentage done. The node itself remembers where to continue.
+    // The cursor only shows the report's progress in percent. It is validated but not used, because the node remembers where to continue.
     cursor.as_deref().map(str::parse::<u16>).transpose().map_err(|_| bad_cursor())?;
     let progress = crate::report::advance(caller, &sku, "query/sku").await?;
     written(move || {

@@ -46,7 +46,8 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     Ok(response)
 }
 
-/// Explains why adding to an unlimited SKU was refused: its stock is stored as the maximum.
+/// Rewords the refusal of an adjustment if the SKU's stock is unlimited. Such stock is stored as the maximum, so the state refuses an
+/// addition only as "out of bounds".
 fn explain<P: Port>(caller: &Caller<P>, sku: SkuId, refusal: Reply) -> Reply {
     let inventory = caller.port.inventory();
     let is_out_of_bounds = refusal.kind == ProblemType::Malformed;

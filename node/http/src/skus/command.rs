@@ -17,7 +17,8 @@ pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Comman
     done.map_err(|refusal| refused(caller, name, refusal, index, stamp))
 }
 
-/// Like [`run`], for a command that uses up `capacity`. The state reports a full capacity as `OutOfBounds`, so this adds the real cause.
+/// Like [`run`], for a command that adds something that counts against `capacity`. If that capacity is full, the state refuses only with
+/// the general `OutOfBounds`, so this function names the capacity in the problem.
 pub(crate) async fn run_adding<P: Port>(
     caller: &Caller<P>,
     name: &str,

@@ -46,7 +46,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     reply::current(caller, done.sku, StatusCode::CREATED)
 }
 
-/// The initial stock. Unlimited stock is stored as the cluster's maximum. With a seating plan, apply sets it from the seats.
+/// The initial stock of a new SKU. Unlimited stock is stored as the cluster's maximum. Returns 0 for a SKU with a seating plan, whose stock
+/// is set from the plan when the command is applied.
 fn stock<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<u64, Reply> {
     match body.stock {
         Some(_) if body.plan.is_some() => Err(Reply::malformed_at("/stock", "The stock of a SKU with a plan is its seats. Leave it out.")),

@@ -1,8 +1,8 @@
 //! `If-Match`: makes a write conditional on the version of a SKU's settings (RFC 9110, section 13.1.1).
 //!
 //! An `ETag` consists of that version, the SKU's id and a hash of the body. The hash is ignored, because it changes with every order, and
-//! settings must be editable during a sale. So weak tags and tags with a proxy's suffix match too. The id is compared, because a new SKU
-//! with a reused name starts at version 1 again.
+//! settings must be editable during a sale. A tag also matches if a proxy has marked it as weak or appended a suffix to the hash. The id is
+//! compared, because a new SKU with a reused name starts at version 1 again.
 
 use holdfast_api::ProblemType;
 use holdfast_inventory::{SkuId, SkuRefusal, Version};
@@ -16,10 +16,12 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::reply::problem::of_unavailable;
 
-/// Checks the optional `If-Match` of a write that does not change the SKU's settings. The check is linearizable. Apply need not repeat it,
-/// because such a write cannot overwrite a concurrent change of settings. So the check needs no particular cluster level.
+/// Checks the optional `If-Match` of a write that does not change the SKU's settings, such as an adjustment. This node catches up and
+/// checks the version itself, which works at every cluster level. A change of settings just after the check is harmless, because such a
+/// write cannot overwrite it.
 ///
-/// The retry of an adjustment, identified by `adjustment_key`, passes even if the version has changed. Returns the version that matched.
+/// Returns the current version, or `None` if the header is absent or `*`. The retry of an adjustment, identified by `adjustment_key`,
+/// passes even if the version has changed.
 pub(crate) async fn require<P: Port>(
     app: &App<P>,
     name: &str,
@@ -47,7 +49,7 @@ pub(crate) async fn require<P: Port>(
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum IfMatch {
     Any,
-    /// The versions in the tags. Tags without a version are left out, and never match.
+    /// The versions of the SKU's settings that the header's entity tags name. A tag without a version is left out, so it never matches.
     Versions(Vec<Version>),
 }
 
@@ -76,8 +78,8 @@ impl IfMatch {
         }
     }
 
-    /// The version to send with the command: `current` if it matches, otherwise the highest in the header, which this node may not have
-    /// applied yet.
+    /// The version of the settings on which to make a command conditional. It is `current`, this node's version, if the header allows that.
+    /// Otherwise it is the header's highest version, which may still be right, because this node may be behind.
     pub(super) fn or_newest(&self, current: Version) -> Version {
         match self {
             Self::Versions(versions) if !self.allows(current) => versions.iter().copied().max().unwrap_or(NO_VERSION),
@@ -86,7 +88,7 @@ impl IfMatch {
     }
 }
 
-/// A version that no SKU has. Sending it causes a refusal that names the current version.
+/// A version that no SKU has. A command gets it if `If-Match` names no usable version, so that it is refused with the current version.
 const NO_VERSION: Version = Version(0);
 
 /// Splits a list of entity tags, and returns each without its quotation marks. `None` if the list is malformed or too long.

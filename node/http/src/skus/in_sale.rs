@@ -1,7 +1,7 @@
 //! Validates the SKU settings that concern sales: kind, parent sale and presales.
 //!
-//! Apply validates these settings too. But below level 7, which introduced sales, this module must itself refuse invalid settings and drop
-//! those without effect. So only a request that really uses sales raises the cluster's level.
+//! Apply validates these settings too, but sending them first raises the cluster to level 7, which introduced sales. So below that level,
+//! this module refuses invalid settings and drops those without effect. Only a request that really uses sales then raises the level.
 
 use std::sync::Arc;
 

@@ -31,7 +31,8 @@ use crate::gate::endpoints;
 use crate::spec::response_headers::{ETAG, LINK, LOCATION, REPLAYED, STAMP};
 use crate::spec::{Body, Header, Permission, Schema, json, query, takes};
 
-/// The problems of every call that names a SKU. `stale` is possible because an unknown name needs a read index.
+/// The problems of every call that names a SKU. Before a node calls a name unknown, it waits for a read index, and answers `stale` if none
+/// comes.
 const NAMES_SKU: &[P] = &[P::UnknownSku, P::Stale];
 
 endpoints! {

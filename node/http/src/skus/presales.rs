@@ -44,7 +44,8 @@ fn one(presale: &Presale, earlier: &[Presale]) -> Result<core::Presale, Reply> {
     Ok(core::Presale { name: name.as_str().into(), opens_at, closes_at, up_to, per_buyer_limit })
 }
 
-/// Refuses a new presale unless the access mode is `keys`, because otherwise anybody could order in it. `any_name` skips this check.
+/// Refuses a new presale unless the access mode is `keys`, because in other modes anybody could claim to be entitled to it. An operator can
+/// accept that risk with the request's field `any_name`.
 pub(super) fn check_mode<P: Port>(
     caller: &Caller<P>,
     wanted: &[core::Presale],
@@ -68,8 +69,8 @@ pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale]
 /// Returns the settings of the top sale of `sku`, so that an order's presale can be guessed from the order's time. That is needed below
 /// level 12, where history does not record the presale.
 ///
-/// `None` if there are no presales, or from level 12 on. A guess could then be wrong: the presales' times may have changed, and nothing
-/// records which orders are older than the level.
+/// `None` if there are no presales, or from level 12 on. From that level on, an order without a recorded presale may really have had none,
+/// and cannot be told from an older order. The presales' times may also have changed since.
 pub(crate) fn hours_to_guess_by(inventory: &core::Inventory, sku: core::SkuId) -> Option<&Arc<core::Settings>> {
     let settings = &super::upwards(inventory, sku).last()?.settings;
     (inventory.level() < core::Level::L12_CHAINS && !settings.options.presales().is_empty()).then_some(settings)

@@ -14,7 +14,8 @@ use crate::reply::{NO_STORE, Reply, line_problems};
 use crate::request::params::PathParam;
 use crate::request::text::normalized;
 
-/// Removes a SKU. `If-Match` is optional, because only a SKU without held or sold units can be removed.
+/// Removes a SKU. `If-Match` is optional: a caller with an outdated view can do little harm, because a SKU with held or sold units is never
+/// removed.
 pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
     let outcome = run(&caller, &name, &headers).await;
     caller.respond(outcome)
@@ -40,8 +41,8 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     Ok(response)
 }
 
-/// Refuses to remove a SKU for which buyers wait in line. From level 6 on, apply does that instead. The check here can miss a buyer who
-/// joins at the same moment.
+/// Below cluster level 6, refuses to remove a SKU for which buyers wait in line. This check can miss a buyer who joins at the same moment.
+/// From level 6 on it is skipped, because applying the command makes the same check atomically.
 async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
     if app.port.inventory().level() >= Level::L6_SAFEGUARDS {
         return Ok(());

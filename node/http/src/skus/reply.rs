@@ -95,7 +95,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
     shown
 }
 
-/// Whether the SKU is a sale.
+/// The SKU's kind in the API: a sale or goods.
 pub(crate) fn kind(sku: &core::Sku) -> SkuKind {
     if sku.is_sale() { SkuKind::Sale } else { SkuKind::Goods }
 }
@@ -127,7 +127,7 @@ pub(crate) fn is_unlimited(view: &core::SkuView, inventory: &Inventory) -> bool 
     (view.is_sale || view.sale.is_some() || view.has_plan) && view.stock == inventory.params().max_stock
 }
 
-/// Whether the SKU is on sale at `now`.
+/// The SKU's state at `now`, as the API shows it: open, not open yet, or closed.
 pub(crate) fn sale_state(view: &core::SkuView, now: Stamp) -> SaleState {
     state_word(view.sale_state(now))
 }

@@ -31,7 +31,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
         json::parse(&bytes)?
     };
     let if_version = if_match::require(caller, name.text()?, &head.headers, None).await?;
-    // A node that is behind would refuse a SKU that was just closed elsewhere, or find an earlier SKU of this name.
+    // Catch up first. A node that is behind could see a just closed SKU as open and refuse to retire it, or find an older SKU of this name.
     caller.port.linearize().await.map_err(of_unavailable)?;
     let sku = command::named(caller, name.text()?).await?;
     // Validate even without `dry_run`, so that a refused request does not raise the cluster's level.

@@ -22,7 +22,8 @@ pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<S
     }
 }
 
-/// The option that sets or removes the venue's picture. Below level 11 no picture exists, so removing one does not raise the level.
+/// Builds the option that sets the venue's picture to the plan `id`, or removes the picture if `id` is `None`. Below level 11 there is no
+/// picture to remove, so a removal gives no option, which avoids raising the cluster's level.
 pub(super) async fn of_picture<P: Port>(app: &App<P>, id: Option<&str>) -> Result<Option<SkuOption>, Reply> {
     match id {
         Some(id) => Ok(Some(SkuOption::Picture(Some(known_plan(app, id, "/picture").await?.id())))),

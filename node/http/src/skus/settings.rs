@@ -61,7 +61,7 @@ fn check_hours(opens_at: Option<Time>, closes_at: Option<Time>) -> Result<(), Re
     Ok(())
 }
 
-/// Checks a text for people: at most `most` characters, and no control characters, which could manipulate terminals and logs.
+/// Checks a free text, such as a title: at most `most` characters, and no control characters, which could manipulate terminals and logs.
 pub(crate) fn check_text(pointer: &str, text: &str, most: usize) -> Result<(), Reply> {
     if text.chars().count() > most {
         return Err(Reply::malformed_at(pointer, format!("{pointer} may have at most {most} characters.")));

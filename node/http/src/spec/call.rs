@@ -43,7 +43,7 @@ pub(crate) struct Call {
     pub(crate) sends: &'static [ResponseHeader],
     /// Problem types of this call, besides those that [`Call::all_problems`] adds.
     pub(crate) problems: &'static [P],
-    /// Further problem types, which were added after the enum [`P`] was frozen.
+    /// Further problem types of this call that the enum [`P`] lacks. That enum cannot gain variants without breaking existing clients.
     pub(crate) newer_problems: &'static [ProblemKind],
     /// The metric in which the handler counts outcomes. A request that is refused before the handler counts there too.
     pub(crate) counter: Option<fn(&Metrics) -> &Labelled>,
@@ -179,7 +179,8 @@ impl Call {
         }
     }
 
-    /// Whether `listener` serves the call. [`Listener::Both`] stands for the api listener.
+    /// Whether `listener` serves the call. The admin listener serves every call. To ask about the api listener, which has no variant of its
+    /// own, pass [`Listener::Both`].
     pub(crate) fn is_served_by(&self, listener: Listener) -> bool {
         self.listener == Listener::Both || listener == Listener::Admin
     }
@@ -217,7 +218,7 @@ impl Call {
         self.headers.iter().any(|header| matches!(header, Header::IfMatch | Header::IfMatchOptional))
     }
 
-    /// Every problem type that the call may answer, in the order of the API.
+    /// Every problem type that the call may answer, in the sequence of `ProblemType::ALL`, followed by `newer_problems`.
     pub(crate) fn all_problems(&self) -> Vec<ProblemKind> {
         let with_body: &[P] = if self.has_body() { &[P::NotJson, P::TooLarge, P::Malformed] } else { &[P::Malformed] };
         let with_log: &[P] =
@@ -225,7 +226,7 @@ impl Call {
         let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
         let with_token: &[P] = if self.may.allows_buyers() { &[P::Overloaded] } else { &[] };
         let with_version: &[P] = if self.takes_if_match() { &[P::VersionStale] } else { &[] };
-        // A starting node answers `stale`.
+        // While a node starts, it answers every call except the health probes with `stale`.
         let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::Stale, P::Internal] };
         let is_possible = |kind: &P| {
             [self.problems, with_body, with_log, with_key, with_token, with_version, always].iter().any(|some| some.contains(kind))

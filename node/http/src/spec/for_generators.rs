@@ -18,8 +18,8 @@ pub(super) fn rewrite(schemas: &mut Schemas) {
     schemas.values_mut().for_each(open_objects);
 }
 
-/// Merges a union of single-field objects into one object. The Java client ignores unknown and missing fields, so every variant would
-/// match.
+/// Rewrites a union of single-field objects as one object that has exactly one of those fields. The generated Java client cannot decode the
+/// union: it ignores unknown and missing fields, so every variant would match.
 fn merge_variants(schema: &mut RefOr<Schema>) {
     let RefOr::T(Schema::OneOf(union)) = schema else { return };
     let mut merged = Object::new();
@@ -32,8 +32,9 @@ fn merge_variants(schema: &mut RefOr<Schema>) {
     *schema = Schema::Object(merged).into();
 }
 
-/// Gives the lines of a partial return a named schema, so that the Go client uses a pointer. Go omits a nil slice, and a request without
-/// lines returns the whole order. The schema must not be nullable, or the Java client would omit an empty list.
+/// Gives the field `lines` of a partial return a named schema, so that the generated Go client makes it a pointer to a slice. A plain slice
+/// would be omitted if it is nil, and a request without `lines` releases or cancels the whole order. The schema must not be nullable, or
+/// the Java client would likewise omit an empty list.
 fn name_returned_lines(schemas: &mut Schemas) {
     const NAME: &str = "ReturnLines";
     for body in ["ReturnUnits", "CancelOrder"] {
@@ -75,8 +76,8 @@ fn capitalized(tag: &str) -> String {
     tag.split('-').filter_map(|word| word.split_at_checked(1)).map(|(first, rest)| first.to_uppercase() + rest).collect()
 }
 
-/// Sets `additionalProperties` on each object that declares no properties. Any are allowed by default, but openapi-typescript would
-/// generate the type of an empty object.
+/// Explicitly allows additional properties on each object that declares no properties. That is already the default in `OpenAPI`, but
+/// without it openapi-typescript generates a type that allows only `{}`.
 fn open_objects(schema: &mut RefOr<Schema>) {
     match schema {
         RefOr::T(Schema::Object(object)) => {

@@ -40,7 +40,8 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     (asked.cursor, asked.limit) = (cursor, Some(MAX_REFUND_ORDERS));
     let mut query = query(caller, &asked).await?;
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
-    // Read the call-off's progress before the orders. If it shows no units left, the orders read afterwards include every cancel.
+    // Count the sale's held and sold units before reading its orders. If the response says that none are left, as at the end of a call-off,
+    // its list is then certain to include every cancel.
     let mut page = progress(&caller.port.inventory(), sku);
     query.skus = super::with_goods(caller, sku);
     query.skus.extend(removed_under(&caller.port.inventory(), sku));
@@ -97,8 +98,8 @@ fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
     page
 }
 
-/// One refund for each cancel of this order that returned any of `skus`, newest first. An order of unknown status is listed as cancelled,
-/// without a time.
+/// Builds one refund for each full or partial cancel of the order in `row` that returned units of `skus`, newest first. `is_known` is false
+/// if lost history may hide a cancel. The order is then listed as cancelled, without a time, unless it was released or replaced.
 fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, skus: &[SkuId]) -> io::Result<Vec<Refund>> {
     if row.sufficient.is_some() {
         return Ok(Vec::new());
@@ -145,7 +146,8 @@ fn of_order<P: Port>(app: &App<P>, row: &Row, earlier: &Side) -> Result<Refund, 
     refund.buyer = row.order.buyer.to_string();
     refund.reference = row.options.reference().map(str::to_owned);
     refund.replaces = row.options.replaces().map(|order| id_codec.order_id(order));
-    // Stop at the first released order: neither it nor its predecessors were paid.
+    // Collect the payments of the orders that this order replaced, newest first. Stop at a released order: it was replaced while it was
+    // only held, so neither it nor its predecessors were paid.
     let paid = earlier.orders.iter().take_while(|found| found.status != Status::Released).map(|found| (&*found.order, found.options()));
     let chain: Vec<_> = [(&row.order, &row.options)].into_iter().chain(paid).collect();
     for (order, options) in &chain {

@@ -1,4 +1,4 @@
-//! The shop page. Its sources are modules, but a buyer gets one file.
+//! The shop page. Its sources are JavaScript modules, which are bundled into one HTML file.
 //!
 //! With one file, each buyer makes one request, no cache mixes two builds, and a shop's saved copy still works after an upgrade. A proxy
 //! can also answer every path under `/shop/` with the page, as `shop.conf` does. The modules in `seats` become a second file, which the
